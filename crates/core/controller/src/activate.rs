@@ -10,6 +10,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_base::PlantedBug;
 use headwater_metadata::{ConfigResource, MetadataVersion};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::abort_transaction_record::AbortTransactionRecord;
@@ -106,6 +107,7 @@ impl Controller {
     /// The records of activation, and a sentence for the log.
     pub(crate) fn activate(&self, bootstrap: &Bootstrap) -> Decision<String> {
         let open = self.before_transaction.as_ref().map(|(offset, state)| (*offset, state));
+        let open = open.filter(|_| self.planted != PlantedBug::MetadataTransactionLeftOpen);
         // The level that holds when the open transaction is aborted.
         let version = match &open {
             Some((_, before)) => before.image.features.metadata_version(),
@@ -130,6 +132,7 @@ impl Controller {
         }
         records.push(begin());
         records.extend_from_slice(bootstrap.records());
+        records.extend(self.min_isr_at_bootstrap(bootstrap.records()));
         records.push(EndTransactionRecord {}.into());
         Decision::records(records, text)
     }

@@ -41,6 +41,7 @@ impl Controller {
             let result = self.replace(replacement, mode.direct).map(|records| all.extend(records));
             results.push((replacement.resource.clone(), result));
         }
+        all.extend(self.eligibility_cleared(&all));
         altered(all, results, mode.validate_only)
     }
 
@@ -60,7 +61,9 @@ impl Controller {
         let forgotten = current.into_iter().flat_map(|configs| configs.keys());
         let forgotten: Vec<&String> = forgotten.filter(|key| !configs.contains_key(*key)).collect();
         let named = set.iter().map(|(key, value)| (*key, Some(*value)));
-        self.check_cordons(resource, named.chain(forgotten.iter().map(|key| (*key, None))), direct)?;
+        let named = named.chain(forgotten.iter().map(|key| (*key, None)));
+        self.check_min_isr(resource, named.clone())?;
+        self.check_cordons(resource, named, direct)?;
         self.check_resource(resource, configs, set.iter().map(|(_, value)| *value))?;
         let set = set.into_iter().map(|(key, value)| (key.clone(), Some(value.clone())));
         let forgotten = forgotten.into_iter().map(|key| (key.clone(), None));

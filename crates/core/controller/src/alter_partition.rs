@@ -11,7 +11,7 @@
 //! | all that a reassignment waits for, and the leader is one that goes | NEW_LEADER_ELECTED, and it is done |
 //! | anything else | the partition as it is now |
 
-use headwater_base::{ErrorCode, NodeId, PartitionIndex};
+use headwater_base::{ErrorCode, NodeId, PartitionIndex, PlantedBug};
 use headwater_metadata::{LeaderRecoveryState, Partition, TopicImage};
 use headwater_protocol::messages::alter_partition_request::{self as request, AlterPartitionRequest};
 use headwater_protocol::messages::alter_partition_response::{
@@ -20,7 +20,7 @@ use headwater_protocol::messages::alter_partition_response::{
 use headwater_protocol::metadata::MetadataRecord;
 
 use crate::decide::Decision;
-use crate::partition_change::{Election, PartitionChange};
+use crate::partition_change::PartitionChange;
 use crate::state::Controller;
 
 /// In the place of a broker's epoch: it is not compared.
@@ -72,11 +72,10 @@ impl Controller {
         let partition = topic.partition(index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let recovery = self.check_isr(leader, partition, wanted)?;
         let acceptable = |replica| self.can_lead(partition, replica);
-        let election =
-            if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online };
+        let rules = self.rules_of(topic);
         let isr = wanted.new_isr_with_epochs.iter().map(|member| NodeId(member.broker_id));
-        let change = PartitionChange::new(partition, topic.id, index, &acceptable)
-            .election(election)
+        let change = PartitionChange::new(partition, rules, index, &acceptable)
+            .election(rules.election)
             .target_isr(isr.collect())
             .target_recovery(recovery)
             .build(&|replica| self.state.image.cluster.default_directory(replica));
@@ -104,7 +103,9 @@ impl Controller {
         if leader != partition.leader {
             return Err(ErrorCode::InvalidRequest);
         }
-        if wanted.partition_epoch < partition.partition_epoch {
+        if wanted.partition_epoch < partition.partition_epoch
+            && self.planted != PlantedBug::IsrOfOldPartitionEpoch
+        {
             return Err(ErrorCode::InvalidUpdateVersion);
         }
         let mut isr: Vec<NodeId> =
@@ -130,7 +131,9 @@ impl Controller {
     fn may_be_in_sync(&self, member: &request::BrokerState) -> bool {
         let cluster = &self.state.image.cluster;
         cluster.broker(NodeId(member.broker_id)).is_some_and(|broker| {
-            let same_life = member.broker_epoch == ANY_EPOCH || member.broker_epoch == broker.epoch;
+            let same_life = member.broker_epoch == ANY_EPOCH
+                || member.broker_epoch == broker.epoch
+                || self.planted == PlantedBug::IsrOfOldIncarnation;
             same_life && !broker.fenced && !broker.in_controlled_shutdown
         })
     }

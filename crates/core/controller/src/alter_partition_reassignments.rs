@@ -103,7 +103,7 @@ impl Controller {
         target: &[NodeId],
     ) -> Option<PartitionChangeRecord> {
         let acceptable = |replica| self.can_lead(partition, replica);
-        let mut change = PartitionChange::new(partition, topic.id, index, &acceptable);
+        let mut change = PartitionChange::new(partition, self.rules_of(topic), index, &acceptable);
         let removing = without(&partition.replicas, target);
         let adding = without(target, &partition.replicas);
         change = change.target_replicas([target, &removing].concat());
@@ -146,7 +146,7 @@ impl Controller {
             }
         }
         let acceptable = |replica| self.can_lead(partition, replica);
-        let change = PartitionChange::new(partition, topic.id, index, &acceptable)
+        let change = PartitionChange::new(partition, self.rules_of(topic), index, &acceptable)
             .election(if unclean_allowed { Election::Unclean } else { Election::Online })
             .target_isr(isr)
             .target_replicas(replicas)

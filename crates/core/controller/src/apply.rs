@@ -84,6 +84,11 @@ impl State {
             MetadataRecord::UnregisterBroker(r) => {
                 self.registered_at.remove(&NodeId(r.broker_id));
             }
+            MetadataRecord::ClearElr(_) => {
+                let kept =
+                    self.eligible.iter().filter(|(_, topic, _)| !changes.partitions.contains_key(topic));
+                self.eligible = kept.copied().collect();
+            }
             MetadataRecord::Topic(_) => {
                 for name in changes.created_topics.values() {
                     self.topic_named(name);

@@ -53,7 +53,7 @@ impl Controller {
         let Assigned { mut records, mut offline } = assigned;
         offline.sort_unstable();
         offline.dedup();
-        let movement = Movement { goes: Some(broker.id), comes: None };
+        let movement = Movement::Goes(broker.id);
         self.leader_and_isr_updates(&offline, movement, &mut records);
         let response = AssignReplicasToDirsResponse {
             throttle_time_ms: 0,
@@ -76,8 +76,8 @@ impl Controller {
             return ErrorCode::NotLeaderOrFollower;
         }
         let acceptable = |replica| self.can_lead(partition, replica);
-        let change =
-            PartitionChange::new(partition, topic_id, index, &acceptable).directory(broker.id, directory);
+        let change = PartitionChange::new(partition, self.rules_of(topic), index, &acceptable)
+            .directory(broker.id, directory);
         let record = change.build(&|replica| self.state.image.cluster.default_directory(replica));
         assigned.records.extend(record.map(MetadataRecord::from));
         if !broker.has_online_directory(directory) {

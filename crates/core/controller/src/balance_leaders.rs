@@ -25,7 +25,7 @@ impl Controller {
                     return Decision::records(records, true);
                 }
                 let acceptable = |replica| self.can_lead(partition, replica);
-                let change = PartitionChange::new(partition, topic.id, index, &acceptable)
+                let change = PartitionChange::new(partition, self.rules_of(topic), index, &acceptable)
                     .election(Election::Preferred)
                     .build(&|replica| self.state.image.cluster.default_directory(replica));
                 records.extend(change.map(Into::into));

@@ -153,14 +153,14 @@ impl Controller {
             ControlState::Fenced | ControlState::ShutdownNow => self.fence(broker, records),
             ControlState::Unfenced => {
                 records.push(change(broker, |record| record.fenced = -1));
-                let movement = Movement { goes: None, comes: Some(broker.id) };
+                let movement = Movement::Comes(broker.id);
                 self.leader_and_isr_updates(&self.led_by(NodeId::NONE), movement, records);
             }
             ControlState::ControlledShutdown => {
                 if !broker.in_controlled_shutdown {
                     records.push(change(broker, |record| record.in_controlled_shutdown = 1));
                 }
-                let movement = Movement { goes: Some(broker.id), comes: None };
+                let movement = Movement::Goes(broker.id);
                 self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
             }
         }
@@ -168,7 +168,7 @@ impl Controller {
 
     /// Takes a broker out of leaderships and ISRs, and fences it.
     pub(crate) fn fence(&self, broker: &BrokerRegistration, records: &mut Vec<MetadataRecord>) {
-        let movement = Movement { goes: Some(broker.id), comes: None };
+        let movement = Movement::Goes(broker.id);
         self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
         if !broker.fenced {
             records.push(change(broker, |record| record.fenced = 1));
@@ -192,7 +192,7 @@ impl Controller {
             let directory = partition.and_then(|partition| partition.directory(broker.id));
             directory.is_some_and(|directory| gone.contains(&directory))
         });
-        let movement = Movement { goes: Some(broker.id), comes: None };
+        let movement = Movement::Goes(broker.id);
         self.leader_and_isr_updates(&places, movement, records);
         let online: Vec<Uuid> =
             broker.directories.iter().copied().filter(|directory| !gone.contains(directory)).collect();

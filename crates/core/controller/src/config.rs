@@ -37,7 +37,7 @@ impl ControllerConfig {
         }
     }
 
-    fn number(&self, key: &str, fallback: i64) -> i64 {
+    pub(crate) fn number(&self, key: &str, fallback: i64) -> i64 {
         match self.node_value(key) {
             Value::Integer(number) => number,
             _ => fallback,

@@ -66,11 +66,15 @@ impl Controller {
 
     /// Whether a topic allows leaders that are not in sync (`unclean.leader.election.enable`).
     pub(crate) fn unclean_election_enabled(&self, topic: &str) -> bool {
-        let Some(row) = topic::definition("unclean.leader.election.enable") else { return false };
+        let value = self.topic_value(topic, "unclean.leader.election.enable");
+        value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+    }
+
+    /// The value of a key for a topic that exists.
+    pub(crate) fn topic_value(&self, topic: &str, key: &str) -> Option<String> {
         let empty = BTreeMap::new();
         let overrides = self.state.image.configs.of(&ConfigResource::topic(topic));
-        let (value, _) = self.topic_config(row, overrides.map_or(&empty, |overrides| overrides));
-        value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+        self.topic_config(topic::definition(key)?, overrides.map_or(&empty, |overrides| overrides)).0
     }
 
     /// Checks everything that is set on a topic.

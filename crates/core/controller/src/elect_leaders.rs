@@ -137,9 +137,10 @@ impl Controller {
             ElectionType::Unclean => (Election::Unclean, ErrorCode::EligibleLeadersNotAvailable),
         };
         let acceptable = |replica| self.can_lead(partition, replica);
-        let change = PartitionChange::new(partition, topic.id, PartitionIndex(index), &acceptable)
-            .election(election)
-            .build(&|replica| self.state.image.cluster.default_directory(replica));
+        let change =
+            PartitionChange::new(partition, self.rules_of(topic), PartitionIndex(index), &acceptable)
+                .election(election)
+                .build(&|replica| self.state.image.cluster.default_directory(replica));
         let record = change.ok_or_else(|| ApiError::with_default_message(in_vain))?;
         records.push(record.into());
         Ok(())

@@ -1,23 +1,51 @@
 //! Leaders and ISRs of many partitions after a broker came or went
 //! (`ReplicationControlManager.generateLeaderAndIsrUpdates`).
 
-use headwater_base::{NodeId, PartitionIndex, Uuid};
-use headwater_metadata::Partition;
+use headwater_base::{NodeId, PartitionIndex, PlantedBug, Uuid};
+use headwater_metadata::{Partition, TopicImage};
 use headwater_protocol::metadata::MetadataRecord;
 
-use crate::partition_change::{Election, PartitionChange};
+use crate::partition_change::{Election, PartitionChange, TopicRules};
 use crate::state::Controller;
 
-/// Who comes and who goes, beside what the registrations say.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Movement {
-    /// Leaves every ISR and leads nothing.
-    pub(crate) goes: Option<NodeId>,
-    /// Can lead, although its registration is still fenced.
-    pub(crate) comes: Option<NodeId>,
+/// What happens to a broker, beside what its registration says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Movement {
+    /// It can lead, although its registration is still fenced.
+    Comes(NodeId),
+    /// It leaves every ISR and leads nothing.
+    Goes(NodeId),
+    /// It goes, and may have lost records: it is not eligible either.
+    Crashed(NodeId),
 }
 
 impl Controller {
+    /// What the configuration of a topic means for changes of its partitions.
+    pub(crate) fn rules_of(&self, topic: &TopicImage) -> TopicRules {
+        let unclean =
+            self.unclean_election_enabled(&topic.name) || self.planted == PlantedBug::ElectsOutOfSync;
+        TopicRules {
+            topic_id: topic.id,
+            election: if unclean { Election::Unclean } else { Election::Online },
+            min_isr: self.has_eligible_leaders().then(|| self.min_isr(topic)),
+            planted: self.planted,
+        }
+    }
+
+    /// The given partitions (sorted by topic), each with the rules of its topic.
+    pub(crate) fn with_rules<'a>(
+        &'a self,
+        places: &'a [(Uuid, PartitionIndex)],
+    ) -> impl Iterator<Item = (TopicRules, PartitionIndex, &'a Partition)> {
+        places.chunk_by(|one, next| one.0 == next.0).flat_map(|of_topic| {
+            let topic = self.state.image.topics.by_id(of_topic[0].0).expect("indexes name existing topics");
+            let rules = self.rules_of(topic);
+            of_topic.iter().map(move |(_, index)| {
+                (rules, *index, &**topic.partition(*index).expect("indexes name existing partitions"))
+            })
+        })
+    }
+
     /// Appends the changes of the given partitions (sorted by topic) to `records`.
     pub(crate) fn leader_and_isr_updates(
         &self,
@@ -25,27 +53,21 @@ impl Controller {
         movement: Movement,
         records: &mut Vec<MetadataRecord>,
     ) {
-        let mut topic_before = None;
-        let mut election = Election::Online;
-        for (topic_id, index) in places {
-            let topic = self.state.image.topics.by_id(*topic_id).expect("indexes name existing topics");
-            let partition = topic.partition(*index).expect("indexes name existing partitions");
-            if topic_before != Some(*topic_id) {
-                topic_before = Some(*topic_id);
-                election = if self.unclean_election_enabled(&topic.name) {
-                    Election::Unclean
-                } else {
-                    Election::Online
-                };
-            }
+        let (comes, goes, crashed) = match movement {
+            Movement::Comes(broker) => (Some(broker), None, None),
+            Movement::Goes(broker) => (None, Some(broker), None),
+            Movement::Crashed(broker) => (None, Some(broker), Some(broker)),
+        };
+        for (rules, index, partition) in self.with_rules(places) {
             let acceptable = |broker: NodeId| {
-                let alive = Some(broker) != movement.goes
-                    && (Some(broker) == movement.comes || self.state.image.cluster.is_active(broker));
+                let alive = Some(broker) != goes
+                    && (Some(broker) == comes || self.state.image.cluster.is_active(broker));
                 alive && self.has_directory_online(partition, broker)
             };
-            let isr = partition.isr.iter().copied().filter(|member| Some(*member) != movement.goes);
-            let change = PartitionChange::new(partition, *topic_id, *index, &acceptable)
-                .election(election)
+            let isr = partition.isr.iter().copied().filter(|member| Some(*member) != goes);
+            let change = PartitionChange::new(partition, rules, index, &acceptable)
+                .election(rules.election)
+                .crashed(crashed)
                 .target_isr(isr.collect());
             let record = change.build(&|broker| self.state.image.cluster.default_directory(broker));
             records.extend(record.map(MetadataRecord::from));

@@ -10,9 +10,12 @@ use headwater_protocol::metadata::MetadataRecord;
 /// The level of the quorum's protocol (KIP-853). It lives in control records of the log, not in the image.
 pub const KRAFT_VERSION: &str = "kraft.version";
 
+/// Whether partitions have eligible leader replicas (KIP-966).
+pub const ELIGIBLE_LEADER_REPLICAS: &str = "eligible.leader.replicas.version";
+
 /// Every feature that Kafka 4.3 knows, with the levels that are implemented here.
 pub const SUPPORTED: &[(&str, VersionRange)] = &[
-    ("eligible.leader.replicas.version", VersionRange { min: 0, max: 0 }),
+    (ELIGIBLE_LEADER_REPLICAS, VersionRange { min: 0, max: 1 }),
     ("group.version", VersionRange { min: 0, max: 1 }),
     (KRAFT_VERSION, VersionRange { min: 0, max: 1 }),
     (
@@ -40,6 +43,19 @@ pub fn supported(name: &str) -> VersionRange {
 #[must_use]
 pub fn is_known(name: &str) -> bool {
     SUPPORTED.iter().any(|(feature, _)| *feature == name)
+}
+
+/// Whether the level of a feature goes with that of `metadata.version` (`Feature.validateVersion`).
+///
+/// # Errors
+/// Kafka's message.
+pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Result<(), String> {
+    if name == ELIGIBLE_LEADER_REPLICAS && level > 0 && !version.has_eligible_leader_replicas() {
+        return Err(format!(
+            "{name} could not be set to {level} because it depends on metadata.version level 23"
+        ));
+    }
+    Ok(())
 }
 
 /// A finalized level that this version does not implement.
@@ -107,6 +123,7 @@ mod tests {
     fn only_what_is_implemented_is_stated() {
         let names: Vec<_> = stated().map(|(name, range)| (name, range.min, range.max)).collect();
         let expected = [
+            ("eligible.leader.replicas.version", 0, 1),
             ("group.version", 0, 1),
             ("kraft.version", 0, 1),
             ("metadata.version", 22, 30),

@@ -111,6 +111,7 @@ impl Controller {
             let result = self.alter_resource(change, mode.direct).map(|altered| records.extend(altered));
             results.push((change.resource.clone(), result));
         }
+        records.extend(self.eligibility_cleared(&records));
         altered(records, results, mode.validate_only)
     }
 
@@ -134,6 +135,7 @@ impl Controller {
             altered.insert(key.clone(), after);
         }
         let named = altered.iter().map(|(key, value)| (key, value.as_ref()));
+        self.check_min_isr(resource, named.clone())?;
         self.check_cordons(resource, named, direct)?;
         self.check_resource(resource, &all, altered.values().flatten())?;
         Ok(records(resource, altered))

@@ -39,6 +39,7 @@ mod delete_topics;
 mod effective_config;
 pub mod elect_leaders;
 mod election;
+mod eligible_leaders;
 mod error;
 pub mod features;
 mod fence_broker;

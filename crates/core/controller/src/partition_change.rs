@@ -1,15 +1,25 @@
 //! The record that brings a partition from what it is to what it shall be: ISR, leader, reassignment, directories
 //! (`org.apache.kafka.controller.PartitionChangeBuilder`).
 //!
-//! Eligible leader replicas (KIP-966) are at level 0: a partition has none, and any that a record left behind are
-//! cleared by the next change, as the reference does at that level.
+//! The leader is the first of these that is alive:
+//!
+//! | who | when | may lose records |
+//! |---|---|---|
+//! | a member of the ISR | | no |
+//! | an eligible leader replica (`eligible_leaders.rs`) | the ISR is empty | no |
+//! | the last known leader | nobody is in the ISR or eligible | yes |
+//! | any replica | [`Election::Unclean`] | yes |
+//!
+//! Differs from Kafka: a replica that a reassignment takes away is not eligible. It deletes its log, and could come back without one.
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, PartitionIndex, Uuid};
+use headwater_base::{NodeId, PartitionIndex, PlantedBug, Uuid};
 use headwater_metadata::partition::NO_LEADER_CHANGE;
 use headwater_metadata::{LeaderRecoveryState, Partition};
 use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;
+
+use crate::java_hash_map;
 
 /// How far an election may go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,15 +32,29 @@ pub(crate) enum Election {
     Unclean,
 }
 
+/// What holds for all partitions of a topic.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TopicRules {
+    pub(crate) topic_id: Uuid,
+    /// How far `unclean.leader.election.enable` lets an election go.
+    pub(crate) election: Election,
+    /// With fewer in the ISR nothing is committed. `None` where the cluster has no eligible leader replicas.
+    pub(crate) min_isr: Option<usize>,
+    pub(crate) planted: PlantedBug,
+}
+
 /// A change in the making. Fields that are not touched keep what the partition has.
 pub(crate) struct PartitionChange<'a> {
     partition: &'a Partition,
-    topic_id: Uuid,
+    rules: TopicRules,
     index: PartitionIndex,
     /// Who can lead: alive, with the replica's directory online.
     acceptable: &'a dyn Fn(NodeId) -> bool,
     election: Election,
+    /// A broker that may have lost records.
+    crashed: Option<NodeId>,
     target_isr: Vec<NodeId>,
+    target_eligible: Vec<NodeId>,
     target_replicas: Vec<NodeId>,
     target_removing: Vec<NodeId>,
     target_adding: Vec<NodeId>,
@@ -45,18 +69,20 @@ fn ids(nodes: &[NodeId]) -> Vec<i32> {
 impl<'a> PartitionChange<'a> {
     pub(crate) fn new(
         partition: &'a Partition,
-        topic_id: Uuid,
+        rules: TopicRules,
         index: PartitionIndex,
         acceptable: &'a dyn Fn(NodeId) -> bool,
     ) -> Self {
         let directories = partition.replicas.iter().copied().zip(partition.directories.iter().copied());
         Self {
             partition,
-            topic_id,
+            rules,
             index,
             acceptable,
             election: Election::Online,
+            crashed: None,
             target_isr: partition.isr.to_vec(),
+            target_eligible: Vec::new(),
             target_replicas: partition.replicas.to_vec(),
             target_removing: partition.removing_replicas.to_vec(),
             target_adding: partition.adding_replicas.to_vec(),
@@ -67,6 +93,11 @@ impl<'a> PartitionChange<'a> {
 
     pub(crate) fn election(mut self, election: Election) -> Self {
         self.election = election;
+        self
+    }
+
+    pub(crate) fn crashed(mut self, broker: Option<NodeId>) -> Self {
+        self.crashed = broker;
         self
     }
 
@@ -101,7 +132,30 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn can_lead(&self, replica: NodeId) -> bool {
-        self.target_isr.contains(&replica) && (self.acceptable)(replica)
+        let complete = if self.target_isr.is_empty() { &self.target_eligible } else { &self.target_isr };
+        complete.contains(&replica) && (self.acceptable)(replica)
+    }
+
+    /// Who has all committed records outside of the target ISR.
+    fn eligible(&self) -> Vec<NodeId> {
+        let TopicRules { min_isr: Some(min_isr), planted, .. } = self.rules else { return Vec::new() };
+        if self.target_isr.len() >= min_isr && planted != PlantedBug::EligibleWhileCommitting {
+            return Vec::new();
+        }
+        let keeps_log = |replica: &NodeId| {
+            Some(*replica) != self.crashed
+                && (self.target_replicas.contains(replica) || planted == PlantedBug::EligibleWithoutLog)
+        };
+        let before = self.partition.eligible_leader_replicas.iter().chain(&self.partition.isr).copied();
+        let eligible = before.filter(|replica| !self.target_isr.contains(replica)).filter(keeps_log);
+        java_hash_map::order_by_hash(eligible.collect(), 16, |replica| replica.0.unsigned_abs())
+    }
+
+    /// Who led last, if nobody is known to have all committed records.
+    fn last_known_leader(&self) -> Option<NodeId> {
+        let [last] = *self.partition.last_known_elr else { return None };
+        let is_last_resort = self.target_isr.is_empty() && self.target_eligible.is_empty();
+        (self.rules.min_isr.is_some() && is_last_resort).then_some(last)
     }
 
     /// The leader, and whether the election was unclean.
@@ -116,6 +170,9 @@ impl<'a> PartitionChange<'a> {
         }
         if let Some(replica) = self.target_replicas.iter().find(|replica| self.can_lead(**replica)) {
             return (*replica, false);
+        }
+        if let Some(last) = self.last_known_leader().filter(|last| (self.acceptable)(*last)) {
+            return (last, true);
         }
         if self.election == Election::Unclean
             && let Some(replica) = self.target_replicas.iter().find(|replica| (self.acceptable)(**replica))
@@ -151,43 +208,67 @@ impl<'a> PartitionChange<'a> {
         default_directory: &dyn Fn(NodeId) -> Uuid,
     ) -> Option<PartitionChangeRecord> {
         let mut record = PartitionChangeRecord {
-            topic_id: self.topic_id,
+            topic_id: self.rules.topic_id,
             partition_id: self.index.0,
             ..PartitionChangeRecord::default()
         };
         self.complete_reassignment();
-        let (leader, unclean) = self.elect();
-        if leader != self.partition.leader {
-            record.leader = leader.0;
-            if unclean {
-                record.isr = Some(vec![leader.0]);
-                if self.partition.leader_recovery_state != LeaderRecoveryState::Recovering {
-                    record.leader_recovery_state = LeaderRecoveryState::Recovering.code();
-                }
-            }
-        }
+        self.target_eligible = self.eligible();
+        self.set_leader(&mut record);
         // Replicas that go must not be asked for by the old epoch's leader any more.
         let loses = self.partition.replicas.iter().any(|replica| !self.target_replicas.contains(replica));
         if record.leader == NO_LEADER_CHANGE && loses {
             record.leader = self.partition.leader.0;
         }
-        if !self.partition.eligible_leader_replicas.is_empty() {
-            record.eligible_leader_replicas = Some(Vec::new());
+        if *self.target_eligible != *self.partition.eligible_leader_replicas {
+            record.eligible_leader_replicas = Some(ids(&self.target_eligible));
         }
-        // The last member of an ISR stays in it: nobody else has the records.
-        if record.isr.is_none() && !self.target_isr.is_empty() && *self.target_isr != *self.partition.isr {
+        // Without eligible replicas the last member of an ISR stays in it: nobody else has the records.
+        let keeps_last = self.target_isr.is_empty() && self.rules.min_isr.is_none();
+        if record.isr.is_none() && !keeps_last && *self.target_isr != *self.partition.isr {
             record.isr = Some(ids(&self.target_isr));
+        }
+        if self.rules.min_isr.is_some() {
+            self.set_last_known_leader(&mut record);
         }
         self.set_assignment(&mut record, default_directory);
         if self.target_recovery != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.target_recovery.code();
         }
         let nothing = PartitionChangeRecord {
-            topic_id: self.topic_id,
+            topic_id: self.rules.topic_id,
             partition_id: self.index.0,
             ..PartitionChangeRecord::default()
         };
         (record != nothing).then_some(record)
+    }
+
+    fn set_leader(&mut self, record: &mut PartitionChangeRecord) {
+        let (leader, unclean) = self.elect();
+        if leader == self.partition.leader {
+            return;
+        }
+        record.leader = leader.0;
+        if unclean {
+            record.isr = Some(vec![leader.0]);
+            self.target_eligible.clear();
+            if self.partition.leader_recovery_state != LeaderRecoveryState::Recovering {
+                record.leader_recovery_state = LeaderRecoveryState::Recovering.code();
+            }
+        } else if self.target_eligible.contains(&leader) {
+            self.target_isr = vec![leader];
+            self.target_eligible.retain(|replica| *replica != leader);
+        }
+    }
+
+    /// The last leader is remembered for as long as there is none.
+    fn set_last_known_leader(&self, record: &mut PartitionChangeRecord) {
+        let is_known = !self.partition.last_known_elr.is_empty();
+        if record.leader == NodeId::NONE.0 && !is_known {
+            record.last_known_elr = Some(vec![self.partition.leader.0]);
+        } else if record.leader >= 0 && is_known {
+            record.last_known_elr = Some(Vec::new());
+        }
     }
 
     fn set_assignment(&self, record: &mut PartitionChangeRecord, default_directory: &dyn Fn(NodeId) -> Uuid) {
@@ -245,7 +326,13 @@ mod tests {
 
     fn build(case: &Case<'_>) -> Option<PartitionChangeRecord> {
         let acceptable = |node: NodeId| case.alive.contains(&node.0);
-        PartitionChange::new(&case.partition, Uuid(7), PartitionIndex(3), &acceptable)
+        let rules = TopicRules {
+            topic_id: Uuid(7),
+            election: case.election,
+            min_isr: None,
+            planted: PlantedBug::Nothing,
+        };
+        PartitionChange::new(&case.partition, rules, PartitionIndex(3), &acceptable)
             .election(case.election)
             .target_isr(nodes(case.isr).into_vec())
             .build(&|_| Uuid(1))

@@ -3,13 +3,14 @@
 //! A new incarnation is registered fenced, under a new epoch: the offset at which its records begin. Before that, in
 //! the same decision, the old incarnation leaves every ISR that has another member, and every leadership. So each start
 //! of a process leads to a new leader epoch wherever the broker led, whether it had been fenced or not.
+//! It stays an eligible leader replica only if it names the epoch of the old incarnation, as it does after a clean stop.
 //!
 //! Differs from Kafka: the broker of this very process need not wait for the session of its dead incarnation (see
 //! [`Controller::begin_sessions`]); nor must one that was allowed to shut down.
 
 use std::collections::BTreeSet;
 
-use headwater_base::{ErrorCode, NodeId, Uuid};
+use headwater_base::{ErrorCode, NodeId, PlantedBug, Uuid};
 use headwater_metadata::{MetadataVersion, directory};
 use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
 use headwater_protocol::messages::broker_registration_response::BrokerRegistrationResponse;
@@ -112,13 +113,22 @@ impl Controller {
             record.broker_epoch = existing.epoch;
         } else {
             record.broker_epoch = context.next_offset.0;
-            // With eligible leader replicas at level 0 a clean stop and a crash are treated alike.
-            let movement = Movement { goes: Some(broker), comes: None };
-            self.leader_and_isr_updates(&self.in_sync_on(broker), movement, &mut records);
+            let was_clean = existing.is_some_and(|existing| existing.epoch == request.previous_broker_epoch);
+            self.end_incarnation(broker, was_clean, &mut records);
         }
         let epoch = record.broker_epoch;
         records.push(record.into());
         Ok((records, epoch))
+    }
+
+    /// Without eligible leader replicas a clean stop and a crash are treated alike.
+    fn end_incarnation(&self, broker: NodeId, was_clean: bool, records: &mut Vec<MetadataRecord>) {
+        if was_clean || !self.has_eligible_leaders() || self.planted == PlantedBug::EligibleAfterCrash {
+            return self.leader_and_isr_updates(&self.in_sync_on(broker), Movement::Goes(broker), records);
+        }
+        for places in [self.in_sync_on(broker), self.eligible_on(broker)] {
+            self.leader_and_isr_updates(&places, Movement::Crashed(broker), records);
+        }
     }
 
     fn check_directories(&self, request: &BrokerRegistrationRequest) -> Result<(), ApiError> {

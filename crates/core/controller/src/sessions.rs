@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, Offset};
+use headwater_base::{NodeId, Offset, PlantedBug};
 use headwater_quota::TokenBucket;
 
 use crate::mutation_quota::MutationQuotas;
@@ -121,7 +121,8 @@ impl crate::Controller {
         let own = self.config.is_broker.then_some(self.config.node_id);
         for broker in self.state.image.cluster.brokers() {
             self.sessions.registered(broker.id);
-            if !broker.fenced && Some(broker.id) != own {
+            if !broker.fenced && Some(broker.id) != own && self.planted != PlantedBug::FailoverWithoutSessions
+            {
                 self.sessions.heard(broker.id, broker.epoch, now_ms);
             }
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_base::{NodeId, Offset, PartitionIndex, Uuid};
+use headwater_base::{NodeId, Offset, PartitionIndex, PlantedBug, Uuid};
 use headwater_metadata::{Image, MetadataVersion, Partition};
 use imbl::{OrdMap, OrdSet};
 
@@ -21,6 +21,9 @@ pub struct Controller {
     pub(crate) before_transaction: Option<(Offset, Box<State>)>,
     pub(crate) sessions: Sessions,
     pub(crate) mutations: MutationQuotas,
+    /// Who votes in the quorum.
+    pub(crate) voters: Vec<NodeId>,
+    pub(crate) planted: PlantedBug,
 }
 
 /// A partition's place in an index: broker, topic, index.
@@ -33,6 +36,8 @@ pub(crate) struct State {
     pub(crate) image: Image,
     /// Every member of every ISR.
     pub(crate) in_sync: OrdSet<Place>,
+    /// Every eligible leader replica.
+    pub(crate) eligible: OrdSet<Place>,
     /// Every partition under its leader; under [`NodeId::NONE`] those without one.
     pub(crate) led: OrdSet<Place>,
     /// Every partition whose reassignment is not complete: topic, index.
@@ -67,27 +72,23 @@ impl State {
         before: Option<&Partition>,
         after: Option<&Partition>,
     ) {
-        let same_isr = before.map(|before| &before.isr) == after.map(|after| &after.isr);
-        if !same_isr {
-            for member in before.iter().flat_map(|before| before.isr.iter()) {
-                self.in_sync.remove(&(*member, topic, index));
+        let update = |places: &mut OrdSet<Place>, members: fn(&Partition) -> &[NodeId]| {
+            let (before, after) =
+                (before.map(members).unwrap_or_default(), after.map(members).unwrap_or_default());
+            for member in before.iter().filter(|member| !after.contains(member)) {
+                places.remove(&(*member, topic, index));
             }
-            for member in after.iter().flat_map(|after| after.isr.iter()) {
-                self.in_sync.insert((*member, topic, index));
+            for member in after.iter().filter(|member| !before.contains(member)) {
+                places.insert((*member, topic, index));
             }
-        }
+        };
+        update(&mut self.in_sync, |partition| &partition.isr);
+        update(&mut self.eligible, |partition| &partition.eligible_leader_replicas);
+        update(&mut self.led, |partition| std::slice::from_ref(&partition.leader));
         match after.is_some_and(Partition::is_reassigning) {
             true => self.reassigning.insert((topic, index)),
             false => self.reassigning.remove(&(topic, index)),
         };
-        if before.map(|before| before.leader) != after.map(|after| after.leader) {
-            if let Some(before) = before {
-                self.led.remove(&(before.leader, topic, index));
-            }
-            if let Some(after) = after {
-                self.led.insert((after.leader, topic, index));
-            }
-        }
     }
 
     /// The topics with partitions whose reassignment is not complete.
@@ -132,7 +133,15 @@ impl Controller {
     #[must_use]
     pub fn from_image(config: ControllerConfig, image: Image) -> Self {
         let (sessions, mutations) = (Sessions::default(), MutationQuotas::default());
-        Self { config, state: State::of(image), before_transaction: None, sessions, mutations }
+        Self {
+            config,
+            state: State::of(image),
+            before_transaction: None,
+            sessions,
+            mutations,
+            voters: Vec::new(),
+            planted: PlantedBug::Nothing,
+        }
     }
 
     /// What the applied records add up to, uncommitted ones included.
@@ -152,6 +161,16 @@ impl Controller {
         self.config.kraft_version = level;
     }
 
+    /// The voters of the quorum have changed.
+    pub fn set_voters(&mut self, voters: Vec<NodeId>) {
+        self.voters = voters;
+    }
+
+    /// Makes a mistake on purpose, for a simulation to find.
+    pub fn plant(&mut self, bug: PlantedBug) {
+        self.planted = bug;
+    }
+
     /// The level of `metadata.version`. Decisions other than activation come after its record.
     pub(crate) fn metadata_version(&self) -> MetadataVersion {
         self.state.image.features.metadata_version().unwrap_or(MetadataVersion::OLDEST)
@@ -160,6 +179,11 @@ impl Controller {
     /// Partitions in whose ISR a broker is, by topic.
     pub(crate) fn in_sync_on(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
         self.state.in_sync.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
+    }
+
+    /// Partitions of which a broker is an eligible leader replica, by topic.
+    pub(crate) fn eligible_on(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
+        self.state.eligible.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
     }
 
     /// Partitions that a broker leads; those without leader under [`NodeId::NONE`].

@@ -1,7 +1,8 @@
 //! UpdateFeatures, key 57 (KIP-584, KIP-778; `FeatureControlManager`, `KafkaRaftClient.upgradeKRaftVersion`).
 //!
 //! All features of a request change or none. A level must be supported by this controller, by all registered brokers and
-//! by all other controllers. `metadata.version` goes down only over levels at which no record changed. `kraft.version` is
+//! by all other controllers, so every voter must have registered.
+//! `metadata.version` goes down only over levels at which no record changed. `kraft.version` is
 //! the quorum's own: the decision tells the driver to raise it, and a record that says nothing gives the answer an offset
 //! to wait for.
 
@@ -19,7 +20,7 @@ use headwater_protocol::metadata::no_op_record::NoOpRecord;
 
 use crate::decide::Decision;
 use crate::error::ApiError;
-use crate::features::{self, KRAFT_VERSION};
+use crate::features::{self, ELIGIBLE_LEADER_REPLICAS, KRAFT_VERSION};
 use crate::java_hash_map;
 use crate::state::Controller;
 
@@ -95,8 +96,14 @@ impl Controller {
             }
         }
         let mut updated = Updated::default();
+        let metadata_version = updates
+            .get(MetadataVersion::FEATURE)
+            .map_or(self.metadata_version(), |update| MetadataVersion(update.max_version_level));
+        if updates.get(ELIGIBLE_LEADER_REPLICAS).is_some_and(|update| update.max_version_level > 0) {
+            updated.records = self.min_isr_unified();
+        }
         for name in java_hash_map::order(names) {
-            if let Err(error) = self.update_feature(updates[name], &mut updated) {
+            if let Err(error) = self.update_feature(updates[name], metadata_version, &mut updated) {
                 let message = error.message.unwrap_or_else(|| "null".to_owned());
                 return Decision::answer(UpdateFeaturesResponse {
                     throttle_time_ms: 0,
@@ -128,7 +135,13 @@ impl Controller {
         decision
     }
 
-    fn update_feature(&self, update: &FeatureUpdateKey, updated: &mut Updated) -> Result<(), ApiError> {
+    /// `metadata_version` is the one that holds after the request.
+    fn update_feature(
+        &self,
+        update: &FeatureUpdateKey,
+        metadata_version: MetadataVersion,
+        updated: &mut Updated,
+    ) -> Result<(), ApiError> {
         let (name, level) = (update.feature.as_str(), update.max_version_level);
         let upgrade_type = UpgradeType::from_code(update.upgrade_type);
         if upgrade_type == UpgradeType::Unknown {
@@ -163,7 +176,10 @@ impl Controller {
             KRAFT_VERSION => {
                 return Err(invalid(name, level, "Can't downgrade the version of this feature."));
             }
-            _ if features::is_known(name) => {}
+            _ if features::is_known(name) => {
+                features::check_dependency(name, level, metadata_version)
+                    .map_err(|why| invalid(name, level, &why))?;
+            }
             _ => return Err(invalid(name, level, &format!("Feature {name} not found."))),
         }
         updated.records.push(FeatureLevelRecord { name: name.to_owned(), feature_level: level }.into());
@@ -184,6 +200,11 @@ impl Controller {
         here.chain(brokers)
             .chain(controllers)
             .find_map(|(who, range)| reason_not_supported(level, &who, range))
+            .or_else(|| {
+                let unknown =
+                    self.voters.iter().find(|id| **id != own && cluster.controller(**id).is_none())?;
+                Some(format!("controller {unknown} has not registered, and may not support this feature"))
+            })
     }
 
     fn check_metadata_version(&self, level: i16, upgrade_type: UpgradeType) -> Result<(), ApiError> {

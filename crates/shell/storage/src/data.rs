@@ -130,6 +130,8 @@ impl RecoveryHints {
 struct Directory {
     shared: Arc<LogDirectory>,
     clean: bool,
+    /// The epoch of the broker that has stopped it in order.
+    broker_epoch: Option<i64>,
     power_lost: bool,
     own: bool,
     recovery_points: OffsetsByPartition,
@@ -252,6 +254,14 @@ impl DataDirectories {
         self.directories.iter().filter(|directory| !directory.clean).map(|directory| &directory.shared)
     }
 
+    /// The epoch of the broker that has stopped all directories in order: none of its records are lost (KIP-966).
+    #[must_use]
+    pub fn previous_broker_epoch(&self) -> Option<i64> {
+        let epoch = self.directories.first()?.broker_epoch?;
+        let agrees = |it: &Directory| it.broker_epoch == Some(epoch) && it.shared.failure().is_none();
+        (self.unreadable.is_empty() && self.directories.iter().all(agrees)).then_some(epoch)
+    }
+
     /// Ids of the directories that went offline since the start.
     #[must_use]
     pub fn offline(&self) -> Vec<Uuid> {
@@ -370,7 +380,8 @@ impl Directory {
         config: &NodeConfig,
     ) -> Result<Self, DataError> {
         let failed = |source| DataError::Log(path.to_owned(), source);
-        let clean = dir::read_clean_shutdown(&*disk).map_err(failed)?.is_some();
+        let mark = dir::read_clean_shutdown(&*disk).map_err(failed)?;
+        let clean = mark.is_some();
         let since = boot::since(&*disk, runtime.boot_id().as_deref());
         if !clean && since == Since::Unknown {
             boot::renew_names(&*disk).map_err(|source| DataError::Io(path.to_owned(), source))?;
@@ -395,6 +406,7 @@ impl Directory {
         shared.checkpoints.found(&recovery_points, &log_starts, &high_watermarks, cleaner_offsets);
         Ok(Self {
             clean,
+            broker_epoch: mark.and_then(|mark| mark.broker_epoch),
             power_lost: !clean && since != Since::Running,
             own,
             recovery_points,

@@ -25,6 +25,24 @@ pub enum PlantedBug {
     StablePastOpen,
     /// A restart forgets which transactions were aborted.
     AbortedForgotten,
+    /// The controller elects a replica that is not in sync, although the topic does not allow it.
+    ElectsOutOfSync,
+    /// A broker stays an eligible leader replica after a crash.
+    EligibleAfterCrash,
+    /// Replicas are eligible although the ISR is large enough to commit without them.
+    EligibleWhileCommitting,
+    /// Replicas stay eligible when `min.insync.replicas` changes.
+    EligibleUnderOtherMinimum,
+    /// A replica that a reassignment has taken away is eligible.
+    EligibleWithoutLog,
+    /// The controller takes a broker into an ISR that has started anew since it caught up.
+    IsrOfOldIncarnation,
+    /// The controller takes an ISR that was asked for before the partition's last change.
+    IsrOfOldPartitionEpoch,
+    /// A new active controller has sessions only for the brokers that it hears.
+    FailoverWithoutSessions,
+    /// A new active controller does not abort the transaction that the old one has left in the metadata log.
+    MetadataTransactionLeftOpen,
     /// A leader commits records that its followers do not have.
     CommitsAlone,
     /// A follower fetches on before what came is on disk.

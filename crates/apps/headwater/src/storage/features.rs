@@ -1,6 +1,6 @@
 //! The feature levels with which a cluster begins (`Formatter.calculateEffectiveFeatureLevels`).
 
-use headwater_controller::features;
+use headwater_controller::features::{self, ELIGIBLE_LEADER_REPLICAS};
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 
@@ -24,6 +24,8 @@ pub struct Levels {
     pub group_version: i16,
     /// `transaction.version`, when it was named.
     pub transaction_version: Option<i16>,
+    /// `eligible.leader.replicas.version`: 0 unless told otherwise.
+    pub eligible_leader_replicas: i16,
 }
 
 impl Levels {
@@ -33,6 +35,7 @@ impl Levels {
         kraft_version: None,
         group_version: 1,
         transaction_version: None,
+        eligible_leader_replicas: 0,
     };
 
     /// From `--release-version` and `--feature`.
@@ -61,11 +64,18 @@ impl Levels {
                     match name {
                         GROUP_VERSION => levels.group_version = level,
                         TRANSACTION_VERSION => levels.transaction_version = Some(level),
+                        ELIGIBLE_LEADER_REPLICAS => levels.eligible_leader_replicas = level,
                         _ => {}
                     }
                 }
             }
         }
+        features::check_dependency(
+            ELIGIBLE_LEADER_REPLICAS,
+            levels.eligible_leader_replicas,
+            levels.metadata_version,
+        )
+        .map_err(Failure)?;
         Ok(levels)
     }
 
@@ -74,7 +84,11 @@ impl Levels {
     pub fn records(self) -> Vec<FeatureLevelRecord> {
         let default = if self.metadata_version.0 >= SECOND_PROTOCOL_SINCE { 2 } else { 0 };
         let transaction_version = self.transaction_version.unwrap_or(default);
-        let others = [(GROUP_VERSION, self.group_version), (TRANSACTION_VERSION, transaction_version)];
+        let others = [
+            (ELIGIBLE_LEADER_REPLICAS, self.eligible_leader_replicas),
+            (GROUP_VERSION, self.group_version),
+            (TRANSACTION_VERSION, transaction_version),
+        ];
         let others = others.into_iter().filter(|(_, level)| *level > 0);
         [(MetadataVersion::FEATURE, self.metadata_version.0)]
             .into_iter()
@@ -188,5 +202,8 @@ mod tests {
             "metadata.version=30 transaction.version=1"
         );
         assert_eq!(shown(&["metadata.version=23"]), "metadata.version=23 group.version=1");
+        let eligible = "eligible.leader.replicas.version=1";
+        assert!(shown(&[eligible]).contains(eligible));
+        assert!(parse(None, &[eligible, "metadata.version=22"]).is_err());
     }
 }

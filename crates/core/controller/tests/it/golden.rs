@@ -17,9 +17,8 @@ fn check(name: &str) {
     // Its voters stand in its file.
     config.kraft_version = 0;
     let mut world = World::new(config);
-    // Eligible leader replicas are on there, which sets this key for the cluster.
-    let cluster = BTreeMap::from([("min.insync.replicas".to_owned(), "1".to_owned())]);
-    world.activate(Bootstrap::new(MetadataVersion::LATEST, &BTreeMap::new(), &cluster));
+    let features = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
+    world.activate(Bootstrap::new(MetadataVersion::LATEST, &features, &BTreeMap::new()));
     world.start_broker(1);
     script::check(&folder.join(name), false, |command| {
         if let Some(decision) = administration::run(&mut world, command) {

@@ -2,6 +2,7 @@
 
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_controller::Controller;
+use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
 use headwater_metadata::loader::Batch;
 use headwater_metadata::{Delta, Image, LeaderRecoveryState, Loader, MetadataVersion, Provenance};
 use headwater_protocol::Writer;
@@ -9,14 +10,20 @@ use headwater_protocol::metadata::MetadataRecord;
 
 use crate::world::World;
 
-/// After every decision: leaders are active members of the ISR, or nobody; the ISR is never empty and lies in the
-/// replicas; every replica has a directory.
+/// After every decision: leaders are active members of the ISR, or nobody; the ISR and the eligible replicas are
+/// different ones of the replicas; only with the latter can an ISR be empty; every replica has a directory.
 pub fn invariants(controller: &Controller) {
     let image = controller.image();
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
             let what = format!("{}-{index}: {partition:?}", topic.name);
-            assert!(!partition.isr.is_empty(), "{what}");
+            assert!(
+                !partition.isr.is_empty() || image.features.level(ELIGIBLE_LEADER_REPLICAS) > 0,
+                "{what}"
+            );
+            for eligible in &partition.eligible_leader_replicas {
+                assert!(partition.replicas.contains(eligible) && !partition.isr.contains(eligible), "{what}");
+            }
             assert!(partition.isr.iter().all(|member| partition.replicas.contains(member)), "{what}");
             assert_eq!(partition.replicas.len(), partition.directories.len(), "{what}");
             if partition.leader != NodeId::NONE {
@@ -24,7 +31,7 @@ pub fn invariants(controller: &Controller) {
                 assert!(image.cluster.is_active(partition.leader), "{what}");
             }
             if partition.leader_recovery_state == LeaderRecoveryState::Recovering {
-                assert_eq!(partition.isr.len(), 1, "{what}");
+                assert!(partition.isr.len() <= 1, "{what}");
             }
         }
     }

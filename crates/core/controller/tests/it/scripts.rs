@@ -25,7 +25,6 @@ use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerReq
 use headwater_protocol::metadata::begin_transaction_record::BeginTransactionRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
-use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;
 
 use crate::requests::{flag, number, value};
 use crate::world::{World, config, directory, registration};
@@ -60,8 +59,10 @@ fn run(world: &mut World, command: &[Vec<String>]) -> Vec<String> {
             }
             Vec::new()
         }
-        "eligible" => {
-            eligible(world, words);
+        "voters" => {
+            world
+                .controller
+                .set_voters(words[1..].iter().map(|id| headwater_base::NodeId(number(id))).collect());
             Vec::new()
         }
         "open-transaction" => {
@@ -78,25 +79,6 @@ fn run(world: &mut World, command: &[Vec<String>]) -> Vec<String> {
             lines
         }
     }
-}
-
-/// What a controller with eligible leader replicas leaves of a partition whose brokers are gone.
-fn eligible(world: &mut World, words: &[String]) {
-    let ids = |key: &str| -> Vec<i32> {
-        value(words, key).unwrap_or_default().split(',').filter(|id| !id.is_empty()).map(number).collect()
-    };
-    world.append(
-        PartitionChangeRecord {
-            topic_id: world.ids[&words[1]],
-            partition_id: number(&words[2]),
-            leader: -1,
-            isr: Some(ids("isr")),
-            eligible_leader_replicas: Some(ids("elr")),
-            last_known_elr: Some(ids("last")),
-            ..PartitionChangeRecord::default()
-        }
-        .into(),
-    );
 }
 
 fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
@@ -144,6 +126,7 @@ fn registration_of(
     let numbers: Vec<i32> =
         value(words, "dirs").unwrap_or_default().split(',').filter(|n| !n.is_empty()).map(number).collect();
     let mut request = registration(number(&words[1]), incarnation, &numbers);
+    request.previous_broker_epoch = value(words, "previous").map_or(-1, number);
     request.rack = value(words, "rack").map(str::to_owned);
     request.is_migrating_zk_broker = flag(words, "zk");
     if let Some(cluster) = value(words, "cluster") {
@@ -173,16 +156,7 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
     let words = &command[0];
     let code = |code: i16| requests::error(code, &None);
     match words[0].as_str() {
-        "activate" => {
-            let pairs = words[1..].iter().filter_map(|word| word.split_once('='));
-            let configs: BTreeMap<String, String> =
-                pairs.map(|(k, v)| (k.to_owned(), v.to_owned())).collect();
-            let configs = configs.into_iter().filter(|(key, _)| key != "level").collect();
-            let level =
-                value(words, "level").map_or(MetadataVersion::LATEST, |level| MetadataVersion(number(level)));
-            let activated = world.activate(Bootstrap::new(level, &BTreeMap::new(), &configs));
-            activated.map(|text| vec![format!("log: {text}")])
-        }
+        "activate" => world.activate(bootstrap(words)).map(|text| vec![format!("log: {text}")]),
         "lower" => {
             let waivers = Waivers { lower_features: words[1..].to_vec() };
             world.run(LowerFeatures(waivers)).map(|lowered| {
@@ -254,6 +228,21 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
         }
         other => panic!("no command {other:?}"),
     }
+}
+
+/// `[level=N] [FEATURE.version=N]… [KEY=VALUE]…`
+fn bootstrap(words: &[String]) -> Bootstrap {
+    let (mut level, mut features, mut configs) = (MetadataVersion::LATEST, BTreeMap::new(), BTreeMap::new());
+    for (key, value) in words[1..].iter().filter_map(|word| word.split_once('=')) {
+        if key == "level" {
+            level = MetadataVersion(number(value));
+        } else if key.ends_with(".version") {
+            features.insert(key.to_owned(), number(value));
+        } else {
+            configs.insert(key.to_owned(), value.to_owned());
+        }
+    }
+    Bootstrap::new(level, &features, &configs)
 }
 
 /// `add USER MECHANISM [iterations=N]` and `delete USER MECHANISM`.
@@ -450,4 +439,9 @@ fn cordons() {
 #[test]
 fn features_that_are_lowered() {
     check("lower_features.txt");
+}
+
+#[test]
+fn eligible_leader_replicas() {
+    check("eligible_leaders.txt");
 }

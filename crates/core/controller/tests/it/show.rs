@@ -80,6 +80,7 @@ impl Names {
             ),
             R::RemoveAccessControlEntry(_) => "RemoveAccessControlEntry".to_owned(),
             R::BeginTransaction(r) => format!("BeginTransaction {:?}", r.name.as_deref().unwrap_or("")),
+            R::ClearElr(r) => format!("ClearElr {:?}", r.topic_name),
             R::EndTransaction(_) => "EndTransaction".to_owned(),
             R::AbortTransaction(r) => format!("AbortTransaction {:?}", r.reason.as_deref().unwrap_or("")),
             other => format!("{other:?}"),
@@ -108,6 +109,7 @@ impl Names {
             ("removing", &r.removing_replicas),
             ("adding", &r.adding_replicas),
             ("elr", &r.eligible_leader_replicas),
+            ("last-known", &r.last_known_elr),
         ];
         if r.leader != -2 {
             line += &format!(" leader={}", r.leader);

@@ -165,6 +165,6 @@ fn request(broker: &Broker, config: &NodeConfig, bound: &[Bound]) -> BrokerRegis
         rack: config.rack.clone(),
         is_migrating_zk_broker: false,
         log_dirs,
-        previous_broker_epoch: -1,
+        previous_broker_epoch: broker.data.previous_broker_epoch().unwrap_or(-1),
     }
 }

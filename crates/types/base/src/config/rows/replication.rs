@@ -33,7 +33,7 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Time between two checks for misplaced leaders."),
     boolean("unclean.leader.election.enable", is("false")).high().cluster_wide().used()
         .doc("Lets a replica outside the ISR lead when none inside is left; records may be lost."),
-    long("unclean.leader.election.interval.ms", is("300000")).at_least(1.0).internal()
+    long("unclean.leader.election.interval.ms", is("300000")).at_least(1.0).internal().used()
         .doc("Time between two checks for partitions without leader."),
     boolean("controlled.shutdown.enable", is("true")).used()
         .doc("Hands leadership over before a broker stops."),
