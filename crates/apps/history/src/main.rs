@@ -6,7 +6,9 @@ mod recorder;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
+use std::time::Duration;
 
+use headwater_client::config::properties;
 use headwater_history::{ANOMALIES, History, judge};
 
 use clients::Cluster;
@@ -17,8 +19,10 @@ headwater-history check FILE…                                   judges a histo
 headwater-history list                                          what it looks for
 headwater-history create BOOTSTRAP TOPIC PARTITIONS
 headwater-history write BOOTSTRAP TOPIC PARTITIONS FILE CLIENT ID   transactions of a transactional id, until it is killed or fenced
+headwater-history send BOOTSTRAP TOPIC PARTITIONS FILE CLIENT       records without transactions, until it is killed
 headwater-history read BOOTSTRAP TOPIC PARTITIONS FILE CLIENT       read_committed, until it is killed
-headwater-history finish BOOTSTRAP TOPIC PARTITIONS FILE CLIENT ID… what is there at the end, with the offsets of each id's group";
+headwater-history finish BOOTSTRAP TOPIC PARTITIONS FILE CLIENT ID… what is there at the end, with the offsets of each id's group
+Words KEY=VALUE at the end configure the client. With group.id a reader is a member; pause.ms lies between a producer's operations.";
 
 /// Anomalies of a kind that are shown.
 const SHOWN: usize = 5;
@@ -93,6 +97,10 @@ fn check(files: &[&str]) -> Result<(), String> {
 fn play(verb: &str, bootstrap: &str, topic: &str, partitions: &str, rest: &[&str]) -> Result<(), String> {
     let partitions = partitions.parse().map_err(|_| USAGE.to_owned())?;
     let (bootstrap, topic) = (bootstrap.to_owned(), topic.to_owned());
+    let (rest, pairs) = rest.split_at(rest.iter().take_while(|word| !word.contains('=')).count());
+    let mut given = properties(pairs.iter().filter_map(|pair| pair.split_once('=')));
+    let pause_ms = given.remove("pause.ms").map_or(Ok(0), |text| text.parse());
+    let pause = Duration::from_millis(pause_ms.map_err(|_| USAGE.to_owned())?);
     let recorder = match rest {
         [file, client, ..] => {
             let client = client.parse().map_err(|_| USAGE.to_owned())?;
@@ -103,10 +111,11 @@ fn play(verb: &str, bootstrap: &str, topic: &str, partitions: &str, rest: &[&str
     let ids: Vec<String> = rest.iter().skip(2).map(|&id| id.to_owned()).collect();
     let verb = verb.to_owned();
     headwater_client::run(|runtime| async move {
-        let cluster = Cluster { runtime, bootstrap, topic, partitions };
+        let cluster = Cluster { runtime, bootstrap, topic, partitions, given, pause };
         match (verb.as_str(), recorder, ids.as_slice()) {
             ("create", None, []) => cluster.create().await,
             ("write", Some(recorder), [id]) => clients::write::write(&cluster, recorder, id).await,
+            ("send", Some(recorder), []) => clients::send::send(&cluster, recorder).await,
             ("read", Some(recorder), []) => clients::read::read(&cluster, recorder).await,
             ("finish", Some(recorder), ids) => clients::read::finish(&cluster, recorder, ids).await,
             _ => Err(headwater_client::Error::new(headwater_client::ErrorKind::Config, USAGE)),

@@ -32,8 +32,9 @@ fn find(history: &History) -> Vec<String> {
     let mut commits: BTreeMap<(&String, &Partition), Vec<Committed>> = BTreeMap::new();
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome != Outcome::Failed) {
         if let Step::Commit { group, partition, offset } = step {
-            let (began_ms, ended_ms) = (operation.began_ms, operation.ended_ms);
-            let committed = Committed { began_ms, ended_ms, offset: *offset };
+            // One whose outcome nobody knows may count at any later time, or never.
+            let ended_ms = if operation.outcome == Outcome::Done { operation.ended_ms } else { u64::MAX };
+            let committed = Committed { began_ms: operation.began_ms, ended_ms, offset: *offset };
             commits.entry((group, partition)).or_default().push(committed);
         }
     }

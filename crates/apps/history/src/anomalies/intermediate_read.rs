@@ -25,14 +25,20 @@ pub(super) const ROW: Anomaly = Anomaly {
 
 fn find(history: &History) -> Vec<String> {
     let mut given: BTreeMap<(u32, &Partition), BTreeMap<u64, i64>> = BTreeMap::new();
+    // What was given before a consumer went elsewhere.
+    let mut earlier = Vec::new();
     for (operation, step) in history.steps() {
-        if let Step::Poll { partition, records } = step {
-            let values = given.entry((operation.client, partition)).or_default();
-            values.extend(records.iter().map(|record| (record.value, record.offset)));
+        match step {
+            Step::Poll { partition, records } => {
+                let values = given.entry((operation.client, partition)).or_default();
+                values.extend(records.iter().map(|record| (record.value, record.offset)));
+            }
+            Step::Seek { partition } => earlier.extend(given.remove_entry(&(operation.client, partition))),
+            _ => {}
         }
     }
     let mut found = Vec::new();
-    for ((client, partition), values) in given {
+    for ((client, partition), values) in earlier.into_iter().chain(given) {
         let Some(writes) = history.writes.get(partition) else { continue };
         let (first, last) =
             (values.values().min().copied().unwrap_or(0), values.values().max().copied().unwrap_or(0));

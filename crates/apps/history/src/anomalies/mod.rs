@@ -175,11 +175,38 @@ mod tests {
         14 3 done alone log t-0 1@0 3@4; log t-1 1@0; fetched g t-0 5; end t-0 6
     ";
 
+    fn bad_in(text: &str) -> Vec<Found> {
+        let history = History::parse(text).expect("a history");
+        judge(&history).into_iter().filter(|found| found.is_bad).collect()
+    }
+
     #[test]
     fn a_good_history_has_no_anomaly() {
-        let history = History::parse(GOOD).expect("a history");
-        let bad: Vec<Found> = judge(&history).into_iter().filter(|found| found.is_bad).collect();
-        assert_eq!(bad, []);
+        assert_eq!(bad_in(GOOD), []);
+    }
+
+    #[test]
+    fn members_of_a_group_may_share_a_transaction() {
+        let shared = "
+            0 1 begin transaction
+            1 1 done  transaction send t-0 1@0; send t-0 2@1; send t-0 3@2
+            2 2 begin alone
+            2 3 begin alone
+            3 3 done  alone poll t-0 2@1
+            4 2 done  alone poll t-0 1@0; seek t-0; poll t-0 3@2
+        ";
+        assert_eq!(bad_in(shared), []);
+    }
+
+    #[test]
+    fn a_commit_of_unknown_outcome_need_not_count() {
+        let unknown = "
+            0 1 begin alone commit g t-0 5
+            1 1 unknown alone
+            2 1 begin alone
+            3 1 done  alone fetched g t-0 -1
+        ";
+        assert_eq!(bad_in(unknown), []);
     }
 
     #[test]

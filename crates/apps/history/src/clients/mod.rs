@@ -1,11 +1,18 @@
 //! Clients that write down what they do.
 
 pub mod read;
+pub mod send;
 pub mod write;
+
+use std::time::Duration;
 
 use headwater_client::admin::NewTopic;
 use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, PartitionIndex, Result, Runtime, TopicPartition};
+use headwater_history::format::Step;
+
+/// Numbers that each client has for its records and offsets.
+const NUMBERS: u64 = 1_000_000;
 
 /// What all of them work with.
 pub struct Cluster {
@@ -17,12 +24,17 @@ pub struct Cluster {
     pub topic: String,
     /// Its number of partitions.
     pub partitions: i32,
+    /// What the command line lays over each client's configuration.
+    pub given: Properties,
+    /// Between two operations of a producer.
+    pub pause: Duration,
 }
 
 impl Cluster {
     fn with(&self, pairs: &[(&str, &str)]) -> Properties {
         let mut all = properties([("bootstrap.servers", self.bootstrap.as_str())]);
         all.extend(properties(pairs.iter().copied()));
+        all.extend(self.given.clone());
         all
     }
 
@@ -33,6 +45,16 @@ impl Cluster {
     fn places(&self) -> Vec<TopicPartition> {
         let place = |index| TopicPartition { topic: self.topic.clone(), partition: PartitionIndex(index) };
         (0..self.partitions).map(place).collect()
+    }
+
+    /// Where a group stands in the first partition, once no transaction is about to change that.
+    async fn fetch_offset(&self, admin: &Admin, group: &str) -> Result<Vec<Step>> {
+        let mut steps = Vec::new();
+        for (place, found) in admin.list_group_offsets(group, Some(&self.places()[..1]), true).await? {
+            let offset = found?.map_or(-1, |found| found.offset);
+            steps.push(Step::Fetched { group: group.to_owned(), partition: place.to_string(), offset });
+        }
+        Ok(steps)
     }
 
     /// Makes the topic.

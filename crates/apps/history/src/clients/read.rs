@@ -1,9 +1,12 @@
 //! `read_committed` consumers.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_client::admin::OffsetSpec;
+use headwater_client::consumer::RebalanceListener;
 use headwater_client::{Admin, Consumer, Error, ErrorKind, Result, TopicPartition};
 use headwater_history::format::{EventKind, Placed, Step};
 
@@ -21,7 +24,11 @@ impl Cluster {
             ("enable.auto.commit", "false"),
         ]);
         let consumer = Consumer::from_properties(&self.runtime, &given)?;
-        consumer.assign(self.places());
+        if given.contains_key("group.id") {
+            consumer.subscribe(&[&self.topic])?;
+        } else {
+            consumer.assign(self.places());
+        }
         Ok(consumer)
     }
 
@@ -49,15 +56,31 @@ async fn poll(consumer: &Consumer, timeout: Duration) -> Result<BTreeMap<String,
     Ok(polled)
 }
 
-/// Reads until it is killed.
+/// Notes each partition that a member is given: it goes on where its group stands, not where it stood itself.
+#[derive(Clone, Default)]
+struct Seeks(Rc<RefCell<Vec<Step>>>);
+
+impl RebalanceListener for Seeks {
+    fn assigned(&mut self, partitions: &[TopicPartition]) {
+        self.0
+            .borrow_mut()
+            .extend(partitions.iter().map(|place| Step::Seek { partition: place.to_string() }));
+    }
+}
+
+/// Reads until it is killed: all partitions, or with `group.id` as a member.
 pub async fn read(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
     let consumer = cluster.consumer("read_committed")?;
+    let seeks = Seeks::default();
+    consumer.set_listener(seeks.clone());
     loop {
         recorder.begin(false, Vec::new());
         match poll(&consumer, Duration::from_millis(500)).await {
             Ok(polled) => {
                 let step = |(partition, records)| Step::Poll { partition, records };
-                recorder.write(EventKind::Done, polled.into_iter().map(step).collect());
+                let mut steps = seeks.0.take();
+                steps.extend(polled.into_iter().map(step));
+                recorder.write(EventKind::Done, steps);
             }
             Err(_) => recorder.write(EventKind::Failed, Vec::new()),
         }
@@ -98,12 +121,8 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
         logs.into_iter().map(|(partition, records)| Step::Log { partition, records }).collect();
     steps.extend(ends.into_iter().map(|(place, offset)| Step::End { partition: place.to_string(), offset }));
     let admin = Admin::from_properties(&cluster.runtime, &cluster.with(&[]))?;
-    let first = cluster.places().swap_remove(0);
     for id in ids {
-        for (place, found) in admin.list_group_offsets(id, Some(std::slice::from_ref(&first)), true).await? {
-            let offset = found?.map_or(-1, |found| found.offset);
-            steps.push(Step::Fetched { group: id.clone(), partition: place.to_string(), offset });
-        }
+        steps.extend(cluster.fetch_offset(&admin, id).await?);
     }
     recorder.write(EventKind::Done, steps);
     Ok(())

@@ -4,14 +4,11 @@ use std::time::Duration;
 
 use headwater_client::consumer::{GroupMetadata, Offsets};
 use headwater_client::producer::{Transaction, TransactionalProducer};
-use headwater_client::{Consumer, Error, Record, Result};
+use headwater_client::{Admin, Consumer, Error, Record, Result};
 use headwater_history::format::{EventKind, Step};
 
-use super::Cluster;
+use super::{Cluster, NUMBERS};
 use crate::recorder::Recorder;
-
-/// Numbers that each client has for its records and offsets.
-const NUMBERS: u64 = 1_000_000;
 
 /// Writes until another producer takes the id, or an error says that this one can do nothing more.
 pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Result<()> {
@@ -36,7 +33,17 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     let named = cluster.with(&[("group.id", id), ("enable.auto.commit", "false")]);
     let group = Consumer::from_properties(&cluster.runtime, &named)?.group_metadata()?;
     let mut next = u64::from(recorder.client()) * NUMBERS;
+    let admin = Admin::from_properties(&cluster.runtime, &cluster.with(&[]))?;
     loop {
+        if !cluster.pause.is_zero() {
+            cluster.runtime.sleep(cluster.pause).await;
+            // The group may have another coordinator by now.
+            recorder.begin(false, Vec::new());
+            match cluster.fetch_offset(&admin, id).await {
+                Ok(steps) => recorder.write(EventKind::Done, steps),
+                Err(_) => recorder.write(EventKind::Failed, Vec::new()),
+            }
+        }
         let transaction = match producer.begin().await {
             Ok(transaction) => transaction,
             Err(error) if error.is_fenced() => return Ok(()),
