@@ -1,4 +1,4 @@
-//! DescribeProducers (key 61), version 0: who writes to a partition, and which transactions are open (KIP-664).
+//! DescribeProducers (key 61), version 0: who writes to a partition, and which transactions are open (KIP-664). Followers answer too.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
@@ -41,7 +41,7 @@ fn wrong_topic(request: &Request<'_>, name: &str) -> Option<(ErrorCode, String)>
     }
     let error = if !request.allows(AclOperation::Read, Resource::Topic(name)) {
         ErrorCode::TopicAuthorizationFailed
-    } else if request.broker.partitions.topic(name).is_none() {
+    } else if request.broker.image().topics.by_name(name).is_none() {
         ErrorCode::UnknownTopicOrPartition
     } else {
         return None;
@@ -51,7 +51,7 @@ fn wrong_topic(request: &Request<'_>, name: &str) -> Option<(ErrorCode, String)>
 
 fn describe(broker: &Broker, topic: &str, index: i32) -> PartitionResponse {
     let answer = PartitionResponse { partition_index: index, ..PartitionResponse::default() };
-    let producers = broker.partition(topic, index).and_then(|partition| {
+    let producers = broker.replica(topic, index).and_then(|partition| {
         partition.with_producers(|producers| {
             let state = producers.iter().map(|(id, entry)| ProducerState {
                 producer_id: id.0,
