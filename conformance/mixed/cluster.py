@@ -1,15 +1,16 @@
-"""A cluster whose controllers and brokers are of either kind, each in a process of its own."""
+"""A cluster whose nodes are of either kind and have any roles, each in a process of its own."""
 import os
 import re
 import signal
 import subprocess
-import sys
-import time
+from collections.abc import Sequence
+from pathlib import Path
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "lib"))
-from processes import has_ended
+import metadata
+from network import Loopback
+from results import eventually, must, wait_for
 
+HEADWATER = os.environ["HEADWATER_BINARY"]
 JAVA = ["java", "-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"]
 CLASS_PATH = ["-cp", os.environ["KAFKA_LIBS"] + "/*"]
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
@@ -18,71 +19,77 @@ LOWERED = ["share.version=0", "streams.version=0", "eligible.leader.replicas.ver
 LOG4J = """Configuration: {Appenders: {Console: {name: O, PatternLayout: {pattern: "[%d] %p %m (%c)%n"}}}, \
 Loggers: {Root: {level: WARN, AppenderRef: [{ref: O}]}}}
 """
+BOTH = "broker,controller"
 
 
-def free_port():
-    """Below the range of outgoing connections, so that it stays free while a node is down."""
-    found = subprocess.run(["bash", "-c", '. "$1"; free_port', "-", os.path.join(HERE, "..", "lib", "env.sh")],
-                           check=True, capture_output=True, text=True)
-    return int(found.stdout)
+class Node:
+    """Its folder, configuration and process. `kind` may change while it is down."""
 
+    def __init__(self, cluster: "Cluster", node: int, kind: str) -> None:
+        self.cluster, self.id, self.kind = cluster, node, kind
+        self.folder = Path(cluster.work, f"node-{node}")
+        self.config, self.log, self.data = str(self.folder / "server.properties"), self.folder / "node.log", self.folder / "data"
+        self.host, self.port = cluster.network.host(node), cluster.network.port()
+        self.address = f"{self.host}:{self.port}"
+        self.controller_address = cluster.voters.get(node) or f"{self.host}:{cluster.network.port()}"
+        self.process: subprocess.Popen[bytes] | None = None
+        self.folder.mkdir()
 
-class Process:
-    """One node: its folder, configuration and process."""
+    def __str__(self) -> str:
+        return f"node {self.id} ({self.kind})"
 
-    def __init__(self, folder, kind, lines):
-        self.folder, self.kind, self.pid = folder, kind, None
-        self.config, self.log = os.path.join(folder, "server.properties"), os.path.join(folder, "node.log")
-        os.makedirs(folder)
-        with open(self.config, "w") as file:
-            file.write("\n".join([*lines, f"log.dirs={folder}/data", ""]))
+    @property
+    def pid(self) -> int:
+        assert self.process, f"{self} is not started"
+        return self.process.pid
 
-    def command(self, apache, headwater):
-        if self.kind == "apache":
-            return [*JAVA, f"-Dlog4j2.configurationFile={os.path.dirname(self.folder)}/log4j2.yaml", *CLASS_PATH, *apache]
-        return [os.environ["HEADWATER_BINARY"], *headwater]
-
-    def format(self, options=()):
+    def format(self, options: Sequence[str]) -> subprocess.Popen[str]:
         """Starts the format and gives its process: several run side by side."""
-        words = ["format", "-t", CLUSTER_ID, "-c", self.config, *options]
-        return subprocess.Popen(self.command(["kafka.tools.StorageTool", *words], ["storage", *words]),
+        program = self.cluster.java("kafka.tools.StorageTool") if self.kind == "apache" else [HEADWATER, "storage"]
+        return subprocess.Popen([*program, "format", "-t", CLUSTER_ID, "-c", self.config, *options],
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
-    def start(self):
-        command = self.command(["kafka.Kafka", self.config], ["server", "--config", self.config])
+    def start(self) -> None:
+        program = self.cluster.java("kafka.Kafka", self.cluster.jvm) if self.kind == "apache" else [HEADWATER, "server", "--config"]
         with open(self.log, "ab") as log:
-            self.pid = subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL).pid
-        with open(os.path.join(self.folder, "pid"), "w") as file:
-            file.write(str(self.pid))
+            self.process = subprocess.Popen([*self.cluster.network.enter(self.id), *program, self.config],
+                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
-    def ended(self):
-        try:
-            os.waitpid(self.pid, os.WNOHANG)
-        except ChildProcessError:
-            pass
-        return has_ended(self.pid)
+    def ended(self) -> bool:
+        return self.process is None or self.process.poll() is not None
 
-    def end(self, how, seconds):
-        os.kill(self.pid, how)
-        wait_for(self.ended, seconds, f"{self.folder} does not end")
-        os.remove(os.path.join(self.folder, "pid"))
-        self.pid = None
+    def must_run(self) -> None:
+        if self.ended():
+            raise RuntimeError(f"{self} has ended: {self.said()[-1200:]}")
 
-    def kill(self):
-        self.end(signal.SIGKILL, 30)
+    def signal(self, number: int) -> None:
+        self.must_run()
+        os.kill(self.pid, number)
 
-    def stop(self):
-        self.end(signal.SIGTERM, 60)
+    def wait(self) -> None:
+        wait_for(self.ended, 120, f"{self} does not end", every=0.005)
+        self.process = None
 
-    def said(self):
-        with open(self.log, errors="replace") as file:
-            return file.read()
+    def kill(self) -> None:
+        self.signal(signal.SIGKILL)
+        self.wait()
+
+    def stop(self) -> None:
+        self.signal(signal.SIGTERM)
+        self.wait()
+
+    def said(self) -> str:
+        return self.log.read_text(errors="replace")
+
+    def metadata(self) -> metadata.Metadata:
+        self.must_run()
+        return metadata.ask(self.host, self.port)
 
 
-def secured(folder):
+def secured(folder: str) -> list[str]:
     """The lines of nodes that show each other certificates and log in. Clients are served as before."""
     store, authority = f"{folder}/node.p12", f"{folder}/authority.pem"
-    subprocess.run(["bash", "-ec", f"""cd "$0"
+    subprocess.run(["bash", "-ec", """cd "$0"
         openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=authority -keyout authority.key -out authority.pem
         openssl req -newkey rsa:2048 -nodes -subj /CN=node -keyout node.key -out node.csr
         openssl x509 -req -days 2 -in node.csr -CA authority.pem -CAkey authority.key -CAcreateserial \
@@ -99,95 +106,145 @@ def secured(folder):
               for line in (f"plain.sasl.jaas.config={login}", "ssl.client.auth=required"))]
 
 
-def wait_for(condition, seconds, why):
-    end = time.monotonic() + seconds
-    while not (found := condition()):
-        if time.monotonic() > end:
-            raise AssertionError(f"{why} within {seconds} s")
-        time.sleep(0.05)
-    return found
-
-
 class Cluster:
-    """Controllers from 1 on, three of Apache Kafka if nothing else is said; brokers from 10 on."""
+    """The quorum is "static" or "dynamic", and its first voters are the nodes 1 to `voters`. `options` are lines of all controllers."""
 
-    def __init__(self, work, quorum, features=LOWERED, options=(), controllers=3, kind="apache", secure=False):
-        self.work, self.quorum, self.features = work, quorum, features
-        with open(os.path.join(work, "log4j2.yaml"), "w") as file:
-            file.write(LOG4J)
-        ports = {node: free_port() for node in range(1, controllers + 1)}
-        self.controllers_at = ",".join(f"127.0.0.1:{port}" for port in ports.values())
-        voters = ",".join(f"{node}@127.0.0.1:{port}" for node, port in ports.items())
-        self.members = [f"controller.quorum.voters={voters}" if quorum == "static"
+    def __init__(self, work: str, quorum: str, voters: int = 3, features: Sequence[str] = LOWERED, options: Sequence[str] = (),
+                 secure: bool = False, network: type[Loopback] = Loopback, jvm: Sequence[str] = JAVA) -> None:
+        self.work, self.quorum, self.features, self.options, self.secure, self.jvm = work, quorum, features, options, secure, jvm
+        Path(work, "log4j2.yaml").write_text(LOG4J)
+        self.network = network()
+        self.voters = {node: f"{self.network.host(node)}:{self.network.port()}" for node in range(1, voters + 1)}
+        self.controllers_at = ",".join(self.voters.values())
+        static = ",".join(f"{node}@{address}" for node, address in self.voters.items())
+        self.members = [f"controller.quorum.voters={static}" if quorum == "static"
                         else f"controller.quorum.bootstrap.servers={self.controllers_at}",
                         "controller.listener.names=CONTROLLER",
                         *(secured(work) if secure else ["listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT"])]
-        self.secure = secure
-        # Directory ids are 16 bytes in URL-safe base64.
-        initial = ",".join(f"{node}@127.0.0.1:{port}:{'A' * 20}{node}g" for node, port in ports.items())
-        self.initial = [] if quorum == "static" else ["--initial-controllers", initial]
-        self.controllers = {
-            node: Process(os.path.join(work, f"controller-{node}"), kind,
-                          ["process.roles=controller", f"node.id={node}", *self.members,
-                           f"listeners=CONTROLLER://127.0.0.1:{port}", *options])
-            for node, port in ports.items()}
-        self.brokers = {}
+        # A node with both roles is in both.
+        self.controllers: dict[int, Node] = {}
+        self.brokers: dict[int, Node] = {}
 
-    def start_controllers(self):
-        options = [word for feature in self.features for word in ("--feature", feature)]
-        formats = [node.format([*options, *self.initial]) for node in self.controllers.values()]
-        for process in formats:
+    @property
+    def nodes(self) -> list[Node]:
+        return list((self.controllers | self.brokers).values())
+
+    @property
+    def bootstrap(self) -> str:
+        """The brokers that are started."""
+        return ",".join(broker.address for broker in self.brokers.values() if broker.process)
+
+    def add(self, number: int, kind: str, roles: str, options: Sequence[str] = ()) -> Node:
+        """A node that is neither formatted nor started."""
+        node = Node(self, number, kind)
+        lines, listeners = [f"process.roles={roles}", f"node.id={number}", f"log.dirs={node.data}", *self.members], []
+        if "broker" in roles:
+            self.brokers[number] = node
+            listeners.append(f"PLAINTEXT://{node.address}")
+            if self.secure:
+                listeners.append(f"INTERNAL://{node.host}:{self.network.port()}")
+                lines.append("inter.broker.listener.name=INTERNAL")
+        if "controller" in roles:
+            self.controllers[number] = node
+            listeners.append(f"CONTROLLER://{node.controller_address}")
+            lines += self.options
+        Path(node.config).write_text("\n".join([*lines, f"listeners={','.join(listeners)}", *options, ""]))
+        return node
+
+    def format(self, *nodes: Node) -> None:
+        for process in [node.format(self.format_options(node)) for node in nodes]:
             output, _ = process.communicate()
-            if process.returncode:
-                raise AssertionError(f"format: {output[-1500:]}")
-        for node in self.controllers.values():
-            node.start()
+            must(process.returncode == 0, f"format: {output[-1500:]}")
 
-    def broker(self, node, kind, options=()):
-        """A formatted broker that is not started."""
-        port = free_port()
-        internal = [f"listeners=PLAINTEXT://127.0.0.1:{port},INTERNAL://127.0.0.1:{free_port()}", "inter.broker.listener.name=INTERNAL"]
-        listeners = internal if self.secure else [f"listeners=PLAINTEXT://127.0.0.1:{port}"]
-        broker = Process(os.path.join(self.work, f"broker-{node}"), kind,
-                         ["process.roles=broker", f"node.id={node}", *self.members, *listeners,
-                          "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=3",
-                          "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
-                          "group.initial.rebalance.delay.ms=0", *options])
-        broker.port = port
-        process = broker.format()
-        output, _ = process.communicate()
-        if process.returncode:
-            raise AssertionError(f"format: {output[-1500:]}")
-        self.brokers[node] = broker
+    def format_options(self, node: Node) -> list[str]:
+        if node.id not in self.controllers:
+            return []
+        features = [word for feature in self.features for word in ("--feature", feature)]
+        if self.quorum == "static":
+            return features
+        # Directory ids are 16 bytes in URL-safe base64.
+        initial = ",".join(f"{voter}@{address}:{'A' * 20}{voter}g" for voter, address in self.voters.items())
+        return [*features, *(["--initial-controllers", initial] if node.id in self.voters else ["--no-initial-controllers"])]
+
+    def start(self, *nodes: Node) -> None:
+        """Formats and starts new nodes, and waits for the brokers among them."""
+        self.format(*nodes)
+        for node in nodes:
+            node.start()
+        for node in nodes:
+            if node.id in self.brokers:
+                self.ready(node)
+
+    def start_controllers(self, kind: str = "apache") -> None:
+        """All voters, on nodes of their own."""
+        self.start(*(self.add(node, kind, "controller") for node in self.voters))
+
+    def broker(self, number: int, kind: str, options: Sequence[str] = ()) -> Node:
+        """A formatted broker that is not started, and needs no other for groups and transactions."""
+        broker = self.add(number, kind, "broker", [
+            "offsets.topic.replication.factor=1", "offsets.topic.num.partitions=3", "transaction.state.log.replication.factor=1",
+            "transaction.state.log.min.isr=1", "group.initial.rebalance.delay.ms=0", *options])
+        self.format(broker)
         return broker
 
-    def ready(self, broker, seconds=90):
+    def ready(self, broker: Node, seconds: float = 120) -> None:
         """Waits until a broker that was started answers."""
-        done = subprocess.run([sys.executable, os.path.join(HERE, "..", "lib", "wait_ready.py"), str(broker.port), str(broker.pid),
-                               str(seconds)])
-        if done.returncode:
-            raise AssertionError(f"broker not ready ({done.returncode}): {broker.said()[-1500:]}")
+        eventually(lambda: must(broker.id in broker.metadata().brokers, f"{broker} is fenced"), seconds)
 
-    def tool(self, broker, name, *arguments, stdin=None, at="--bootstrap-server", address=None):
-        """One of the reference's command-line tools; gives its output."""
-        address = address or f"127.0.0.1:{broker.port}"
-        done = subprocess.run([*JAVA, f"-Dlog4j2.configurationFile={self.work}/log4j2.yaml", *CLASS_PATH, name, at, address, *arguments],
-                              input=stdin, capture_output=True, text=True, errors="replace", timeout=120)
-        if done.returncode:
-            raise AssertionError(f"{name} {' '.join(arguments)}: {done.stdout[-700:]} {done.stderr[-700:]}")
-        return done.stdout
+    def in_sync(self, seconds: float = 120) -> None:
+        """Waits until each broker says that all replicas are in sync."""
+        def all_are() -> None:
+            for broker in self.brokers.values():
+                for name, partition in broker.metadata().partitions.items():
+                    must(partition.leader >= 0 and len(partition.isr) == len(partition.replicas), f"{broker} says {name}: {partition}")
+        eventually(all_are, seconds)
 
-    def replication(self, broker):
+    def elect_preferred(self) -> None:
+        """Afterwards each partition is led by its first replica."""
+        def elected() -> None:
+            self.ours("kafka-leader-election", "--election-type", "preferred", "--all-topic-partitions")
+            for broker in self.brokers.values():
+                for name, partition in broker.metadata().partitions.items():
+                    must(partition.leader == partition.replicas[0], f"{broker} says {name}: {partition}")
+        eventually(elected, 120, every=0.3)
+
+    def java(self, main: str, jvm: Sequence[str] = JAVA) -> list[str]:
+        return [*jvm, f"-Dlog4j2.configurationFile={self.work}/log4j2.yaml", *CLASS_PATH, main]
+
+    def tool(self, broker: Node | None, name: str, *arguments: str, stdin: str | None = None, at: str = "--bootstrap-server",
+             address: str = "") -> str:
+        """One of the reference's command-line tools, by its class."""
+        return output_of([*self.java(name), at, broker.address if broker else address, *arguments], stdin)
+
+    def ours(self, name: str, *arguments: str) -> str:
+        """Headwater's twin of a tool, which needs no JVM."""
+        return output_of([HEADWATER, name, "--bootstrap-server", self.bootstrap, *arguments])
+
+    def replication(self, broker: Node) -> dict[int, tuple[int, str]]:
         """What `kafka-metadata-quorum describe --replication` says, asked of a broker: node → (lag, status)."""
         text = self.tool(broker, "org.apache.kafka.tools.MetadataQuorumCommand", "describe", "--replication")
         rows = [line.split() for line in text.splitlines()[1:] if line.strip()]
         return {int(row[0]): (int(row[3]), row[-1]) for row in rows}
 
-    def leader(self, broker):
-        text = self.tool(broker, "org.apache.kafka.tools.MetadataQuorumCommand", "describe", "--status")
-        return int(re.search(r"LeaderId:\s+(\d+)", text).group(1))
+    def leader(self) -> Node:
+        """The active controller."""
+        text = eventually(lambda: self.ours("kafka-metadata-quorum", "describe", "--status"), 60)
+        return self.controllers[int(re.findall(r"LeaderId:\s+(\d+)", text)[0])]
 
-    def end(self):
-        for node in [*self.brokers.values(), *self.controllers.values()]:
-            if node.pid and not node.ended():
-                node.kill()
+    def kill(self) -> None:
+        """All nodes at the same moment."""
+        running = [node for node in self.nodes if not node.ended()]
+        for node in running:
+            os.kill(node.pid, signal.SIGKILL)
+        for node in running:
+            node.wait()
+
+    def end(self) -> None:
+        self.kill()
+        self.network.close()
+
+
+def output_of(command: Sequence[str], stdin: str | None = None) -> str:
+    done = subprocess.run(command, input=stdin, capture_output=True, text=True, errors="replace", timeout=180, check=False)
+    must(done.returncode == 0, f"{' '.join(command)[-200:]}: {done.stdout[-700:]} {done.stderr[-500:]}")
+    return done.stdout

@@ -1,167 +1,58 @@
-"""A broker under Apache Kafka's controllers, and the controller of Apache Kafka's brokers. Headwater's has to do what Apache Kafka's does in
-the same place.
+"""Clusters of both kinds. A node of Headwater has to do what one of Apache Kafka does in the same place; README.md has the parts.
 
-usage: mixed.py WORK headwater|apache PART…
-parts: sample replicas secured controller static snapshot refusal failovers transactions moves
+usage: mixed.py WORK headwater|apache [PART…]
 """
 import os
+import signal
 import sys
-import time
+from collections.abc import Callable
+from typing import Any
 
 import copiers
+import exchange
+import joining
+import markers
 import moves
+import nemesis
 import replicas
-from cluster import LOWERED, Cluster, wait_for
+from cluster import Cluster
+from network import Namespaces
+from results import Checks, Failed
 
-TOPICS, PRODUCER = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.ConsoleProducer"
-CONSUMER, FEATURES = "org.apache.kafka.tools.consumer.ConsoleConsumer", "org.apache.kafka.tools.FeatureCommand"
-BROKER = 10
-
-
-class Checks:
-    def __init__(self):
-        self.passed = self.failed = 0
-
-    def check(self, name, work):
-        """One result line. What follows may need it, so that a failure ends the part."""
-        began = time.monotonic()
-        try:
-            work()
-        except Exception as error:  # whatever a tool does is a result
-            self.failed += 1
-            print(f"FAIL {name} {' '.join(str(error).split())[:900]}", flush=True)
-            raise SystemExit from error
-        self.passed += 1
-        print(f"ok {name}" + (f" {time.monotonic() - began:.1f} s" if os.environ.get("TIMES") else ""), flush=True)
-
-
-def must(holds, why):
-    if not holds:
-        raise AssertionError(why)
-
-
-def create(cluster, broker, topic):
-    cluster.tool(broker, TOPICS, "--create", "--topic", topic, "--partitions", "3", "--replication-factor", "1")
-
-
-def write(cluster, broker, topic, values):
-    cluster.tool(broker, PRODUCER, "--topic", topic, "--command-property", "acks=all", stdin="".join(f"{value}\n" for value in values))
-
-
-def read(cluster, broker, topic, values, group):
-    found = cluster.tool(broker, CONSUMER, "--topic", topic, "--group", group, "--from-beginning", "--max-messages", str(len(values)),
-                         "--timeout-ms", "60000")
-    must(sorted(found.split()) == sorted(values), f"{len(found.split())} records instead of {len(values)}: {found[:200]}")
-
-
-def follows(cluster, broker):
-    """The broker is an observer that has everything."""
-    def caught_up():
-        lag, status = cluster.replication(broker).get(BROKER, (None, None))
-        return lag == 0 and status == "Observer"
-    wait_for(caught_up, 30, "the broker is no observer with lag 0")
-
-
-def joined(checks, cluster, kind, options=()):
-    checks.check("controllers start", cluster.start_controllers)
-    broker = cluster.broker(BROKER, kind, options)
-    broker.start()
-    checks.check("broker joins", lambda: cluster.ready(broker))
-    return broker
-
-
-def sample(checks, cluster, kind):
-    broker = joined(checks, cluster, kind)
-    checks.check("observer without lag", lambda: follows(cluster, broker))
-    first, second = [f"a{i}" for i in range(500)], [f"b{i}" for i in range(500)]
-    checks.check("topic created", lambda: create(cluster, broker, "first"))
-    checks.check("records written", lambda: write(cluster, broker, "first", first))
-    checks.check("records read in a group", lambda: read(cluster, broker, "first", first, "g1"))
-    led = cluster.leader(broker)
-    cluster.controllers[led].kill()
-
-    def next_controller():
-        create(cluster, broker, "second")
-        must(cluster.leader(broker) != led, "the killed controller still leads")
-        follows(cluster, broker)
-    checks.check("the next controller is followed", next_controller)
-    checks.check("records written under it", lambda: write(cluster, broker, "second", second))
-    broker.kill()
-    broker.start()
-    checks.check("broker comes back after kill -9", lambda: cluster.ready(broker))
-    checks.check("nothing is lost", lambda: [read(cluster, broker, "first", first, "g2"), read(cluster, broker, "second", second, "g2")])
-    checks.check("broker stops in order", broker.stop)
-    must(os.path.exists(f"{broker.folder}/data/.kafka_cleanshutdown"), "no mark of a clean stop")
-
-
-def snapshot(checks, cluster, kind):
-    """The log of the controllers begins behind offset 0: a new broker has to fetch a snapshot first."""
-    broker = joined(checks, cluster, kind)
-    for number in range(6):
-        checks.check(f"topic {number} created", lambda: create(cluster, broker, f"topic-{number}"))
-
-    def log_begins_later():
-        # The controllers look every minute which of their files may go.
-        names = [name for node in cluster.controllers.values() for name in os.listdir(f"{node.folder}/data/__cluster_metadata-0")]
-        return names and not any(name.startswith("0" * 20 + "-") for name in names)
-    checks.check("controllers forget the log's begin", lambda: wait_for(log_begins_later, 150, "the log still begins at 0"))
-    late = cluster.broker(BROKER + 1, kind)
-    late.start()
-    checks.check("a new broker joins", lambda: cluster.ready(late))
-    topics = cluster.tool(late, TOPICS, "--list").split()
-    checks.check("it knows all topics", lambda: must(len(topics) == 6, f"{topics}"))
-    stored = os.listdir(f"{late.folder}/data/__cluster_metadata-0")
-    checks.check("it has a snapshot", lambda: must(any(name.endswith(".checkpoint") for name in stored), f"{stored}"))
-
-
-def refusal(checks, cluster, kind):
-    """A default cluster relies on what Headwater lacks; what the message says lets it in."""
-    checks.check("controllers start", cluster.start_controllers)
-    broker = cluster.broker(BROKER, kind)
-    broker.start()
-    if kind == "apache":
-        checks.check("broker joins", lambda: cluster.ready(broker))
-        return
-    checks.check("the broker is refused", lambda: wait_for(broker.ended, 60, "the broker has not ended"))
-    lines = [line.split() for line in broker.said().splitlines() if line.strip().startswith("kafka-features ")]
-    checks.check("the message says what to do", lambda: must(lines, broker.said()[-800:]))
-
-    def lower():
-        for line in lines:
-            cluster.tool(None, FEATURES, *line[3:], at="--bootstrap-controller", address=cluster.controllers_at)
-    checks.check("the lines are carried out", lower)
-    broker.start()
-    checks.check("the broker joins", lambda: cluster.ready(broker))
-
-
-PARTS = {
-    "sample": (sample, {"quorum": "dynamic"}),
-    "replicas": (replicas.replicas, {"quorum": "dynamic", "options": replicas.CONTROLLERS}),
-    "controller": (replicas.controller, {"quorum": "static", "options": replicas.CONTROLLERS, "controllers": 1}),
-    "secured": (replicas.replicas, {"quorum": "dynamic", "options": replicas.CONTROLLERS, "secure": True}),
-    "static": (sample, {"quorum": "static"}),
-    "snapshot": (snapshot, {"quorum": "dynamic", "options": [
+# What a part does, and the arguments of its cluster.
+PARTS: dict[str, tuple[Callable[[Checks, Cluster, str], None], dict[str, Any]]] = {
+    "sample": (joining.sample, {"quorum": "dynamic"}),
+    "static": (joining.sample, {"quorum": "static"}),
+    "snapshot": (joining.snapshot, {"quorum": "dynamic", "options": [
         "metadata.log.max.record.bytes.between.snapshots=500", "metadata.max.retention.ms=1000", "metadata.max.retention.bytes=1000"]}),
-    "refusal": (refusal, {"quorum": "dynamic", "features": []}),
-    "failovers": (replicas.failovers, {"quorum": "dynamic", "options": replicas.CONTROLLERS}),
+    "refusal": (joining.refusal, {"quorum": "dynamic", "features": []}),
+    "replicas": (replicas.replicas, {"quorum": "dynamic", "options": replicas.CONTROLLERS}),
+    "secured": (replicas.replicas, {"quorum": "dynamic", "options": replicas.CONTROLLERS, "secure": True}),
+    "controller": (replicas.controller, {"quorum": "static", "options": replicas.CONTROLLERS, "voters": 1}),
     "transactions": (copiers.transactions, {"quorum": "dynamic", "options": replicas.CONTROLLERS}),
     "moves": (moves.moves, {"quorum": "dynamic", "options": replicas.CONTROLLERS}),
+    "failovers": (nemesis.beside_apache, {"quorum": "dynamic", "voters": 1, "network": Namespaces}),
+    "nemesis": (nemesis.combined, {"quorum": "dynamic", "network": Namespaces}),
+    "markers": (markers.combined, {"quorum": "dynamic", "network": Namespaces}),
+    "markers-beside": (markers.beside_apache, {"quorum": "dynamic", "voters": 1, "network": Namespaces}),
+    "exchange": (exchange.exchange, {"quorum": "dynamic", "features": []}),
+    "exchange-static": (exchange.exchange, {"quorum": "static", "features": []}),
 }
 
 
-def main():
+def main() -> None:
     work, kind, parts = sys.argv[1], sys.argv[2], sys.argv[3:] or list(PARTS)
+    # An end by signal is an end like others: nodes and clients go too.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     checks = Checks()
     for part in parts:
-        run, options = PARTS[part]
+        run, arguments = PARTS[part]
         folder = os.path.join(work, part)
         os.makedirs(folder)
-        # A controller that is alone is the one under test.
-        controllers = "apache" if options.get("controllers", 3) > 1 else kind
-        cluster = Cluster(folder, **{"features": LOWERED, "kind": controllers, **options})
+        cluster = Cluster(folder, **arguments)
         try:
             run(checks, cluster, kind)
-        except SystemExit:
+        except Failed:
             pass
         finally:
             cluster.end()

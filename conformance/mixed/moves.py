@@ -4,8 +4,8 @@ import os
 import re
 import time
 
-from cluster import wait_for
-from replicas import BROKERS, must
+from replicas import BROKERS
+from results import must, wait_for
 
 TOPICS, LOAD = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.ProducerPerformance"
 DELETE, REASSIGN = "org.apache.kafka.tools.DeleteRecordsCommand", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"

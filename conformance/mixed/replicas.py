@@ -7,18 +7,14 @@ import subprocess
 import threading
 import time
 
-from cluster import CLASS_PATH, JAVA, wait_for
+from cluster import CLASS_PATH, JAVA
+from results import must, wait_for
 
 TOPICS, DUMP = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.DumpLogSegments"
-TOPIC, PARTITIONS, TESTED = "replicated", 3, 10
+TOPIC, TESTED = "replicated", 10
 # Failures are noticed soon: a run waits for many of them.
 CONTROLLERS = ["broker.session.timeout.ms=3000", "leader.imbalance.check.interval.seconds=3600"]
 BROKERS = ["broker.heartbeat.interval.ms=500", "replica.lag.time.max.ms=10000"]
-
-
-def must(holds, why):
-    if not holds:
-        raise AssertionError(why)
 
 
 class Producer:
@@ -47,20 +43,6 @@ class Producer:
         self.process.send_signal(signal.SIGTERM)
         self.thread.join(60)
         self.process.wait(60)
-
-
-def partitions(cluster, broker):
-    """What the metadata say: for each partition its leader and who is in sync."""
-    text = cluster.tool(broker, TOPICS, "--describe", "--topic", TOPIC)
-    rows = re.findall(r"Partition: (\d+)\s+Leader: (\S+)\s+Replicas: \S+\s+Isr: ([\d,]*)", text)
-    return {int(index): (leader, {int(node) for node in isr.split(",") if node}) for index, leader, isr in rows}
-
-
-def in_sync(cluster, broker):
-    def all_are():
-        found = partitions(cluster, broker)
-        return len(found) == PARTITIONS and all(len(isr) == 3 for _, isr in found.values())
-    wait_for(all_are, 90, "not all replicas come back in sync")
 
 
 def logs(cluster, brokers):
@@ -97,8 +79,8 @@ def compare(cluster, producer):
     must(not lost, f"{len(lost)} of {len(producer.acknowledged)} acknowledged records are missing, such as {lost[:3]}")
 
 
-def start(checks, cluster, kind):
-    checks.check("controllers start", cluster.start_controllers)
+def start(checks, cluster, kind, controllers="apache"):
+    checks.check("controllers start", cluster.start_controllers, controllers)
     brokers = [cluster.broker(TESTED, kind, BROKERS), *(cluster.broker(node, "apache", BROKERS) for node in (11, 12))]
     for broker in brokers:
         broker.start()
@@ -106,21 +88,17 @@ def start(checks, cluster, kind):
     checks.check("topic created", lambda: cluster.tool(
         brokers[1], TOPICS, "--create", "--topic", TOPIC, "--replica-assignment", "11:12:10,11:12:10,10:11:12",
         "--config", "min.insync.replicas=2"))
-    checks.check("all replicas in sync", lambda: in_sync(cluster, brokers[1]))
+    checks.check("all replicas in sync", cluster.in_sync)
     return brokers
 
 
-def fail_over(cluster, producer, killed, other):
+def fail_over(cluster, producer, killed):
     """Kills a leader under load, and brings it back."""
     killed.kill()
     producer.goes_on()
     killed.start()
     cluster.ready(killed)
-    in_sync(cluster, other)
-
-
-def elect_preferred(cluster, broker):
-    cluster.tool(broker, "org.apache.kafka.tools.LeaderElectionCommand", "--election-type", "preferred", "--all-topic-partitions")
+    cluster.in_sync()
 
 
 def replicas(checks, cluster, kind):
@@ -147,16 +125,16 @@ def replicas(checks, cluster, kind):
             misled()
             if kind != "headwater":
                 return
-            in_sync(cluster, second)
+            cluster.in_sync()
             if "log truncated" in tested.said():
                 return
-            elect_preferred(cluster, first)
+            cluster.elect_preferred()
         raise AssertionError("it has cut nothing off, three times")
 
     def back():
         tested.kill()
         tested.start()
-        in_sync(cluster, second)
+        cluster.in_sync()
         producer.goes_on()
     try:
         checks.check("records acknowledged", producer.goes_on)
@@ -169,7 +147,7 @@ def replicas(checks, cluster, kind):
 
 def controller(checks, cluster, kind):
     """Two brokers of Apache Kafka and one of the kind under test, whose controller is of that kind too."""
-    tested, first, second = start(checks, cluster, kind)
+    _, first, second = start(checks, cluster, kind, controllers=kind)
     producer = Producer(cluster, [first, second], 500)
 
     def observed():
@@ -187,47 +165,13 @@ def controller(checks, cluster, kind):
         producer.goes_on()
         second.start()
         cluster.ready(second)
-        in_sync(cluster, first)
+        cluster.in_sync()
     try:
         checks.check("records acknowledged", producer.goes_on)
         checks.check("all brokers follow its log", observed)
-        checks.check("another leads when a broker is killed", lambda: fail_over(cluster, producer, first, second))
+        checks.check("another leads when a broker is killed", lambda: fail_over(cluster, producer, first))
         checks.check("records are written without the controller, and topics made when it is back", without_controller)
         checks.check("a broker may stop", stopped)
-    finally:
-        producer.stop()
-    checks.check("the same batches everywhere", lambda: compare(cluster, producer))
-
-
-def failovers(checks, cluster, kind):
-    """The longer run: brokers are killed in turn (TURNS=3), stopped, and frozen."""
-    tested, first, second = start(checks, cluster, kind)
-    producer = Producer(cluster, [first, second], 1000)
-    try:
-        for turn in range(int(os.environ.get("TURNS", "3"))):
-            for killed, other in ((first, second), (second, first), (tested, first)):
-                checks.check(f"{turn}: broker {os.path.basename(killed.folder)} killed", lambda: fail_over(cluster, producer, killed, other))
-
-        def elected():
-            elect_preferred(cluster, first)
-            producer.goes_on()
-        checks.check("preferred leaders elected", elected)
-
-        def stopped():
-            first.stop()
-            producer.goes_on()
-            first.start()
-            cluster.ready(first)
-            in_sync(cluster, second)
-        checks.check("a leader stopped in order", stopped)
-
-        def frozen():
-            os.kill(first.pid, signal.SIGSTOP)
-            time.sleep(6)
-            os.kill(first.pid, signal.SIGCONT)
-            producer.goes_on()
-            in_sync(cluster, second)
-        checks.check("a leader frozen for longer than its session", frozen)
     finally:
         producer.stop()
     checks.check("the same batches everywhere", lambda: compare(cluster, producer))

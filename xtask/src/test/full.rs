@@ -111,18 +111,19 @@ const AREAS: &[Area] = &[
                 "refusal",
                 "transactions",
                 "moves",
+                "markers-beside",
             ],
             run: "conformance/mixed/run headwater $part",
         },
     },
     Area {
         name: "failovers",
-        what: "replicas of Headwater and Apache Kafka, each broker killed in every turn: the same batches everywhere",
+        what: "our broker beside two of Apache Kafka: killed, stopped, frozen and cut off under load",
         build: RELEASE,
         parts: Parts::Counted {
             total: 100,
-            count: 10,
-            run: "TURNS=$count conformance/mixed/run headwater failovers",
+            count: 25,
+            run: "FROM=$from FAULTS=$count conformance/mixed/run headwater failovers",
         },
     },
     Area {
@@ -130,6 +131,15 @@ const AREAS: &[Area] = &[
         what: "Apache Kafka's own integration tests (HEADWATER_SUITES says where they are; default ../shared/suites)",
         build: RELEASE,
         parts: Parts::Named { names: &["clients", "core"], run: "conformance/kafka-own-tests/run $part" },
+    },
+    Area {
+        name: "own-mixed",
+        what: "the same with the controller of Apache Kafka",
+        build: RELEASE,
+        parts: Parts::Named {
+            names: &["clients"],
+            run: "CONTROLLERS=apache conformance/kafka-own-tests/run $part",
+        },
     },
     Area {
         name: "suites",

@@ -268,11 +268,12 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     Ring { name: "quorum", budget_s: 180, again: true, run: "conformance/quorum/run", ..RING },
+    Ring { name: "mixed", budget_s: 70, again: true, run: "conformance/mixed/run headwater sample", ..RING },
     Ring {
-        name: "mixed",
-        budget_s: 120,
-        again: true,
-        run: "conformance/mixed/run headwater sample replicas",
+        name: "failovers",
+        budget_s: 150,
+        load: Load::Cores(70),
+        run: "conformance/mixed/run headwater failovers",
         ..RING
     },
     Ring {
@@ -429,12 +430,13 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "control-mixed",
-        budget_s: 90,
+        budget_s: 180,
         when: When::Usually,
-        after: &["install"],
+        // Our client is among the load, and judges.
+        after: &["install", "build"],
         again: true,
         files: Some(&["mixed"]),
-        run: "conformance/mixed/run apache sample replicas",
+        run: "FAULTS=5 conformance/mixed/run apache sample failovers",
         ..RING
     },
     Ring {

@@ -1,0 +1,114 @@
+"""One fault after the other under load. After each all replicas come back in sync, all clients go on, and every broker leads again.
+
+FAULTS says how many (10), FROM where in the round they begin (0).
+"""
+import os
+import random
+import signal
+import time
+from collections.abc import Callable
+
+import layouts
+from cluster import Cluster, Node
+from load import SENDERS, Load, under_load
+from network import CLIENTS, Namespaces
+from results import Checks, eventually, must
+
+
+class Nemesis:
+    def __init__(self, cluster: Cluster, load: Load) -> None:
+        assert isinstance(cluster.network, Namespaces)
+        self.cluster, self.network, self.load = cluster, cluster.network, load
+
+    def others(self, node: Node) -> list[int]:
+        return [other.id for other in self.cluster.nodes if other is not node]
+
+    def replaced(self, node: Node) -> None:
+        """Waits until others lead all partitions."""
+        witness = next(broker for broker in self.cluster.brokers.values() if broker is not node)
+
+        def others_lead() -> None:
+            for name, partition in witness.metadata().partitions.items():
+                must(partition.leader not in (-1, node.id), f"{witness} says {name}: {partition}")
+        eventually(others_lead, 60)
+
+    def killed(self, node: Node) -> None:
+        node.kill()
+        self.load.goes_on(SENDERS)
+        node.start()
+
+    def stopped(self, node: Node) -> None:
+        node.stop()
+        self.load.goes_on(SENDERS)
+        node.start()
+
+    def killed_and_started_at_once(self, node: Node) -> None:
+        node.kill()
+        node.start()
+
+    def killed_with_all_others(self, _: Node) -> None:
+        self.cluster.kill()
+        for node in self.cluster.nodes:
+            node.start()
+
+    def frozen(self, node: Node) -> None:
+        node.signal(signal.SIGSTOP)
+        self.load.goes_on(SENDERS)
+        node.signal(signal.SIGCONT)
+
+    def cut_off(self, node: Node) -> None:
+        with self.network.cut(both_ways(node, [*self.others(node), CLIENTS])):
+            self.load.goes_on(SENDERS)
+
+    def cut_off_but_for_clients(self, node: Node) -> None:
+        """It takes records that nobody will have. Clients need not go on meanwhile: it tells them that it still leads."""
+        with self.network.cut(both_ways(node, self.others(node))):
+            self.replaced(node)
+            time.sleep(random.uniform(0.5, 2))
+
+    def deaf(self, node: Node) -> None:
+        """Its last requests arrive, their answers do not."""
+        with self.network.cut((other, node.id) for other in self.others(node)):
+            self.replaced(node)
+
+    def strike(self, fault: Callable[["Nemesis", Node], None], node: Node) -> None:
+        time.sleep(random.uniform(0, 0.5))
+        fault(self, node)
+        self.cluster.in_sync()
+        self.cluster.elect_preferred()
+        self.load.goes_on()
+        for each in self.cluster.nodes:
+            each.must_run()
+
+
+def both_ways(node: Node, others: list[int]) -> list[tuple[int, int]]:
+    return [way for other in others for way in ((node.id, other), (other, node.id))]
+
+
+# Each fault, and whether it meets the node of most interest or another broker. A short run has the first ones.
+FIRST = [Nemesis.killed, Nemesis.cut_off_but_for_clients, Nemesis.stopped, Nemesis.frozen]
+LATER = [Nemesis.cut_off, Nemesis.killed_and_started_at_once, Nemesis.deaf]
+ROUND = [*((fault, True) for fault in [*FIRST, Nemesis.killed_with_all_others]), *((fault, False) for fault in FIRST),
+         *((fault, meets) for fault in LATER for meets in (True, False))]
+
+
+def run(checks: Checks, cluster: Cluster, of_interest: Callable[[], Node]) -> None:
+    first, count = int(os.environ.get("FROM", "0")), int(os.environ.get("FAULTS", "10"))
+    with under_load(checks, cluster) as load:
+        nemesis = Nemesis(cluster, load)
+        for number in range(first, first + count):
+            fault, meets = ROUND[number % len(ROUND)]
+            node = of_interest()
+            if not meets:
+                node = random.choice([broker for broker in cluster.brokers.values() if broker is not node])
+            checks.check(f"{number}: {node} {fault.__name__.replace('_', ' ')}", nemesis.strike, fault, node)
+
+
+def beside_apache(checks: Checks, cluster: Cluster, kind: str) -> None:
+    checks.check("nodes start", layouts.beside_apache, cluster, kind)
+    run(checks, cluster, lambda: cluster.brokers[layouts.TESTED])
+
+
+def combined(checks: Checks, cluster: Cluster, kind: str) -> None:
+    checks.check("nodes start", layouts.combined, cluster, kind)
+    run(checks, cluster, cluster.leader)
