@@ -66,8 +66,14 @@ impl Arguments {
         self.options.contains_key(name)
     }
 
-    /// The broker's process id, if it is to be measured.
-    pub fn pid(&self) -> Result<Option<u32>, String> {
-        Ok(u32::try_from(self.number("pid", 0)?).ok().filter(|pid| *pid > 0))
+    /// The addresses, where `HOST:PORT,…` names several.
+    pub fn brokers(&self) -> impl Iterator<Item = &str> {
+        self.broker.split(',')
+    }
+
+    /// The process ids of the brokers that are to be measured.
+    pub fn pids(&self) -> Result<Vec<u32>, String> {
+        let pids = self.text("pid", "").split(',').filter(|pid| !pid.is_empty());
+        pids.map(|pid| pid.parse().map_err(|_| format!("--pid: {pid} is not a number"))).collect()
     }
 }

@@ -40,7 +40,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         bytes: given.count("bytes", i64::MAX)? as u64 / connections as u64,
     };
     let ready = Connection::open_all(&given.broker, connections)?;
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let seen = thread::scope(|scope| {
         let plan = &plan;
         let workers: Vec<_> = (0..)

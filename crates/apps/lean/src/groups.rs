@@ -40,7 +40,7 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
     for (index, connection) in ready.iter_mut().enumerate() {
         warm(connection, &group_of(index, 0), topic)?;
     }
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let workers = ready.into_iter().enumerate().collect();
     let latencies = closed_loop(workers, requests / connections, |(index, connection), number| {
         let offset = i64::try_from(number).unwrap_or(i64::MAX);
@@ -82,7 +82,7 @@ pub fn rebalance(given: &Arguments) -> Result<String, String> {
     crowd.come(members)?;
     let mut generation = crowd.together(0, PATIENCE)?;
     let first_ms = begun.elapsed().as_secs_f64() * 1e3;
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let (mut joins, mut leaves) = (Latencies::default(), Latencies::default());
     for _ in 0..rounds {
         let begun = Instant::now();
@@ -113,7 +113,7 @@ pub fn first(given: &Arguments) -> Result<String, String> {
     connection.send(&produce_request(&given.topic, 0, -1, &batch))?;
     produced(connection.receive()?)?;
     let protocol = Protocol::given(given)?;
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let mut latencies = Latencies::default();
     for _ in 0..rounds {
         let (begun, group) = (Instant::now(), fresh("first"));

@@ -17,6 +17,7 @@ mod batch;
 mod crowd;
 mod disk;
 mod driver;
+mod failover;
 mod feeder;
 mod fetch;
 mod floor;
@@ -46,6 +47,9 @@ const USAGE: &str = "usage:
   lean produce  HOST:PORT TOPIC [--partitions N] [--connections N] [--in-flight N] [--records N] [--size BYTES]
                 [--lines] [--keys N] [--variants N] [--codec none|lz4|zstd]
                 [--requests N] [--acks -1|0|1] [--rate REQUESTS/S] [--pid BROKER] [--feed]
+                of a cluster: HOST:PORT,… and --pid BROKER,…; its brokers lead the partitions in turn, each as many
+  lean touch    HOST:PORT,… TOPIC,… [--partitions N]      waits until each partition has taken a record
+  lean pauses   HOST:PORT,… TOPIC [--partitions N]        each partition's longest time without one, until standard input ends
   lean fetch    HOST:PORT TOPIC [--partitions N] [--connections N] [--max-bytes BYTES] [--requests N] [--bytes TOTAL]
                 [--isolation 0|1] [--pid BROKER]
   lean floor    HOST:PORT --file FILE   a server that only reads, writes to FILE and answers, as the broker did once; prints its port
@@ -75,6 +79,8 @@ fn main() {
         Some("alter") => Arguments::parse(words).and_then(|given| admin::alter(&given)),
         Some("idle") => Arguments::parse(words).and_then(|given| idle::run(&given)),
         Some("produce") => Arguments::parse(words).and_then(|given| produce::run(&given)),
+        Some("touch") => Arguments::parse(words).and_then(|given| failover::touch(&given)),
+        Some("pauses") => Arguments::parse(words).and_then(|given| failover::pauses(&given)),
         Some("fetch") => Arguments::parse(words).and_then(|given| fetch::run(&given)),
         Some("floor") => Arguments::parse(words).and_then(|given| floor::run(&given)),
         Some("disk") => Arguments::parse(words).and_then(|given| disk::run(&given)),

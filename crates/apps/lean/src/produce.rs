@@ -21,6 +21,8 @@ const LIGHT: usize = 4 << 10;
 pub struct Plan {
     /// Prepared requests, one partition after the other.
     frames: Vec<Vec<u8>>,
+    /// They take turns as leaders of the partitions, and as the other ends of the connections.
+    brokers: usize,
     connections: usize,
     /// Requests that a connection of a closed loop has under way.
     pub in_flight: usize,
@@ -38,7 +40,7 @@ impl Plan {
 
     /// Request `number` of connection `index`.
     pub fn frame(&self, index: usize, number: usize) -> &[u8] {
-        &self.frames[(index + number) % self.frames.len()]
+        &self.frames[(index + number * self.brokers) % self.frames.len()]
     }
 
     /// Whether what is sent finds room at once, and is answered: then one thread can serve all connections.
@@ -59,10 +61,12 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     };
     let (plan, batch_bytes) = plan(given, &shape)?;
     let total = (batch_bytes * plan.requests) as u64;
-    let mut feeder = given.has("feed").then(|| Feeder::fill(total));
+    // Each broker keeps a replica.
+    let copies = plan.brokers as u64;
+    let mut feeder = given.has("feed").then(|| Feeder::fill(copies * total));
     let sent = AtomicU64::new(0);
     let connections = Connection::open_all(&given.broker, plan.connections)?;
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let latencies = thread::scope(|scope| {
         let (plan, sent) = (&plan, &sent);
         let workers = match plan.rate {
@@ -78,7 +82,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         while let Some(feeder) =
             feeder.as_mut().filter(|_| workers.iter().any(|worker| !worker.is_finished()))
         {
-            feeder.left(total.saturating_sub(sent.load(Ordering::Relaxed)));
+            feeder.left(copies * total.saturating_sub(sent.load(Ordering::Relaxed)));
             thread::sleep(Duration::from_millis(2));
         }
         let mut all = Latencies::default();
@@ -116,6 +120,7 @@ fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
                 produce_request(&given.topic, number % partitions, acks, batch)
             })
             .collect(),
+        brokers: given.brokers().count(),
         connections: given.count("connections", 1)?,
         in_flight: given.count("in-flight", 1)?,
         requests: given.count("requests", 1000)?,

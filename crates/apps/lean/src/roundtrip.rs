@@ -25,7 +25,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
 
     let interval = Duration::from_secs_f64(1.0 / rate as f64);
     let ready = Connection::open_all(&given.broker, given.count("consumers", 1)?)?;
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let start = Instant::now() + Duration::from_millis(200);
     let plan = Plan { topic: given.topic.clone(), offset, requests, interval, start };
     let consumers: Vec<_> = ready

@@ -47,7 +47,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     if !given.config()?.is_empty() {
         admin::alter(&given.about("__transaction_state"))?;
     }
-    let usage = Usage::start(given.pid()?);
+    let usage = Usage::start(given.pids()?);
     let workers = producers.into_iter().enumerate().collect();
     let latencies = closed_loop(workers, requests.div_ceil(connections), |(index, producer), _| {
         producer.write(topic, *index % partitions)?;

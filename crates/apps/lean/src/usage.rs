@@ -8,7 +8,7 @@ const TICKS_PER_S: f64 = 100.0;
 
 /// Takes the counters at the start; `line` tells the differences.
 pub struct Usage {
-    pid: Option<u32>,
+    pids: Vec<u32>,
     begun: Instant,
     broker: f64,
     own: f64,
@@ -17,14 +17,14 @@ pub struct Usage {
 }
 
 impl Usage {
-    /// Starts to measure; `pid` is the broker's.
-    pub fn start(pid: Option<u32>) -> Self {
+    /// Starts to measure; `pids` are the brokers'.
+    pub fn start(pids: Vec<u32>) -> Self {
         let (machine, steal) = machine();
         Self {
-            pid,
             begun: Instant::now(),
-            broker: process(pid),
-            own: process(Some(std::process::id())),
+            broker: pids.iter().copied().map(process).sum(),
+            pids,
+            own: process(std::process::id()),
             machine,
             steal,
         }
@@ -38,8 +38,8 @@ impl Usage {
     /// `seconds=… broker_cpu_s=… own_cpu_s=… other_cpu_s=… steal_s=…`
     pub fn line(&self) -> String {
         let (seconds, (machine, steal)) = (self.seconds(), machine());
-        let broker = process(self.pid) - self.broker;
-        let own = process(Some(std::process::id())) - self.own;
+        let broker = self.pids.iter().copied().map(process).sum::<f64>() - self.broker;
+        let own = process(std::process::id()) - self.own;
         let other = machine - self.machine - broker - own;
         let steal = steal - self.steal;
         format!(
@@ -49,8 +49,8 @@ impl Usage {
 }
 
 /// CPU seconds of a process so far, all its threads.
-fn process(pid: Option<u32>) -> f64 {
-    let Some(stat) = pid.and_then(|pid| fs::read_to_string(format!("/proc/{pid}/stat")).ok()) else {
+fn process(pid: u32) -> f64 {
+    let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else {
         return 0.0;
     };
     // The name in parentheses may hold blanks; the fields are counted behind it.

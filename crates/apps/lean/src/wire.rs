@@ -248,13 +248,14 @@ impl Connection {
 
     /// Opens many, each of which has asked for ApiVersions as clients do, so that a load begins with all of them. One after
     /// the other: a crowd overflows the broker's `socket.listen.backlog.size`, and the system tries again a second later.
-    pub fn open_all(address: &str, count: usize) -> Result<Vec<Self>, String> {
-        let open = |_| {
+    /// Several addresses, with commas between them, take turns.
+    pub fn open_all(addresses: &str, count: usize) -> Result<Vec<Self>, String> {
+        let open = |address| {
             let mut connection = Self::open(address)?;
             connection.ask(Request::new(API_VERSIONS, 0, 1))?;
             Ok(connection)
         };
-        (0..count).map(open).collect()
+        addresses.split(',').cycle().take(count).map(open).collect()
     }
 
     /// A second handle, so that one thread can send and another receive.
