@@ -11,7 +11,10 @@ from network import Loopback
 from results import eventually, must, wait_for
 
 HEADWATER = os.environ["HEADWATER_BINARY"]
-JAVA = ["java", "-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"]
+# The classes of a node, parsed and verified once. A JVM that cannot use the file only starts more slowly.
+ARCHIVE = Path(os.environ["KAFKA_LIBS"]).with_name("node.jsa")
+SMALL_JVM = ["java", "-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable"]
+JAVA = [*SMALL_JVM, f"-XX:SharedArchiveFile={ARCHIVE}"]
 CLASS_PATH = ["-cp", os.environ["KAFKA_LIBS"] + "/*"]
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 # What a cluster must not have finalized if Headwater is to join it.
@@ -242,6 +245,21 @@ class Cluster:
     def end(self) -> None:
         self.kill()
         self.network.close()
+
+
+def archive_classes(work: str) -> None:
+    """Starts are most of what Apache Kafka costs here."""
+    written = ARCHIVE.with_suffix(f".{os.getpid()}")
+    cluster = Cluster(work, "dynamic", voters=1, jvm=[*SMALL_JVM, f"-XX:ArchiveClassesAtExit={written}"])
+    try:
+        node = cluster.add(1, "apache", BOTH)
+        cluster.start(node)
+        cluster.ours("kafka-topics", "--create", "--topic", "any")
+        node.stop()
+    finally:
+        cluster.end()
+    if written.exists():
+        written.rename(ARCHIVE)
 
 
 def output_of(command: Sequence[str], stdin: str | None = None) -> str:

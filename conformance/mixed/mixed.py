@@ -15,7 +15,7 @@ import markers
 import moves
 import nemesis
 import replicas
-from cluster import Cluster
+from cluster import ARCHIVE, Cluster, archive_classes
 from network import Namespaces
 from results import Checks, Failed
 
@@ -44,6 +44,8 @@ def main() -> None:
     work, kind, parts = sys.argv[1], sys.argv[2], sys.argv[3:] or list(PARTS)
     # An end by signal is an end like others: nodes and clients go too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
+    if not ARCHIVE.exists():
+        archive_classes(work)
     checks = Checks()
     for part in parts:
         run, arguments = PARTS[part]
