@@ -59,6 +59,8 @@ pub enum ControlError {
     Missing,
     /// Its bytes are not that message.
     Decode(String),
+    /// It finalizes a level of `kraft.version` that is not implemented.
+    UnknownKRaftVersion(i16),
 }
 
 impl fmt::Display for ControlError {
@@ -67,6 +69,7 @@ impl fmt::Display for ControlError {
             ControlError::Records(error) => error.fmt(f),
             ControlError::Missing => f.write_str("control record without key or value"),
             ControlError::Decode(error) => write!(f, "control record: {error}"),
+            ControlError::UnknownKRaftVersion(level) => write!(f, "kraft.version {level} is not known"),
         }
     }
 }
@@ -85,13 +88,6 @@ impl From<DecodeError> for ControlError {
     }
 }
 
-/// A batch and how many offsets it takes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ControlBatch {
-    pub bytes: Vec<u8>,
-    pub record_count: i32,
-}
-
 /// The batch with which a leader begins its epoch; `quorum` is written where the log lacks it (KIP-853).
 pub(crate) fn begin_epoch_batch(
     now_ms: i64,
@@ -99,7 +95,7 @@ pub(crate) fn begin_epoch_batch(
     voters: impl Iterator<Item = NodeId>,
     granting_voters: impl Iterator<Item = NodeId>,
     quorum: Option<(KRaftVersion, &VoterSet)>,
-) -> ControlBatch {
+) -> Vec<u8> {
     let voter = |id: NodeId| leader_change_message::Voter { voter_id: id.0, ..Default::default() };
     let message = LeaderChangeMessage {
         version: VERSION,
@@ -112,16 +108,17 @@ pub(crate) fn begin_epoch_batch(
     if let Some((version, voters)) = quorum {
         append_quorum(&mut batch, now_ms, version, Some(voters));
     }
-    let record_count = batch.record_count();
-    ControlBatch { bytes: batch.build(), record_count }
+    batch.build()
 }
 
-/// The batch that raises `kraft.version` (KIP-853).
-pub(crate) fn upgrade_batch(now_ms: i64, version: KRaftVersion, voters: &VoterSet) -> ControlBatch {
+/// The batch that changes the voters, and with them perhaps `kraft.version` (KIP-853).
+pub(crate) fn voters_batch(now_ms: i64, version: Option<KRaftVersion>, voters: &VoterSet) -> Vec<u8> {
     let mut batch = BatchBuilder::new(BatchOptions { control: true, ..BatchOptions::default() });
-    append_quorum(&mut batch, now_ms, version, Some(voters));
-    let record_count = batch.record_count();
-    ControlBatch { bytes: batch.build(), record_count }
+    match version {
+        Some(version) => append_quorum(&mut batch, now_ms, version, Some(voters)),
+        None => append_voters(&mut batch, now_ms, voters),
+    }
+    batch.build()
 }
 
 /// Adds the header of a checkpoint, for kraft.version 1 with the quorum, and returns the number of records.
@@ -149,9 +146,13 @@ fn append_quorum(batch: &mut BatchBuilder, now_ms: i64, version: KRaftVersion, v
     let record = KRaftVersionRecord { version: VERSION, kraft_version: version.level() };
     append(batch, now_ms, ControlType::KRaftVersion, |w| record.encode(w, VERSION));
     if let Some(voters) = voters {
-        let record = voters_record(voters);
-        append(batch, now_ms, ControlType::KRaftVoters, |w| record.encode(w, VERSION));
+        append_voters(batch, now_ms, voters);
     }
+}
+
+fn append_voters(batch: &mut BatchBuilder, now_ms: i64, voters: &VoterSet) {
+    let record = voters_record(voters);
+    append(batch, now_ms, ControlType::KRaftVoters, |w| record.encode(w, VERSION));
 }
 
 fn append<E: fmt::Debug>(

@@ -43,7 +43,12 @@ impl std::error::Error for QuorumStateError {}
 
 impl ElectionState {
     /// The state of a replica that never took part in an election.
-    pub const INITIAL: ElectionState = ElectionState { epoch: LeaderEpoch(0), leader_id: None, voted: None };
+    pub const INITIAL: ElectionState = ElectionState::of(LeaderEpoch(0));
+
+    /// An epoch of which nothing else is known.
+    pub(crate) const fn of(epoch: LeaderEpoch) -> Self {
+        Self { epoch, leader_id: None, voted: None }
+    }
 
     /// The content of the file, one line of JSON as Kafka writes it. `voters` appear in data version 0 only.
     #[must_use]

@@ -1,37 +1,42 @@
-//! KRaft as stepping machines: the quorum that owns the metadata log (KIP-595, 630, 853, 996), without IO.
+//! KRaft as a stepping machine: the quorum that owns the metadata log (KIP-595, 630, 853, 996).
 //!
-//! [`Raft::step`] takes an [`Event`] and pushes ordered [`Action`]s; the driver carries them out and reports back. A
-//! durable change is an action of its own and is acknowledged by an event before anything that depends on it follows.
-//! [`observer`] is the machine of a replica that does not vote. Beside the machines live the formats it needs on disk: `quorum-state` ([`election_state`]), control records
-//! ([`control`]), checkpoint files ([`snapshot`]) and what a freshly formatted directory holds ([`format`]).
+//! Every node has one [`Raft`], whether it votes or observes. [`Raft::step`] takes an [`Event`]; the driver carries out the
+//! [`Action`]s that follow, in their order, and reports back. The machine reaches its log through [`RaftLog`], and speaks Kafka's own
+//! [`messages`]. Beside it live the formats that it needs on disk: `quorum-state` ([`election_state`]), control records ([`control`]),
+//! checkpoint files ([`snapshot`]) and what a freshly formatted directory holds ([`format`]).
 //!
 //! # Invariants
-//! - The epoch never goes back, and every start leads in an epoch that was durable before its first record.
-//! - The high watermark never goes back, never passes what is synced, and moves only over records of the current epoch.
-//! - At most one election state is on its way to the disk, at most one append and at most one sync.
+//! - The epoch never goes back. It has one leader at most, and a leader that starts again does not continue it.
+//! - Epoch, vote and leader are on disk before anything leaves that depends on them.
+//! - The high watermark never goes back. A majority of the voters has everything below it on disk, and none of that is truncated.
+//! - Voters count from the moment that their record is in the log. They change one at a time.
 //! - An append that failed leaves no trace in the machine.
 //!
 //! # Not here
-//! Clocks, files, sockets, threads, randomness: time comes in with the event, bytes go out with the action. The machine
-//! does not know what a metadata record means; it carries batches.
-//!
-//! # Limits
-//! A quorum that this node votes in has one voter. A directory whose voter set says otherwise is refused at start with
-//! [`StartError::SeveralVoters`]. Roles, voter sets and vote counting are written for sets of voters.
+//! Clocks, files, sockets, threads, randomness: they come in with [`Now`] and go out as actions. The machine does not know what a
+//! metadata record means; it carries batches.
 
 pub mod control;
 pub mod election_state;
 pub mod format;
+mod history;
 mod json;
-pub mod machine;
-pub mod observer;
+mod log;
+mod machine;
+pub mod messages;
 pub mod snapshot;
 pub mod voters;
 
 pub use headwater_base::METADATA_TOPIC;
+pub use headwater_replica::LogEnd;
 
 pub use election_state::{ElectionState, QuorumStateError};
-pub use machine::{Action, Config, Event, Raft, Role, StartError, Stored};
+pub use history::{Membership, VoterHistory};
+pub use log::{LogFailure, RaftLog};
+pub use machine::{
+    Action, Config, Event, NoResponse, Now, ProposalError, Raft, ReplicaState, Replication, RequestId, Role,
+    StartError, Ticket, Timeouts,
+};
 pub use snapshot::SnapshotId;
 pub use voters::{Endpoint, KRaftVersion, ReplicaKey, VoterNode, VoterSet};
 

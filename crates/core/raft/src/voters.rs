@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use headwater_base::{NodeId, Offset, Uuid};
+use headwater_base::config::host_port::HostPort;
+use headwater_base::{NodeId, Uuid};
 
 /// A replica of the metadata log: a node and, where it is known, the directory that holds the log. A node whose disk
 /// was replaced is another replica (`org.apache.kafka.raft.ReplicaKey`).
@@ -20,6 +21,13 @@ impl ReplicaKey {
     #[must_use]
     pub const fn new(node_id: NodeId, directory_id: Uuid) -> Self {
         Self { node_id, directory_id }
+    }
+
+    /// Whether this key stands for `replica`. One without directory stands for every replica of its node.
+    #[must_use]
+    pub fn names(self, replica: ReplicaKey) -> bool {
+        self.node_id == replica.node_id
+            && (self.directory_id.is_zero() || self.directory_id == replica.directory_id)
     }
 }
 
@@ -71,6 +79,14 @@ pub struct Endpoint {
     pub port: u16,
 }
 
+impl Endpoint {
+    /// The address that one of `endpoints` has on `listener`.
+    pub(crate) fn address_on(endpoints: &[Endpoint], listener: &str) -> Option<HostPort> {
+        let endpoint = endpoints.iter().find(|endpoint| endpoint.name.eq_ignore_ascii_case(listener))?;
+        Some(HostPort { host: endpoint.host.clone(), port: endpoint.port })
+    }
+}
+
 /// One voter with all that the log says of it (`VoterSet.VoterNode`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterNode {
@@ -82,6 +98,19 @@ pub struct VoterNode {
     pub min_kraft_version: i16,
     /// Highest kraft.version that it supports.
     pub max_kraft_version: i16,
+}
+
+impl VoterNode {
+    pub(crate) fn supports(&self, version: KRaftVersion) -> bool {
+        (self.min_kraft_version..=self.max_kraft_version).contains(&version.level())
+    }
+
+    /// Equal but for the order of the listeners, which Kafka does not keep.
+    pub(crate) fn is_same(&self, other: &VoterNode) -> bool {
+        let facts = |it: &VoterNode| (it.key, it.min_kraft_version, it.max_kraft_version, it.endpoints.len());
+        facts(self) == facts(other)
+            && self.endpoints.iter().all(|endpoint| other.endpoints.contains(endpoint))
+    }
 }
 
 /// The voters, by node id.
@@ -128,9 +157,7 @@ impl VoterSet {
     /// True if this replica votes. A voter whose directory is not known (kraft.version 0) is matched by its id alone.
     #[must_use]
     pub fn contains(&self, key: ReplicaKey) -> bool {
-        self.get(key.node_id).is_some_and(|voter| {
-            voter.key.directory_id.is_zero() || voter.key.directory_id == key.directory_id
-        })
+        self.get(key.node_id).is_some_and(|voter| voter.key.names(key))
     }
 
     /// The set in which `voter` stands in the place of the voter with its id.
@@ -148,14 +175,11 @@ impl VoterSet {
         votes * 2 > self.len()
     }
 
-    /// The highest offset which more than half of the voters hold durably; `None` for an empty set. Voters that are
-    /// missing in `durable_end_offsets` count as holding nothing.
-    #[must_use]
-    pub fn majority_offset(&self, durable_end_offsets: &BTreeMap<NodeId, Offset>) -> Option<Offset> {
-        let mut offsets: Vec<Offset> =
-            self.ids().map(|id| durable_end_offsets.get(&id).copied().unwrap_or(Offset::ZERO)).collect();
-        offsets.sort_unstable_by(|a, b| b.cmp(a));
-        offsets.get(self.len() / 2).copied()
+    /// The highest value that more than half of the voters have reached; `None` for an empty set.
+    pub(crate) fn reached_by_majority<T: Ord + Copy>(&self, of: impl Fn(&VoterNode) -> T) -> Option<T> {
+        let mut values: Vec<T> = self.iter().map(of).collect();
+        values.sort_unstable_by(|a, b| b.cmp(a));
+        values.get(self.len() / 2).copied()
     }
 }
 
@@ -186,15 +210,15 @@ mod tests {
 
     #[test]
     fn the_majority_offset_is_held_by_more_than_half() {
-        let held = |offsets: &[i64]| -> BTreeMap<NodeId, Offset> {
-            (1..).zip(offsets).map(|(id, offset)| (NodeId(id), Offset(*offset))).collect()
+        let held = |offsets: &[i64]| {
+            set(1..=offsets.len() as i32)
+                .reached_by_majority(|voter| offsets[voter.key.node_id.0 as usize - 1])
         };
-        assert_eq!(set(1..=1).majority_offset(&held(&[7])), Some(Offset(7)));
-        assert_eq!(set(1..=2).majority_offset(&held(&[7, 3])), Some(Offset(3)));
-        assert_eq!(set(1..=3).majority_offset(&held(&[7, 3, 5])), Some(Offset(5)));
-        assert_eq!(set(1..=4).majority_offset(&held(&[7, 3, 5, 6])), Some(Offset(5)));
-        assert_eq!(set(1..=3).majority_offset(&held(&[7])), Some(Offset(0)));
-        assert_eq!(set([]).majority_offset(&held(&[])), None);
+        assert_eq!(held(&[7]), Some(7));
+        assert_eq!(held(&[7, 3]), Some(3));
+        assert_eq!(held(&[7, 3, 5]), Some(5));
+        assert_eq!(held(&[7, 3, 5, 6]), Some(5));
+        assert_eq!(held(&[]), None);
     }
 
     #[test]

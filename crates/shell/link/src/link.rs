@@ -95,6 +95,8 @@ struct Inner {
     state: watch::Sender<LinkState>,
     versions: RefCell<Option<Rc<Versions>>>,
     closing: Cell<bool>,
+    /// Whoever has opened it tells of a failure.
+    is_quiet: Cell<bool>,
     name: String,
 }
 
@@ -132,6 +134,7 @@ impl Link {
             state: watch::channel(LinkState::Connecting).0,
             versions: RefCell::default(),
             closing: Cell::new(false),
+            is_quiet: Cell::new(false),
             name: address.to_string(),
         });
         let task = Task {
@@ -146,6 +149,13 @@ impl Link {
         runtime.spawn_detached("link", task.run(address, failures));
         let guard = Rc::new(Guard(inner.clone()));
         Link { inner, _guard: guard }
+    }
+
+    /// The same for somebody who tries often: a connection that cannot be made leaves no warning in the log.
+    pub fn open_quietly(runtime: &Runtime, config: &Rc<LinkConfig>, address: HostPort) -> Link {
+        let link = Link::open(runtime, config, address, 0);
+        link.inner.is_quiet.set(true);
+        link
     }
 
     /// Why it is closed, if it is.
@@ -321,6 +331,7 @@ impl Task {
                     Err(error) => error,
                 }
             }
+            Err(error) if self.inner.is_quiet.get() => error,
             Err(error) => {
                 // Otherwise nothing tells why a consumer is given nothing. How often it is said follows from
                 // `reconnect.backoff.max.ms`.

@@ -7,6 +7,34 @@ pub enum PlantedBug {
     /// None.
     #[default]
     Nothing,
+    /// A voter forgets its vote when it starts again.
+    VoteNotPersisted,
+    /// A voter votes for every candidate of an epoch.
+    VotesTwice,
+    /// A voter compares the lengths of logs, and not their last epochs.
+    VoteByOffsetAlone,
+    /// A node with a new disk is asked for the vote of its old one.
+    NewDiskVotes,
+    /// The quorum's leader goes on in its epoch when it starts again.
+    LeaderContinuesEpoch,
+    /// The quorum's leader counts itself for records that it has not synced.
+    LeaderCountsUnsynced,
+    /// The quorum's leader commits records of an earlier epoch because a majority has them.
+    CommitsEarlierEpoch,
+    /// The quorum's leader counts a voter whose log parts from its own.
+    DivergedVoterCounts,
+    /// The quorum's leader stays although no majority fetches from it.
+    NoCheckQuorum,
+    /// A voter fetches on before what came is on disk.
+    VoterFetchesBeforeSync,
+    /// A voter whose log parts from the leader's cuts it at its own high watermark.
+    VoterTruncatesToWatermark,
+    /// A change of the voters begins before the last one is committed.
+    TwoVoterChanges,
+    /// A change of the voters stays in force when its record is truncated.
+    VotersSurviveTruncation,
+    /// A snapshot has the voters of the log's end, and not those of its own offset.
+    SnapshotWithLatestVoters,
     /// Markers leave before the decision is committed that they tell of.
     MarkersBeforeDecision,
     /// EndTxn is answered before its decision is committed.

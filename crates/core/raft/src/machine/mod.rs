@@ -2,292 +2,278 @@
 //!
 //! | Role | On | Next |
 //! |---|---|---|
-//! | – | start, stored leader is this node | Resigned |
-//! | – | start, anything else | Unattached |
-//! | Unattached, Resigned | start is complete, this node votes | Prospective |
+//! | any | a later epoch | Follower if its leader is known, else Unattached |
+//! | Unattached, Prospective, Candidate | the leader of this epoch | Follower |
+//! | Unattached, Follower | timeout, if this replica votes | Prospective |
 //! | Prospective | pre-votes of a majority | Candidate in the next epoch |
-//! | Candidate | votes of a majority, own election state durable | Leader |
-//! | Leader | its control batch is appended, synced and held by a majority | Leader, effective |
-//! | Leader | shutdown, or its storage failed | Resigned, for good |
+//! | Candidate | votes of a majority | Leader |
+//! | Prospective, Candidate | no majority can be had, or timeout | Follower or Unattached, as the epoch has a leader or not |
+//! | Leader | no fetches of a majority, its own removal is committed, shutdown | Resigned |
+//! | Resigned | the voters know it, or timeout | Unattached in the next epoch |
 //!
-//! A start never continues the stored epoch, not even one in which this node led or voted for itself: what it appended
-//! then may have been lost with the power, and a record must be identified by offset and epoch (KIP-595).
+//! An observer is Unattached or Follower. A step has three parts: the event changes the state; a change of epoch, vote or leader goes
+//! to disk before all other actions of the step; then whatever is due in the new state begins (`proceed`).
 //!
-//! With one voter the pre-vote and the vote are this node's own, so the whole election is one step and one durable
-//! change: the vote is written together with its result, as nobody else could have asked in between.
+//! Kafka waits for timeouts. This machine also takes a refused connection as a sign that a process is gone, and asks for pre-votes at
+//! once. That cannot depose a leader that a majority still fetches from: they refuse the pre-vote.
 
-mod append;
-mod commit;
+mod add_voter;
+mod begin_epoch;
+mod config;
+mod download;
 mod election;
+mod end_epoch;
+mod events;
+mod fetch;
+mod fetch_position;
+mod fetch_snapshot;
+mod fetcher;
+mod leader;
+mod remove_voter;
+mod replicas;
+mod roles;
 mod start;
+mod update_voter;
 mod upgrade;
+mod vote;
+mod voter_change;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
+use std::collections::{BTreeMap, VecDeque};
 
-use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_base::config::host_port::HostPort;
+use headwater_base::{ErrorCode, NodeId, Offset, PlantedBug};
 
 use crate::election_state::ElectionState;
-use crate::voters::{KRaftVersion, VoterNode, VoterSet};
+use crate::history::{Membership, VoterHistory};
+use crate::log::RaftLog;
+use crate::messages::{Request, Response};
+use crate::voters::{Endpoint, VoterSet};
+use fetcher::Fetcher;
+use roles::State;
 
-pub use start::{Config, StartError, Stored};
+pub use config::{Config, Timeouts};
+pub use events::{Action, Event, NoResponse, Now, RequestId, Ticket};
+pub use leader::ProposalError;
+pub use replicas::{ReplicaState, Replication};
+pub use roles::Role;
+pub use start::StartError;
 
-/// What happened outside.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
-    /// Start is complete: the node may take part in elections.
-    Ready,
-    /// The election state of the last [`Action::PersistElectionState`] is on disk, its directory entry too.
-    ElectionStatePersisted,
-    /// The application wants these records in the log, as one batch with `record_count` records and base offset 0.
-    /// Comes only while no append is under way.
-    Propose {
-        /// An encoded record batch, at most [`crate::MAX_BATCH_BYTES`] long.
-        batch: Vec<u8>,
-        /// How many offsets it takes.
-        record_count: u32,
-    },
-    /// The application wants the quorum's own protocol at this level. Comes only while no append is under way; answered with
-    /// [`Action::Append`], or [`Action::RefuseProposal`] when this node does not lead or the level is not a higher one.
-    Upgrade(KRaftVersion),
-    /// The last [`Action::Append`] is in the log (not necessarily on disk), which now ends there.
-    Appended {
-        /// Log end offset after it.
-        end_offset: Offset,
-    },
-    /// The last [`Action::Append`] failed and the log is as it was before.
-    AppendFailed,
-    /// Everything below this offset is on disk; answers [`Action::Sync`].
-    Synced {
-        /// Exclusive.
-        end_offset: Offset,
-    },
-    /// A sync or a write of the election state failed. What is on disk is unknown, so this node stops leading.
-    StorageFailed,
-    /// The node is going to stop.
-    Shutdown,
-}
+/// A time that does not come.
+const NEVER: i64 = i64::MAX;
 
-/// What is to be done, in this order.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// Replace `quorum-state` atomically and sync it, then report [`Event::ElectionStatePersisted`].
-    PersistElectionState(ElectionState),
-    /// Append this batch at `base_offset` (the log's end) in `epoch`, then report [`Event::Appended`] or
-    /// [`Event::AppendFailed`].
-    Append {
-        /// Leader epoch to be written into the batch.
-        epoch: LeaderEpoch,
-        /// Offset that its first record gets.
-        base_offset: Offset,
-        /// The batch.
-        batch: Vec<u8>,
-        /// A control batch of the quorum, not one of the application.
-        control: bool,
-    },
-    /// The proposal was not appended since this node does not lead effectively.
-    RefuseProposal,
-    /// Bring everything below `end_offset` to disk, then report [`Event::Synced`]. Appends may go on meanwhile.
-    Sync {
-        /// Exclusive.
-        end_offset: Offset,
-    },
-    /// Records below this offset are committed.
-    HighWatermark(Offset),
-    /// This node leads effectively: its epoch is established and everything before `epoch_start` is committed.
-    BecameLeader {
-        /// The new epoch.
-        epoch: LeaderEpoch,
-        /// Offset of the control batch with which the epoch begins.
-        epoch_start: Offset,
-    },
-    /// This node does not lead any more; what it appended above the high watermark may or may not survive.
-    LostLeadership {
-        /// The epoch that is over for this node.
-        epoch: LeaderEpoch,
-    },
-}
-
-/// What this replica is at the moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
-    /// Knows an epoch and no leader of it.
-    Unattached,
-    /// Asks whether an election would succeed.
-    Prospective,
-    /// Asks for votes in a new epoch.
-    Candidate,
-    /// Won the election; see [`Raft::is_effective_leader`].
-    Leader,
-    /// Led in this epoch and will not again.
-    Resigned,
-}
-
-impl fmt::Display for Role {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Debug::fmt(self, f)
-    }
-}
-
-/// Role with what belongs to it.
+/// Why a request was sent.
 #[derive(Clone, Debug)]
-enum State {
-    Unattached,
-    Prospective { granted: BTreeSet<NodeId> },
-    Candidate { granted: BTreeSet<NodeId> },
-    Leader(Leader),
-    Resigned,
-}
-
-#[derive(Clone, Debug)]
-struct Leader {
-    /// Durable end offset of each voter.
-    durable_end_offsets: BTreeMap<NodeId, Offset>,
-    /// Offset of the control batch; known once it is appended.
-    epoch_start: Option<Offset>,
-    /// The control batch is committed.
-    effective: bool,
-}
-
-/// An append whose outcome is not known yet.
-#[derive(Clone, Debug)]
-struct PendingAppend {
-    end_offset: Offset,
-    what: Appending,
-}
-
-#[derive(Clone, Debug)]
-enum Appending {
-    /// A batch of the application.
-    Proposal,
-    /// The control batch with which the epoch begins.
-    EpochStart,
-    /// A control batch with a new level and its voters.
-    Upgrade(KRaftVersion, VoterSet),
+enum Purpose {
+    Vote(NodeId),
+    BeginEpoch,
+    EndEpoch(NodeId),
+    Fetch(HostPort),
+    /// Which levels of `kraft.version` a new voter supports.
+    Versions(Ticket),
+    /// This replica wants its own entry among the voters changed.
+    OwnEntry,
 }
 
 /// The machine. One owner steps it.
-#[derive(Clone, Debug)]
-pub struct Raft {
-    local: VoterNode,
-    voters: VoterSet,
-    voters_in_log: bool,
-    kraft_version: KRaftVersion,
+#[derive(Debug)]
+pub struct Raft<L> {
+    config: Config,
+    log: L,
+    history: VoterHistory,
     state: State,
-    epoch: LeaderEpoch,
-    log_end_offset: Offset,
+    /// When the role ends unless something happens.
+    timeout_at_ms: i64,
+    election: ElectionState,
+    /// What is on disk, or on its way there.
+    persisted: ElectionState,
+    /// Where the leader of this epoch listens; empty if that is not known.
+    leader_endpoints: Vec<Endpoint>,
+    /// Elections that were lost since there last was a leader.
+    lost_elections: u32,
+    high_watermark: Offset,
     durable_end_offset: Offset,
-    high_watermark: Option<Offset>,
-    persisting: Option<ElectionState>,
-    appending: Option<PendingAppend>,
+    /// The log's end when the sync began that is under way.
     syncing: Option<Offset>,
-    /// Storage failed or the node stops: no further change.
-    closed: bool,
+    fetcher: Fetcher,
+    /// What was sent in this role and is not answered. A new role takes no interest in it.
+    requests: BTreeMap<RequestId, Purpose>,
+    next_request: u64,
+    /// Set by a shutdown: until when the others may need this replica's vote.
+    stop_at_ms: Option<i64>,
+    now: Now,
+    actions: VecDeque<Action>,
 }
 
-impl Raft {
-    /// Takes in one event and pushes what has to be done, in order. `now_ms` (wall clock, since 1970) becomes the
-    /// timestamp of control records and decides nothing.
-    ///
-    /// # Panics
-    /// When an acknowledgement comes that no action asked for, or a proposal while an append is under way: that is a
-    /// bug of the driver after which nothing it reports can be believed.
-    pub fn step(&mut self, now_ms: i64, event: Event, out: &mut Vec<Action>) {
+impl<L: RaftLog> Raft<L> {
+    /// Takes in one event. All that [`Raft::next_action`] gives has to be carried out before the next one, except where an action
+    /// asks for an event itself.
+    pub fn step(&mut self, now: Now, event: Event) {
+        self.now = now;
+        let first_action = self.actions.len();
         match event {
-            Event::Ready => self.on_ready(out),
-            Event::ElectionStatePersisted => self.on_election_state_persisted(now_ms, out),
-            Event::Propose { batch, record_count } => self.on_propose(batch, record_count, out),
-            Event::Upgrade(version) => self.on_upgrade(now_ms, version, out),
-            Event::Appended { end_offset } => self.on_appended(end_offset, out),
-            Event::AppendFailed => self.on_append_failed(out),
-            Event::Synced { end_offset } => self.on_synced(end_offset, out),
-            Event::StorageFailed | Event::Shutdown => self.resign(out),
+            Event::Time => self.on_time(),
+            Event::Request { ticket, listener, request } => self.on_request(ticket, &listener, request),
+            Event::Response { id, response } => self.on_response(id, response),
+            Event::ElectionStatePersisted => self.on_persisted(),
+            Event::Synced => {
+                self.durable_end_offset =
+                    self.syncing.take().expect("acknowledges a sync that was under way");
+            }
+            Event::SnapshotInstalled(header) => self.on_snapshot_installed(header),
+            Event::Shutdown => self.on_shutdown(),
         }
-        self.check_invariants();
-    }
-
-    /// What this replica is.
-    #[must_use]
-    pub fn role(&self) -> Role {
-        match self.state {
-            State::Unattached => Role::Unattached,
-            State::Prospective { .. } => Role::Prospective,
-            State::Candidate { .. } => Role::Candidate,
-            State::Leader(_) => Role::Leader,
-            State::Resigned => Role::Resigned,
+        if self.election == self.persisted {
+            self.proceed();
+        } else {
+            self.persisted = self.election;
+            let voted = self.election.voted.filter(|_| !self.has(PlantedBug::VoteNotPersisted));
+            self.actions
+                .insert(first_action, Action::PersistElectionState(ElectionState { voted, ..self.election }));
         }
     }
 
-    /// The current epoch.
-    #[must_use]
-    pub fn epoch(&self) -> LeaderEpoch {
-        self.epoch
+    /// The next thing to do.
+    pub fn next_action(&mut self) -> Option<Action> {
+        self.actions.pop_front()
     }
 
-    /// The leader of the current epoch, if known.
+    /// When [`Event::Time`] is due, by the clock of [`Now::monotonic_ms`].
     #[must_use]
-    pub fn leader_id(&self) -> Option<NodeId> {
-        matches!(self.state, State::Leader(_)).then_some(self.local.key.node_id)
+    pub fn deadline_ms(&self) -> Option<i64> {
+        let deadlines = [self.role_ends_at_ms(), self.next_fetch_ms(), self.leader_deadline_ms()];
+        deadlines.into_iter().chain(self.stop_at_ms).min().filter(|at_ms| *at_ms != NEVER)
     }
 
-    /// True once the epoch's control batch is committed: only then are proposals taken.
-    #[must_use]
-    pub fn is_effective_leader(&self) -> bool {
-        matches!(&self.state, State::Leader(leader) if leader.effective)
+    fn on_time(&mut self) {
+        if self.role_ends_at_ms() <= self.now.monotonic_ms {
+            self.on_timeout();
+        }
     }
 
-    /// Records below it are committed; `None` until the first epoch of this run is established.
+    fn on_request(&mut self, ticket: Ticket, listener: &str, request: Request) {
+        let response: Response = match request {
+            Request::Vote(request) => self.on_vote(listener, &request).into(),
+            Request::BeginQuorumEpoch(request) => self.on_begin_epoch(listener, &request).into(),
+            Request::EndQuorumEpoch(request) => self.on_end_epoch(listener, &request).into(),
+            Request::UpdateRaftVoter(request) => self.on_update_voter(listener, &request).into(),
+            Request::ApiVersions(_) => self.supported_versions().into(),
+            Request::Fetch(request) => return self.on_fetch(ticket, listener, &request),
+            Request::FetchSnapshot(request) => return self.on_fetch_snapshot(ticket, listener, &request),
+            Request::AddRaftVoter(request) => return self.on_add_voter(ticket, &request),
+            Request::RemoveRaftVoter(request) => return self.on_remove_voter(ticket, &request),
+        };
+        self.answer(ticket, response);
+    }
+
+    fn on_response(&mut self, id: RequestId, response: Result<Response, NoResponse>) {
+        fn typed<R: TryFrom<Response>>(response: Result<Response, NoResponse>) -> Option<R> {
+            response.ok()?.try_into().ok()
+        }
+        match self.requests.remove(&id) {
+            Some(Purpose::Vote(voter)) => self.on_vote_response(voter, typed(response)),
+            Some(Purpose::BeginEpoch) => self.on_begin_epoch_response(typed(response)),
+            Some(Purpose::EndEpoch(voter)) => self.on_end_epoch_response(voter, typed(response)),
+            Some(Purpose::Fetch(asked)) => self.on_fetch_response(&asked, response),
+            Some(Purpose::Versions(ticket)) => self.on_versions(ticket, typed(response)),
+            Some(Purpose::OwnEntry) => self.on_own_entry_response(typed(response)),
+            None => {}
+        }
+    }
+
+    /// Begins what is due. It never changes epoch, vote or leader.
+    fn proceed(&mut self) {
+        if self.must_sync() && self.syncing.is_none() {
+            self.syncing = Some(self.log.end().offset);
+            self.actions.push_back(Action::Sync);
+        }
+        self.lead();
+        self.fetch_if_due();
+        self.mend_own_entry();
+    }
+
+    /// Whether records wait for a sync. An observer that may become a voter syncs too: its fetches count from that moment on.
+    fn must_sync(&self) -> bool {
+        self.config.is_controller && self.durable_end_offset < self.log.end().offset
+    }
+
+    fn send(&mut self, to: HostPort, purpose: Purpose, request: impl Into<Request>) {
+        let id = RequestId(self.next_request);
+        self.next_request += 1;
+        self.requests.insert(id, purpose);
+        self.actions.push_back(Action::Send { id, to, request: request.into() });
+    }
+
+    fn answer(&mut self, ticket: Ticket, response: impl Into<Response>) {
+        self.actions.push_back(Action::Answer { ticket, response: response.into() });
+    }
+
+    /// A request need not name its cluster.
+    fn check_cluster(&self, cluster_id: Option<&str>) -> Result<(), ErrorCode> {
+        match cluster_id {
+            Some(id) if id != self.config.cluster_id => Err(ErrorCode::InconsistentClusterId),
+            _ => Ok(()),
+        }
+    }
+
+    fn has(&self, bug: PlantedBug) -> bool {
+        self.config.planted == bug
+    }
+
+    fn local_id(&self) -> NodeId {
+        self.config.local.key.node_id
+    }
+
+    /// The log.
+    pub fn log(&self) -> &L {
+        &self.log
+    }
+
+    /// The log, for what actions ask for and for its snapshots. Only the machine appends and truncates.
+    pub fn log_mut(&mut self) -> &mut L {
+        &mut self.log
+    }
+
+    /// The epoch, its leader and this replica's vote.
     #[must_use]
-    pub fn high_watermark(&self) -> Option<Offset> {
+    pub fn election(&self) -> ElectionState {
+        self.election
+    }
+
+    /// Records below it are known to be committed.
+    #[must_use]
+    pub fn high_watermark(&self) -> Offset {
         self.high_watermark
     }
 
-    /// End of the log including what is not committed.
+    /// The voters and their protocol at the log's end.
     #[must_use]
-    pub fn log_end_offset(&self) -> Offset {
-        self.log_end_offset
+    pub fn membership(&self) -> &Membership {
+        self.history.latest()
     }
 
-    /// Everything below is on this node's disk.
+    /// The same for a snapshot that ends at `end_offset`.
     #[must_use]
-    pub fn durable_end_offset(&self) -> Offset {
-        self.durable_end_offset
-    }
-
-    /// The current voters.
-    #[must_use]
-    pub fn voters(&self) -> &VoterSet {
-        &self.voters
-    }
-
-    /// The finalized kraft.version.
-    #[must_use]
-    pub fn kraft_version(&self) -> KRaftVersion {
-        self.kraft_version
-    }
-
-    fn resign(&mut self, out: &mut Vec<Action>) {
-        self.closed = true;
-        // The outcome of what is under way does not matter any more: acknowledgements are ignored from here on.
-        self.persisting = None;
-        self.appending = None;
-        self.syncing = None;
-        if matches!(self.state, State::Leader(_)) {
-            out.push(Action::LostLeadership { epoch: self.epoch });
+    pub fn membership_at(&self, end_offset: Offset) -> &Membership {
+        if self.has(PlantedBug::SnapshotWithLatestVoters) {
+            self.membership()
+        } else {
+            self.history.at(end_offset)
         }
-        self.state = State::Resigned;
     }
 
-    fn check_invariants(&self) {
-        assert!(self.durable_end_offset <= self.log_end_offset, "durable beyond the log's end");
-        let high_watermark = self.high_watermark.unwrap_or(Offset::ZERO);
-        assert!(high_watermark <= self.durable_end_offset, "committed beyond what is durable");
-        if self.is_effective_leader() {
-            let State::Leader(leader) = &self.state else { unreachable!("checked above") };
-            assert!(
-                leader.epoch_start.is_some_and(|start| start < high_watermark),
-                "effective before committed"
-            );
-        }
+    fn voters(&self) -> &VoterSet {
+        &self.membership().voters
+    }
+
+    /// Whether this replica votes.
+    #[must_use]
+    pub fn is_voter(&self) -> bool {
+        self.config.is_controller && self.voters().contains(self.config.local.key)
+    }
+
+    /// Whether nobody else does. Then it wins every election, and all of its log will be committed.
+    #[must_use]
+    pub fn is_only_voter(&self) -> bool {
+        self.is_voter() && self.voters().len() == 1
     }
 }

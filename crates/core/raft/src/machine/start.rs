@@ -1,52 +1,26 @@
-//! From what is stored to the first role.
+//! From what is stored to the first role, and the stop.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use headwater_base::{LeaderEpoch, Offset};
+use headwater_base::{Offset, PlantedBug};
 
-use super::{Action, Raft, State};
+use super::fetcher::Fetcher;
+use super::{Config, Now, Raft, State};
 use crate::election_state::ElectionState;
-use crate::voters::{KRaftVersion, ReplicaKey, VoterNode, VoterSet};
-
-/// What the node is, from its configuration.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Config {
-    /// This node as a voter: its key, where its controller listeners are, which kraft.versions it supports.
-    pub local: VoterNode,
-}
-
-/// What the disk holds.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stored {
-    /// Content of `quorum-state`; `None` if there is no such file.
-    pub election: Option<ElectionState>,
-    /// End of the log after recovery (the latest snapshot's end if the log is empty).
-    pub log_end_offset: Offset,
-    /// Everything below is known to be on disk.
-    pub durable_end_offset: Offset,
-    /// Epoch of the last batch of the log, else of the latest snapshot, else 0.
-    pub last_epoch: LeaderEpoch,
-    /// The finalized kraft.version.
-    pub kraft_version: KRaftVersion,
-    /// The latest voters of log, snapshot or configuration.
-    pub voters: VoterSet,
-    /// False if the voters come from the configuration or from the checkpoint at offset 0, which nobody fetches: then
-    /// the leader of the next epoch writes them into the log (kraft.version 1).
-    pub voters_in_log: bool,
-}
+use crate::history::VoterHistory;
+use crate::log::RaftLog;
+use crate::voters::ReplicaKey;
 
 /// Why this replica cannot take part in the quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartError {
-    /// The node does not vote, and only voters run.
+    /// It knows no voter, and nobody whom it could ask.
+    NoVoters,
+    /// It does not vote, and there is no other node that does.
     NotAVoter {
         /// Who this replica is.
         local: ReplicaKey,
-        /// Those who vote.
-        voters: Vec<ReplicaKey>,
-    },
-    /// The quorum has more than one voter.
-    SeveralVoters {
         /// Those who vote.
         voters: Vec<ReplicaKey>,
     },
@@ -65,14 +39,14 @@ pub enum StartError {
 
 impl fmt::Display for StartError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let list =
-            |voters: &[ReplicaKey]| voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         match self {
+            StartError::NoVoters => f.write_str(
+                "nothing says who votes in the metadata quorum: format the directory with --standalone, or set \
+                 controller.quorum.voters",
+            ),
             StartError::NotAVoter { local, voters } => {
-                write!(f, "replica {local} is not among the voters of the metadata quorum ({})", list(voters))
-            }
-            StartError::SeveralVoters { voters } => {
-                write!(f, "the metadata quorum has several voters ({}); one is supported", list(voters))
+                let voters = voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+                write!(f, "replica {local} is not among the voters of the metadata quorum ({voters})")
             }
             StartError::KRaftVersion { finalized, min, max } => {
                 write!(f, "kraft.version {finalized} is finalized and this node supports {min} to {max}")
@@ -84,53 +58,97 @@ impl fmt::Display for StartError {
 
 impl std::error::Error for StartError {}
 
-impl Raft {
-    /// A machine for what is stored. It does nothing before [`super::Event::Ready`].
+impl<L: RaftLog> Raft<L> {
+    /// A machine for what is stored: the log, its voters and `quorum-state`. It changes nothing before its first step.
     ///
     /// # Errors
-    /// When this replica must not or cannot take part; nothing has been changed then.
-    pub fn start(config: Config, stored: Stored) -> Result<Raft, StartError> {
-        let local = config.local;
-        let level = stored.kraft_version.level();
-        if !(local.min_kraft_version..=local.max_kraft_version).contains(&level) {
-            let (min, max) = (local.min_kraft_version, local.max_kraft_version);
-            return Err(StartError::KRaftVersion { finalized: level, min, max });
-        }
-        let voters = || stored.voters.iter().map(|voter| voter.key).collect::<Vec<_>>();
-        if !stored.voters.contains(local.key) {
-            return Err(StartError::NotAVoter { local: local.key, voters: voters() });
-        }
-        if stored.voters.len() > 1 {
-            return Err(StartError::SeveralVoters { voters: voters() });
-        }
-        let election = stored.election.unwrap_or(ElectionState::INITIAL);
-        // The log may know a later epoch than the file when the file was lost or came from an older copy.
-        let epoch = election.epoch.max(stored.last_epoch);
-        if epoch.0 == i32::MAX {
-            return Err(StartError::EpochsExhausted);
-        }
-        let led = election.epoch == epoch && election.leader_id == Some(local.key.node_id);
-        Ok(Raft {
-            local,
-            voters: stored.voters,
-            voters_in_log: stored.voters_in_log,
-            kraft_version: stored.kraft_version,
-            state: if led { State::Resigned } else { State::Unattached },
-            epoch,
-            log_end_offset: stored.log_end_offset,
-            durable_end_offset: stored.durable_end_offset.min(stored.log_end_offset),
-            high_watermark: None,
-            persisting: None,
-            appending: None,
+    /// When this replica must not or cannot take part.
+    pub fn start(
+        config: Config,
+        log: L,
+        history: VoterHistory,
+        stored: Option<ElectionState>,
+        now: Now,
+    ) -> Result<Self, StartError> {
+        let persisted = stored.unwrap_or(ElectionState::INITIAL);
+        let last_epoch = log.end().epoch;
+        // The log knows a later epoch than the file when the file was lost or came from an older copy.
+        let election = if last_epoch > persisted.epoch { ElectionState::of(last_epoch) } else { persisted };
+        let in_snapshot = log.snapshots().last().map_or(Offset::ZERO, |latest| latest.id.end_offset);
+        let mut raft = Raft {
+            config,
+            history,
+            state: State::Unattached,
+            timeout_at_ms: now.monotonic_ms,
+            election,
+            persisted,
+            leader_endpoints: Vec::new(),
+            lost_elections: 0,
+            high_watermark: in_snapshot.min(log.end().offset),
+            // What a killed process wrote may be in memory only.
+            durable_end_offset: log.start_offset(),
             syncing: None,
-            closed: false,
-        })
+            fetcher: Fetcher::default(),
+            requests: BTreeMap::new(),
+            next_request: 0,
+            stop_at_ms: None,
+            now,
+            actions: VecDeque::new(),
+            log,
+        };
+        raft.check_start()?;
+        if !raft.is_only_voter() {
+            raft.resume();
+        }
+        Ok(raft)
     }
 
-    pub(super) fn on_ready(&mut self, out: &mut Vec<Action>) {
-        if self.closed || !matches!(self.state, State::Unattached | State::Resigned) {
-            return;
+    fn check_start(&self) -> Result<(), StartError> {
+        let (local, version) = (&self.config.local, self.membership().kraft_version);
+        if !local.supports(version) {
+            let (min, max) = (local.min_kraft_version, local.max_kraft_version);
+            return Err(StartError::KRaftVersion { finalized: version.level(), min, max });
         }
-        self.become_prospective(out);
+        if self.election.epoch.0 == i32::MAX {
+            return Err(StartError::EpochsExhausted);
+        }
+        match self.voters() {
+            _ if self.is_voter() || !self.servers().is_empty() => Ok(()),
+            voters if voters.is_empty() => Err(StartError::NoVoters),
+            voters => Err(StartError::NotAVoter {
+                local: local.key,
+                voters: voters.iter().map(|it| it.key).collect(),
+            }),
+        }
+    }
+
+    /// A leader does not continue its epoch: records of it may have been lost with the power, and offset and epoch must name one
+    /// record only.
+    fn resume(&mut self) {
+        match self.election.leader_id {
+            Some(leader) if leader != self.local_id() => return self.follow(leader, Vec::new()),
+            Some(_) if self.has(PlantedBug::LeaderContinuesEpoch) => {
+                self.persisted = ElectionState::INITIAL;
+                return self.become_leader([self.local_id()].into());
+            }
+            Some(_) => self.enter_next_epoch(),
+            None => self.enter(State::Unattached),
+        }
+        self.stand_soon();
+    }
+
+    /// A leader hands over, and stays for the election: Kafka's followers refuse each other's pre-votes until their timeouts.
+    pub(super) fn on_shutdown(&mut self) {
+        let hands_over = matches!(self.state, State::Leader(_)) && !self.is_only_voter();
+        let stay_ms = if hands_over { self.config.timeouts.election_ms } else { 0 };
+        self.stop_at_ms = Some(self.now.monotonic_ms + stay_ms);
+        self.resign();
+    }
+
+    /// Whether the others need nothing of this replica any more, after [`Event::Shutdown`](super::Event::Shutdown).
+    #[must_use]
+    pub fn is_stopped(&self) -> bool {
+        let has_successor = matches!(self.state, State::Follower(_));
+        self.stop_at_ms.is_some_and(|at_ms| has_successor || at_ms <= self.now.monotonic_ms)
     }
 }

@@ -1,23 +1,27 @@
-//! From fixed voters to voters in the log (KIP-853, `LeaderState.maybeAppendUpgradedKRaftVersion`).
+//! From static voters to voters in the log (KIP-853, `LeaderState.maybeAppendUpgradedKRaftVersion`).
 
-use super::{Action, Appending, PendingAppend, Raft};
+use super::{Now, ProposalError, Raft};
 use crate::control;
+use crate::history::Membership;
+use crate::log::RaftLog;
 use crate::voters::KRaftVersion;
 
-impl Raft {
-    /// Appends the new level and the voters with all that a fixed set does not say: directories, listeners, supported
-    /// levels. The level holds from the append on.
-    pub(super) fn on_upgrade(&mut self, now_ms: i64, version: KRaftVersion, out: &mut Vec<Action>) {
-        if self.closed || !self.is_effective_leader() || version <= self.kraft_version {
-            out.push(Action::RefuseProposal);
-            return;
+impl<L: RaftLog> Raft<L> {
+    /// Raises `kraft.version`, unless it is that high already. The voters are written with all that a static set does not say:
+    /// directories, listeners, levels. So each of them must have told this leader. Actions follow as after a step.
+    ///
+    /// # Errors
+    /// Then nothing was appended.
+    pub fn upgrade(&mut self, now: Now, kraft_version: KRaftVersion) -> Result<(), ProposalError> {
+        let voters = self.leader().ok_or(ProposalError::NotLeader)?.described.clone();
+        if kraft_version <= self.membership().kraft_version {
+            return Ok(());
         }
-        assert!(self.appending.is_none(), "an upgrade while an append is under way");
-        let voters = self.voters.with_updated(self.local.clone());
-        let batch = control::upgrade_batch(now_ms, version, &voters);
-        let base_offset = self.log_end_offset;
-        let end_offset = base_offset + i64::from(batch.record_count);
-        self.appending = Some(PendingAppend { end_offset, what: Appending::Upgrade(version, voters) });
-        out.push(Action::Append { epoch: self.epoch, base_offset, batch: batch.bytes, control: true });
+        if !voters.ids().eq(self.voters().ids()) || !voters.iter().all(|voter| voter.supports(kraft_version))
+        {
+            return Err(ProposalError::NotSupported);
+        }
+        let batch = control::voters_batch(now.wall_ms, Some(kraft_version), &voters);
+        self.propose_with(now, batch, Some(Membership { kraft_version, voters }))
     }
 }

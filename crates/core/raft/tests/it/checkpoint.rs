@@ -6,9 +6,11 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, Uuid};
 use headwater_raft::control::{self, ControlRecord};
 use headwater_raft::snapshot::{SnapshotErrorKind, SnapshotOptions, SnapshotReader, SnapshotWriter};
 use headwater_raft::{
-    Action, Config, Endpoint, Event, KRaftVersion, Raft, ReplicaKey, SnapshotId, Stored, VoterNode, VoterSet,
+    Config, Endpoint, Event, KRaftVersion, Now, Raft, ReplicaKey, SnapshotId, VoterNode, VoterSet,
 };
-use headwater_records::{BatchView, batches, patch};
+use headwater_records::{BatchView, batches};
+
+use crate::memory_log::MemoryLog;
 
 fn kafka_batch(name: &str) -> Vec<u8> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/kafka_batches.hex");
@@ -82,22 +84,19 @@ fn the_first_batch_of_a_leader_is_byte_for_byte_kafkas() {
         if version == KRaftVersion::V0 {
             voter.key.directory_id = Uuid::ZERO;
         }
-        let stored = Stored {
-            election: None,
-            log_end_offset: Offset(0),
-            durable_end_offset: Offset(0),
-            last_epoch: LeaderEpoch(0),
-            kraft_version: version,
-            voters: VoterSet::new([voter]),
-            voters_in_log: false,
+        let voters = VoterSet::new([voter]);
+        let log = if version == KRaftVersion::V0 {
+            MemoryLog::default()
+        } else {
+            MemoryLog::formatted(voters.clone())
         };
-        let mut raft = Raft::start(Config { local: local() }, stored).expect("starts");
-        let mut actions = Vec::new();
-        raft.step(view.base_timestamp, Event::Ready, &mut actions);
-        raft.step(view.base_timestamp, Event::ElectionStatePersisted, &mut actions);
-        let Some(Action::Append { epoch, mut batch, .. }) = actions.pop() else { panic!("an append") };
-        patch::set_leader_epoch(&mut batch, epoch);
-        assert_eq!(batch, expected, "{name}");
+        let (history, now) = (log.history(&voters), Now { wall_ms: view.base_timestamp, ..Now::default() });
+        let mut raft =
+            Raft::start(Config::new(local(), String::new()), log, history, None, now).expect("starts");
+        raft.step(now, Event::Time);
+        assert!(raft.log().entries.is_empty(), "the epoch is on disk before its first record");
+        raft.step(now, Event::ElectionStatePersisted);
+        assert_eq!(*raft.log().entries[0].bytes, *expected, "{name}");
         let records = control::decode_batch(&view).expect("control records");
         let one = vec![NodeId(1)];
         let expected =

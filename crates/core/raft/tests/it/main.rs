@@ -1,6 +1,10 @@
 //! Integration tests of the quorum's machine and formats.
 
 mod checkpoint;
-mod observer;
+mod invariants;
+mod memory_log;
+mod random;
 mod script;
 mod simulation;
+mod start;
+mod world;

@@ -1,192 +1,160 @@
-//! The machine on a disk that forgets: seeds choose what is acknowledged, when the process dies and how much of what
-//! was not synced survives. A restart in the middle of anything must keep the named invariants.
+//! Quorums under faults that a seed chooses: first the invariants must hold, then everything is mended and the replicas must agree.
+//! `HEADWATER_SEEDS` sets how many are played; one that fails is played again and prints what happened.
 
-use std::collections::BTreeMap;
+use headwater_base::PlantedBug;
+use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
 
-use headwater_base::{LeaderEpoch, Offset};
-use headwater_raft::{Action, Config, ElectionState, Event, KRaftVersion, Raft, Stored, VoterSet};
+use crate::random::Random;
+use crate::world::{Weather, World};
 
-use crate::script::voter;
+/// A tenth of Kafka's, but for the pause: the less time passes without faults, the more a seed finds.
+const TIMEOUTS: Timeouts = Timeouts {
+    fetch_ms: 200,
+    election_ms: 100,
+    election_backoff_max_ms: 100,
+    request_ms: 200,
+    retry_backoff_ms: 20,
+};
 
-pub(crate) struct Random(u64);
-
-impl Random {
-    pub(crate) fn new(seed: u64) -> Self {
-        Self(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1)
+fn play(seed: u64, planted: PlantedBug, is_traced: bool) -> World {
+    let mut random = Random::new(seed ^ 0x5EED);
+    let version = if random.one_in(4) { KRaftVersion::V0 } else { KRaftVersion::V1 };
+    let voters = [1, 2, 3, 3, 3, 4, 5][random.below(7) as usize];
+    let nodes = voters + random.below(3) as usize;
+    let mut world = World::new(seed, version, voters, nodes, planted);
+    world.trace = is_traced.then(Vec::new);
+    let mut pick = |of: &[u64]| of[random.below(of.len() as u64) as usize];
+    world.weather = Weather {
+        network_ms: pick(&[0, 5, 40]),
+        sync_ms: pick(&[0, 10, 80]),
+        loses_one_message_in: pick(&[0, 0, 20]),
+        restarts_at_one_action_in: pick(&[0, 0, 300, 30]),
+    };
+    // A disk is replaced only where a majority stays: so not while voters are removed.
+    let replaces_disk = version == KRaftVersion::V1 && voters >= 3 && pick(&[0, 0, 1]) == 1;
+    for (id, node) in world.nodes.iter_mut().enumerate() {
+        node.config.timeouts = TIMEOUTS;
+        node.config.fetch_max_bytes = pick(&[1, 1 << 20]) as i32;
+        node.config.is_controller = id <= voters;
+        node.config.auto_join = replaces_disk && id < voters;
     }
-
-    fn next(&mut self) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0
+    (0..nodes).for_each(|id| world.start(id));
+    for _ in 0..40 {
+        let ms = pick(&[0, 2, 10, 40, 150, 300]);
+        world.run(ms as i64);
+        disturb(&mut world, replaces_disk);
     }
+    converge(&mut world);
+    world
+}
 
-    pub(crate) fn below(&mut self, bound: u64) -> u64 {
-        self.next() % bound
+fn disturb(world: &mut World, replaces_disk: bool) {
+    let count = world.nodes.len();
+    let [any, other] = [0; 2].map(|_| world.random.below(count as u64) as usize);
+    let leader = world.leader().unwrap_or(any);
+    let victim = if world.random.one_in(2) { leader } else { any };
+    let choice = world.random.below(24);
+    world.say(victim, || format!("disturbance {choice}, with {any} and {other}"));
+    match choice {
+        0 | 1 => world.kill(victim, choice == 0),
+        2 => world.step(victim, Event::Shutdown),
+        3 => {
+            world.kill(victim, true);
+            world.start(victim);
+        }
+        4..=7 => (0..count).for_each(|id| world.start(id)),
+        8 | 9 => world.cuts = (0..count).flat_map(|id| [(id, victim), (victim, id)]).collect(),
+        10 => drop(world.cuts.insert((victim, other))),
+        11 | 12 => world.cuts.clear(),
+        13 => world.nodes[victim].frozen_until_ms = world.now_ms + world.random.below(600) as i64,
+        14 => world.snapshot(victim),
+        15 => world.upgrade(leader),
+        19 if !replaces_disk => {
+            // The second change comes when the first has timed out, if it does.
+            world.change_voter(leader, any, false);
+            world.run(TIMEOUTS.request_ms);
+            world.change_voter(leader, other, false);
+        }
+        16..=18 if !replaces_disk => world.change_voter(leader, any, choice < 18),
+        16 if world.ledger.old_disks.is_empty() => world.replace_disk(victim),
+        20 if world.random.one_in(4) => world.nodes[victim].log_mut().is_full ^= true,
+        _ => {}
     }
-
-    pub(crate) fn one_in(&mut self, n: u64) -> bool {
-        self.below(n) == 0
+    // Also to a leader that does not know yet that it is none.
+    for id in [leader, other] {
+        if world.nodes[id].raft.as_ref().is_some_and(|raft| raft.is_established_leader()) {
+            world.propose(id);
+        }
     }
 }
 
-/// A record of the simulated log: the epoch that wrote it and a number that no other record has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Record {
-    epoch: LeaderEpoch,
-    unique: u64,
-}
-
-#[derive(Default)]
-struct World {
-    election: Option<ElectionState>,
-    log: Vec<Record>,
-    /// Records that are surely on disk.
-    synced: usize,
-    /// Every record that was ever announced as committed, by offset.
-    committed: Vec<Record>,
-    /// Which record carried an (offset, epoch): one for ever.
-    identities: BTreeMap<(usize, i32), u64>,
-    last_led: i32,
-    unique: u64,
-}
-
-struct Process {
-    raft: Raft,
-    /// Actions whose acknowledgement is due.
-    pending: Vec<Action>,
-    high_watermark: Offset,
-}
-
-impl World {
-    fn start(&mut self) -> Process {
-        let local = voter(1, 11, 9093);
-        let stored = Stored {
-            election: self.election,
-            log_end_offset: Offset(self.log.len() as i64),
-            durable_end_offset: Offset(0),
-            last_epoch: self.log.last().map_or(LeaderEpoch(0), |record| record.epoch),
-            kraft_version: KRaftVersion::V0,
-            voters: VoterSet::new([local.clone()]),
-            voters_in_log: false,
-        };
-        let raft = Raft::start(Config { local }, stored).expect("starts");
-        let mut process = Process { raft, pending: Vec::new(), high_watermark: Offset(0) };
-        self.step(&mut process, Event::Ready);
-        process
-    }
-
-    fn step(&mut self, process: &mut Process, event: Event) {
-        let mut actions = Vec::new();
-        process.raft.step(0, event, &mut actions);
-        for action in actions {
-            match action {
-                Action::HighWatermark(offset) => self.commit(process, offset),
-                Action::BecameLeader { epoch, .. } => {
-                    assert!(epoch.0 > self.last_led, "MonotonicEpoch: {epoch} after {}", self.last_led);
-                    assert!(
-                        self.election.is_some_and(|election| election.epoch == epoch),
-                        "the epoch is durable"
-                    );
-                    self.last_led = epoch.0;
-                }
-                Action::RefuseProposal | Action::LostLeadership { .. } => {}
-                slow => process.pending.push(slow),
-            }
+fn converge(world: &mut World) {
+    world.cuts.clear();
+    world.weather = Weather::default();
+    let committed = world.ledger.committed.len();
+    for _ in 0..100 {
+        for id in 0..world.nodes.len() {
+            world.nodes[id].log_mut().is_full = false;
+            world.start(id);
+        }
+        let leader = world.leader();
+        leader.into_iter().for_each(|leader| world.propose(leader));
+        world.run(100);
+        let end = world.ledger.committed.get(committed..).and_then(<[_]>::last).map(|(entry, _)| entry.end);
+        let agree = world.nodes.iter().all(|node| {
+            node.raft.as_ref().is_some_and(|raft| {
+                let has_all =
+                    Some(raft.log().end()) == end && raft.high_watermark() == raft.log().end().offset;
+                has_all && (raft.is_voter() || !node.config.auto_join)
+            })
+        });
+        if agree || world.ledger.broken.is_some() {
+            return;
         }
     }
-
-    fn commit(&mut self, process: &mut Process, offset: Offset) {
-        assert!(offset > process.high_watermark, "MonotonicHighWatermark");
-        process.high_watermark = offset;
-        let end = offset.0 as usize;
-        assert!(end <= self.synced, "MajorityReachedHighWatermark: {end} of {} on disk", self.synced);
-        for at in 0..end {
-            match self.committed.get(at) {
-                Some(record) => assert_eq!(*record, self.log[at], "ConsistentCommittedData at {at}"),
-                None => self.committed.push(self.log[at]),
-            }
-        }
-    }
-
-    /// Carries out one action that is due and acknowledges it.
-    fn carry_out(&mut self, process: &mut Process, random: &mut Random) {
-        let at = random.below(process.pending.len() as u64) as usize;
-        match process.pending.remove(at) {
-            Action::PersistElectionState(election) => {
-                self.election = Some(election);
-                self.step(process, Event::ElectionStatePersisted);
-            }
-            Action::Append { epoch, base_offset, batch, control } => {
-                if !control && random.one_in(8) {
-                    return self.step(process, Event::AppendFailed);
-                }
-                assert_eq!(base_offset, Offset(self.log.len() as i64));
-                let count = if control { 1 } else { batch.len() };
-                for _ in 0..count {
-                    self.unique += 1;
-                    let record = Record { epoch, unique: self.unique };
-                    let before = self.identities.insert((self.log.len(), epoch.0), record.unique);
-                    assert_eq!(before, None, "two records with one offset and epoch");
-                    self.log.push(record);
-                }
-                self.step(process, Event::Appended { end_offset: Offset(self.log.len() as i64) });
-            }
-            Action::Sync { end_offset } => {
-                self.synced = self.synced.max(end_offset.0 as usize);
-                self.step(process, Event::Synced { end_offset });
-            }
-            other => panic!("{other:?} needs no acknowledgement"),
-        }
-    }
-
-    fn crash(&mut self, process: Process, random: &mut Random) {
-        if random.one_in(2)
-            && let Some(Action::PersistElectionState(election)) =
-                process.pending.iter().find(|action| matches!(action, Action::PersistElectionState(_)))
-        {
-            // The rename reached the disk, only the acknowledgement did not come.
-            self.election = Some(*election);
-        }
-        let unsynced = (self.log.len() - self.synced) as u64;
-        self.log.truncate(self.synced + random.below(unsynced + 1) as usize);
-        self.synced = self.log.len();
-        assert!(self.log.len() >= self.committed.len(), "a committed record was lost");
-    }
-}
-
-fn run(seed: u64) -> (usize, i32) {
-    let mut random = Random::new(seed);
-    let mut world = World::default();
-    let mut process = world.start();
-    for _ in 0..300 {
-        if random.one_in(40) {
-            world.crash(process, &mut random);
-            process = world.start();
-            continue;
-        }
-        let appending = process.pending.iter().any(|action| matches!(action, Action::Append { .. }));
-        if !process.pending.is_empty() && (appending || random.one_in(2)) {
-            world.carry_out(&mut process, &mut random);
-        } else {
-            let count = 1 + random.below(4);
-            let batch = vec![0; count as usize];
-            world.step(&mut process, Event::Propose { batch, record_count: count as u32 });
-        }
-    }
-    (world.committed.len(), world.last_led)
+    world.ledger.require(false, "Converges");
 }
 
 #[test]
-fn crashes_at_any_point_keep_the_invariants() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(2_000);
-    let (mut committed, mut epochs) = (0, 0);
+fn quorums_keep_their_invariants_and_converge() {
+    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(200);
+    let (mut batches, mut leaders) = (0, 0);
     for seed in 1..=seeds {
-        let (records, epoch) = run(seed);
-        committed += records;
-        epochs += epoch;
+        let ledger = play(seed, PlantedBug::Nothing, false).ledger;
+        if let Some(name) = ledger.broken {
+            let world = play(seed, PlantedBug::Nothing, true);
+            let status = crate::script::status(&world).join("\n");
+            panic!("{}\n{status}\nseed {seed}: {name}", world.trace.unwrap_or_default().join("\n"));
+        }
+        batches += ledger.committed.len() as u64;
+        leaders += ledger.leaders.len() as u64;
     }
-    assert!(committed as u64 > 50 * seeds, "the runs commit something: {committed}");
-    assert!(epochs as u64 > 2 * seeds, "and restart: {epochs}");
+    assert!(
+        batches > 10 * seeds && leaders > 2 * seeds,
+        "the seeds do something: {batches} batches, {leaders} leaders"
+    );
+}
+
+#[test]
+fn planted_bugs_are_found() {
+    let bugs = [
+        (PlantedBug::VoteNotPersisted, "VoteOnDisk"),
+        (PlantedBug::VotesTwice, "OneVote"),
+        (PlantedBug::VoteByOffsetAlone, "LeaderCompleteness"),
+        (PlantedBug::NewDiskVotes, "ElectedByMajority"),
+        (PlantedBug::LeaderContinuesEpoch, "SingleLeader"),
+        (PlantedBug::LeaderCountsUnsynced, "MajorityReachedHighWatermark"),
+        (PlantedBug::CommitsEarlierEpoch, "LeaderCompleteness"),
+        (PlantedBug::DivergedVoterCounts, "MajorityReachedHighWatermark"),
+        (PlantedBug::NoCheckQuorum, "DeposedLeaderResigns"),
+        (PlantedBug::VoterFetchesBeforeSync, "MajorityReachedHighWatermark"),
+        (PlantedBug::VoterTruncatesToWatermark, "CommittedStays"),
+        (PlantedBug::TwoVoterChanges, "OneVoterChange"),
+        (PlantedBug::VotersSurviveTruncation, "VotersFollowLog"),
+        (PlantedBug::SnapshotWithLatestVoters, "VotersOfSnapshot"),
+    ];
+    let found = bugs
+        .map(|(bug, by)| (bug, (1..=2_000).find(|seed| play(*seed, bug, false).ledger.broken == Some(by))));
+    eprintln!("first seeds: {found:?}");
+    assert!(found.iter().all(|(_, seed)| seed.is_some()));
 }

@@ -29,8 +29,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             .now(&ApiVersionsResponse { error_code, ..ApiVersionsResponse::default() }));
     }
     let (image, quorum) = (request.server.image(), &request.server.quorum);
-    let mut answer = answer(request.peer.scope, request.version, &image, quorum.kraft_version());
-    if let Some(controller) = quorum.controller() {
+    let mut answer = answer(request.peer.scope, request.version, &image, quorum.status().kraft_version);
+    if let Some(controller) = quorum.controller().filter(|_| request.peer.scope == Scope::Broker) {
         let forwarded = ROWS.iter().filter(|row| matches!(row.decides, Decides::Controller(_)));
         for key in forwarded.map(|row| row.key) {
             if let Some(offered) = controller.offered(key) {

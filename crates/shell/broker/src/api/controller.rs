@@ -96,12 +96,17 @@ impl ControllerChannel {
         })
     }
 
-    /// What the client is told of an error. A controller's listener says that no controller is active, so that the client looks
+    /// What the client is told of an error. A controller's listener says that this one is not active, so that the client looks
     /// for another one (`ControllerExceptions.newWrongControllerException`); a broker keeps that to itself.
     pub(super) fn told(&self, error: &SubmitError) -> ApiError {
         match (self.scope, error) {
             (Scope::Controller, SubmitError::NotController) => {
-                ApiError::new(ErrorCode::NotController, "No controller appears to be active.")
+                let message =
+                    match self.server.quorum.status().leader_id.filter(|id| *id != self.server.node_id) {
+                        Some(leader) => format!("The active controller appears to be node {leader}."),
+                        None => "No controller appears to be active.".to_owned(),
+                    };
+                ApiError::new(ErrorCode::NotController, message)
             }
             _ => error.told_to_clients(),
         }

@@ -72,14 +72,16 @@ fn describe(request: &ControllerRequest<'_>, message: &DescribeClusterRequest) -
         Scope::Broker => brokers(&image, listener, message.include_fenced_brokers),
         Scope::Controller => controllers(&image, listener),
     };
-    // To brokers any one that is alive is as good as the controller, as all forward; a controller names the leader,
-    // which is this node too. A node that is not in the list would confuse the client.
+    // To brokers any one that is alive is as good as the controller, as all forward; a controller names the leader.
+    // A node that is not in the list would confuse the client.
     let own = request.server.node_id.0;
     let alive = |wanted: i32| nodes.iter().any(|node| node.broker_id == wanted && !node.is_fenced);
     let controller_id = match request.peer.scope {
-        _ if alive(own) => own,
+        Scope::Broker if alive(own) => own,
         Scope::Broker => nodes.iter().find(|node| !node.is_fenced).map_or(-1, |node| node.broker_id),
-        Scope::Controller => -1,
+        Scope::Controller => {
+            request.server.quorum.status().leader_id.map(|id| id.0).filter(|id| alive(*id)).unwrap_or(-1)
+        }
     };
     DescribeClusterResponse {
         cluster_id: request.server.cluster_id.clone(),

@@ -7,8 +7,8 @@
 
 use std::sync::Arc;
 
-use headwater_base::AclOperation;
 use headwater_base::error_code::ErrorCode;
+use headwater_base::{AclOperation, NodeId};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::describe_quorum_request::DescribeQuorumRequest;
 use headwater_protocol::messages::describe_quorum_response::{
@@ -16,8 +16,8 @@ use headwater_protocol::messages::describe_quorum_response::{
 };
 use headwater_raft::{METADATA_TOPIC, VoterNode};
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
-use crate::quorum::{ObserverState, QuorumState};
+use super::{Close, ControllerRequest, Decides, Reply, Row, Scope};
+use crate::quorum::QuorumDescription;
 
 /// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeQuorum, decides: Decides::Controller(handle) };
@@ -34,11 +34,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if !is_metadata_partition(&message) {
         return Ok(request.answerer.now(&unknown(&message)));
     }
-    let (server, controller, version) = (Arc::clone(request.server), request.controller(), request.version);
+    let (server, scope, version) = (Arc::clone(request.server), request.peer.scope, request.version);
     Ok(request.answerer.later(async move {
         match server.quorum.describe().await {
-            Ok(state) => describe(&state, version, server.runtime.wall_clock_ms()),
-            Err(error) => refused(controller.told(&error).code),
+            Some(description) => describe(server.node_id, &description, version),
+            // It was forwarded, and no controller has answered.
+            None if scope == Scope::Broker => refused(ErrorCode::RequestTimedOut),
+            None => response(failed(PARTITION, ErrorCode::NotLeaderOrFollower), Vec::new()),
         }
     }))
 }
@@ -81,51 +83,30 @@ fn unknown(message: &DescribeQuorumRequest) -> DescribeQuorumResponse {
     DescribeQuorumResponse { topics: topics.collect(), ..DescribeQuorumResponse::default() }
 }
 
-fn describe(state: &QuorumState, version: i16, now_ms: i64) -> DescribeQuorumResponse {
+fn describe(leader_id: NodeId, quorum: &QuorumDescription, version: i16) -> DescribeQuorumResponse {
     let with_nodes = version >= FIRST_VERSION_WITH_NODES;
-    let partition = match state.leader_id {
-        None => failed(PARTITION, ErrorCode::NotLeaderOrFollower),
-        Some(leader_id) => PartitionData {
-            partition_index: PARTITION,
-            leader_id: leader_id.0,
-            leader_epoch: state.epoch.0,
-            high_watermark: state.high_watermark.map_or(-1, |offset| offset.0),
-            current_voters: state
-                .voters
-                .iter()
-                .map(|voter| ReplicaState {
-                    replica_id: voter.key.node_id.0,
-                    replica_directory_id: if with_nodes {
-                        voter.key.directory_id
-                    } else {
-                        Default::default()
-                    },
-                    log_end_offset: state.log_end_offset.0,
-                    // A leader is always caught up with itself.
-                    last_fetch_timestamp: now_ms,
-                    last_caught_up_timestamp: now_ms,
-                })
-                .collect(),
-            observers: state.observers.iter().map(|observer| observed(observer, with_nodes)).collect(),
-            ..PartitionData::default()
-        },
+    let replica = |state: &headwater_raft::ReplicaState| ReplicaState {
+        replica_id: state.key.node_id.0,
+        replica_directory_id: if with_nodes { state.key.directory_id } else { Default::default() },
+        log_end_offset: state.log_end_offset.0,
+        last_fetch_timestamp: state.last_fetch_ms,
+        last_caught_up_timestamp: state.last_caught_up_ms,
     };
-    let nodes = state.voters.iter().filter(|_| with_nodes && state.leader_id.is_some()).map(node);
-    DescribeQuorumResponse {
-        topics: vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
-        nodes: nodes.collect(),
-        ..DescribeQuorumResponse::default()
-    }
+    let partition = PartitionData {
+        partition_index: PARTITION,
+        leader_id: leader_id.0,
+        leader_epoch: quorum.epoch.0,
+        high_watermark: quorum.high_watermark.map_or(-1, |offset| offset.0),
+        current_voters: quorum.replication.voters.iter().map(replica).collect(),
+        observers: quorum.replication.observers.iter().map(replica).collect(),
+        ..PartitionData::default()
+    };
+    response(partition, quorum.voters.iter().filter(|_| with_nodes).map(node).collect())
 }
 
-fn observed(observer: &ObserverState, with_directory: bool) -> ReplicaState {
-    ReplicaState {
-        replica_id: observer.key.node_id.0,
-        replica_directory_id: if with_directory { observer.key.directory_id } else { Default::default() },
-        log_end_offset: observer.log_end_offset.0,
-        last_fetch_timestamp: observer.last_fetch_ms,
-        last_caught_up_timestamp: observer.last_caught_up_ms,
-    }
+fn response(partition: PartitionData, nodes: Vec<Node>) -> DescribeQuorumResponse {
+    let topics = vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }];
+    DescribeQuorumResponse { topics, nodes, ..DescribeQuorumResponse::default() }
 }
 
 fn node(voter: &VoterNode) -> Node {

@@ -89,7 +89,9 @@ fn address(bytes: &[u8]) -> Option<IpAddr> {
 /// The answer for the client, unless it says that another node is the controller.
 fn refused_or_sealed(key: Option<ApiKey>, response: Response) -> EnvelopeResponse {
     let elsewhere = match key {
-        Some(ApiKey::DescribeQuorum) => ErrorCode::NotLeaderOrFollower,
+        Some(ApiKey::DescribeQuorum | ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter) => {
+            ErrorCode::NotLeaderOrFollower
+        }
         _ => ErrorCode::NotController,
     };
     if response.errors.has(elsewhere) {

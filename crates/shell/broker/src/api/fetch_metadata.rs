@@ -2,8 +2,6 @@
 //!
 //! There is one partition, and it is named by its id. So versions before 13 are refused, as in Kafka: they have only names.
 
-use std::sync::Arc;
-
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchRequest, FetchTopic};
@@ -13,27 +11,14 @@ use super::{Close, ControllerRequest, Reply};
 
 /// First version with ids of topics.
 const TOPIC_IDS_FROM: i16 = 13;
-/// First version that says where the leader listens.
-const ENDPOINTS_FROM: i16 = 17;
 
 pub(super) fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: FetchRequest = request.decode(body)?;
     if let Err(error) = request.check_cluster(AclOperation::ClusterAction) {
         return Ok(request.answerer.now(&refused(request.version, message, error.code)));
     }
-    let (quorum, version) = (request.server.quorum.clone(), request.version);
-    let listener = Arc::clone(&request.peer.listener);
-    Ok(request.answerer.later(async move {
-        // A node that is about to lead or to stop: whoever asks comes back.
-        let mut answer = quorum.fetch(message, listener).await.unwrap_or_else(|_| FetchResponse {
-            error_code: ErrorCode::BrokerNotAvailable.code(),
-            ..FetchResponse::default()
-        });
-        if version < ENDPOINTS_FROM {
-            answer.node_endpoints.clear();
-        }
-        answer
-    }))
+    Ok(request
+        .ask_raft(message, |error| FetchResponse { error_code: error.code(), ..FetchResponse::default() }))
 }
 
 /// Before there were ids, and at first no error for the whole, each partition has it (`FetchRequest.getErrorResponse`).

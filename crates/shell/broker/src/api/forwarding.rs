@@ -3,6 +3,9 @@
 //! The request goes as it came, in an Envelope that says whose it is, and the answer comes back untouched: versions, codes and
 //! messages are the controller's.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use headwater_metadata::ResourceType;
 use headwater_protocol::data::default_principal_data::DefaultPrincipalData;
 use headwater_protocol::header::write_request_header;
@@ -11,23 +14,26 @@ use headwater_protocol::messages::incremental_alter_configs_request::Incremental
 use headwater_protocol::{ApiKey, EncodeError, Message, Reader, Writer};
 
 use super::{Answerer, Reply};
-use crate::quorum::ControllerChannel;
 use crate::request::Peer;
 use crate::request::Response;
+use crate::shared_server::SharedServer;
 
 /// The version of the serialized principal.
 const PRINCIPAL_VERSION: i16 = 0;
+/// How long an answer waits for its effect to show on this broker, which its client is likely to ask next.
+const EFFECT_WAIT: Duration = Duration::from_secs(1);
 
 /// Gives a request to the controller. `unreached` is what this broker says itself: at once if the request is refused here, and
-/// else when no controller has answered in time. It has done nothing yet.
+/// else when the active controller is on this node or none has answered in time. It has done nothing yet.
 pub(super) fn forward(
-    controller: &ControllerChannel,
+    server: &Arc<SharedServer>,
     peer: &Peer,
     answerer: Answerer,
     client_id: Option<&str>,
     body: &[u8],
     unreached: Reply,
 ) -> Reply {
+    let Some(controller) = server.quorum.controller() else { return unreached };
     let Reply::Later(unreached) = unreached else { return unreached };
     if changes_loggers(answerer, body) {
         return Reply::Later(unreached);
@@ -39,11 +45,14 @@ pub(super) fn forward(
             return Reply::Later(unreached);
         }
     };
-    let controller = controller.clone();
+    let (controller, server) = (controller.clone(), Arc::clone(server));
     Reply::Later(Box::pin(async move {
         match controller.ask(envelope).await {
             Ok(answer) if answer.error_code == 0 => match answer.response_data {
-                Some(data) => framed(answerer, &data),
+                Some(data) => {
+                    let _ = server.runtime.timeout(EFFECT_WAIT, server.quorum.published()).await;
+                    framed(answerer, &data)
+                }
                 None => unreached.await,
             },
             Ok(answer) => {

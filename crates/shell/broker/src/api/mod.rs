@@ -50,7 +50,6 @@ mod envelope;
 pub mod faults;
 mod fetch;
 mod fetch_metadata;
-mod fetch_snapshot;
 mod find_coordinator;
 mod forwarding;
 mod heartbeat;
@@ -69,6 +68,7 @@ mod offset_delete;
 mod offset_fetch;
 mod offset_for_leader_epoch;
 mod produce;
+mod raft;
 mod sasl_authenticate;
 mod sasl_handshake;
 mod sync_group;
@@ -213,11 +213,14 @@ pub const ROWS: &[Row] = &[
     alter_client_quotas::ROW,
     describe_user_scram_credentials::ROW,
     alter_user_scram_credentials::ROW,
+    raft::VOTE,
+    raft::BEGIN_QUORUM_EPOCH,
+    raft::END_QUORUM_EPOCH,
     describe_quorum::ROW,
     alter_partition::ROW,
     update_features::ROW,
     envelope::ROW,
-    fetch_snapshot::ROW,
+    raft::FETCH_SNAPSHOT,
     describe_cluster::ROW,
     describe_producers::ROW,
     broker_registration::ROW,
@@ -232,6 +235,9 @@ pub const ROWS: &[Row] = &[
     assign_replicas_to_dirs::ROW,
     list_config_resources::ROW,
     describe_topic_partitions::ROW,
+    raft::ADD_RAFT_VOTER,
+    raft::REMOVE_RAFT_VOTER,
+    raft::UPDATE_RAFT_VOTER,
 ];
 
 impl Row {
@@ -364,18 +370,17 @@ pub fn dispatch(
             Decides::Controller(handle) | Decides::Both(handle) | Decides::Each { controller: handle, .. },
             _,
         ) => {
-            let controller = shared.quorum.controller();
-            let name = controller.and_then(|_| client_id.clone());
+            let is_forwarded = matches!(row.decides, Decides::Controller(_)) && peer.scope == Scope::Broker;
+            let name = client_id.as_ref().filter(|_| is_forwarded).cloned();
             let reply = handle(
                 &Request { server: shared, broker: NoBroker, peer, version, client_id, answerer },
                 body,
             )?;
-            match (row.decides, controller) {
-                (Decides::Controller(_), Some(controller)) => {
-                    Ok(forwarding::forward(controller, peer, answerer, name.as_deref(), body, reply))
-                }
-                _ => Ok(reply),
-            }
+            Ok(if is_forwarded {
+                forwarding::forward(shared, peer, answerer, name.as_deref(), body, reply)
+            } else {
+                reply
+            })
         }
     }
 }

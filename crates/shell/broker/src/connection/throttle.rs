@@ -26,6 +26,7 @@ pub(super) fn is_of_nodes(key: ApiKey, scope: Scope) -> bool {
                 | ApiKey::Vote
                 | ApiKey::BeginQuorumEpoch
                 | ApiKey::EndQuorumEpoch
+                | ApiKey::UpdateRaftVoter
                 | ApiKey::FetchSnapshot
                 | ApiKey::Envelope
                 | ApiKey::BrokerRegistration

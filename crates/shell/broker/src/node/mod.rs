@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! start: directories → listeners bound → the controller's listeners accept
-//!   → quorum (loads the metadata, becomes leader, activates the controller) → replicas follow
+//!   → quorum (loads the metadata, leads or catches up with the leader) → replicas follow
 //!   → broker registered and unfenced (new leader epochs) → partitions settled → the broker's listeners accept
 //! stop: no more connections → controlled shutdown → logs closed, checkpoints → quorum closed → marked clean
 //! ```
@@ -53,6 +53,8 @@ pub struct Node {
     quorum: RunningQuorum,
     bound: Vec<Bound>,
     tasks: Vec<TaskHandle<()>>,
+    /// They end last: the other voters need this one until it has handed over.
+    controller_acceptors: Vec<TaskHandle<()>>,
     quotas: Arc<ConnectionQuotas>,
     metrics: metrics::Serving,
 }

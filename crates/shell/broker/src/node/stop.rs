@@ -25,6 +25,9 @@ impl Node {
             .map_err(|source| NodeError::Io("threads to stop the partitions".to_owned(), source))?;
         // The metadata log lies in one of the directories too.
         self.quorum.handle.shutdown().await;
+        for task in &self.controller_acceptors {
+            task.abort();
+        }
         // Whoever names this epoch at the next start has all its records, also if a failed directory is left out then.
         let epoch = if self.data.offline().is_empty() { self.broker.broker_epoch() } else { -1 };
         storage.mark_stopped(logs, epoch).map_err(NodeError::Log)

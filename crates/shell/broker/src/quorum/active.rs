@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use headwater_base::Offset;
+use headwater_base::{LeaderEpoch, Offset};
 use headwater_controller::missing::Waivers;
 use headwater_controller::{
     Activate, BalanceLeaders, Bootstrap, Context, Controller, Decision, FenceStaleBroker, LowerFeatures,
@@ -26,6 +26,9 @@ const FENCE_AGAIN: Duration = Duration::from_millis(100);
 /// See the module.
 pub(super) struct ActiveController {
     controller: Controller,
+    epoch: LeaderEpoch,
+    /// The end of the records of its activation.
+    activated_at: Offset,
     /// Answers, each with the end offset that must be committed before it leaves. Ascending.
     answers: VecDeque<(Offset, Box<dyn Question>)>,
     /// When partitions go back to their preferred leaders.
@@ -41,7 +44,10 @@ impl ActiveController {
         replica: &mut Replica,
     ) -> Result<Self, QuorumError> {
         controller.begin_sessions(monotonic_ms(replica));
-        let mut active = Self { controller, answers: VecDeque::new(), balance_at: Tick::NEVER };
+        controller.set_kraft_version(replica.raft.membership().kraft_version.level());
+        let (epoch, activated_at) = (replica.raft.election().epoch, replica.end_offset());
+        let mut active =
+            Self { controller, epoch, activated_at, answers: VecDeque::new(), balance_at: Tick::NEVER };
         active.balance_again(replica.runtime.now());
         let failed = |error: DecisionError| match error {
             DecisionError::Refused(error) => QuorumError::Activation(error.to_string()),
@@ -50,7 +56,7 @@ impl ActiveController {
         let activation = Activate(bootstrap);
         let activate = |controller: &Controller, context: &Context| controller.decide(context, &activation);
         let what = active.decide(replica, activate).await.map_err(failed)?;
-        tracing::info!(epoch = %replica.raft.epoch(), "{what}");
+        tracing::info!(%epoch, "{what}");
         let lowering = LowerFeatures(waivers);
         let lower = |controller: &Controller, context: &Context| controller.decide(context, &lowering);
         for feature in active.decide(replica, lower).await.map_err(failed)? {
@@ -61,7 +67,23 @@ impl ActiveController {
                 "feature level lowered by headwater.lower.features"
             );
         }
-        Ok(active)
+        Ok(Self { activated_at: replica.end_offset(), ..active })
+    }
+
+    pub(super) fn activated_at(&self) -> Offset {
+        self.activated_at
+    }
+
+    /// Whether the node still leads the epoch of this controller.
+    pub(super) fn leads(&self, replica: &Replica) -> bool {
+        replica.raft.is_established_leader() && replica.raft.election().epoch == self.epoch
+    }
+
+    /// Forgets what is not committed. Whether the next leader has it, nobody here knows.
+    pub(super) fn resign(self, replica: &mut Replica) {
+        tracing::info!(epoch = %self.epoch, "metadata quorum resigned");
+        replica.proposed.clear();
+        self.answers.into_iter().for_each(|(_, question)| question.refuse(SubmitError::NotController));
     }
 
     /// Decides a question. Its answer is kept until it may leave.
@@ -72,7 +94,7 @@ impl ActiveController {
     ) -> Result<(), QuorumError> {
         let decide = |controller: &Controller, context: &Context| question.decide(controller, context);
         match self.decide(replica, decide).await {
-            Ok(()) => self.answers.push_back((replica.raft.log_end_offset(), question)),
+            Ok(()) => self.answers.push_back((replica.end_offset(), question)),
             Err(DecisionError::Refused(error)) => question.refuse(error),
             Err(DecisionError::Fatal(error)) => return Err(error),
         }
@@ -154,7 +176,7 @@ impl ActiveController {
         let runtime = &replica.runtime;
         let context = Context {
             now_ms: monotonic_ms(replica),
-            next_offset: replica.raft.log_end_offset(),
+            next_offset: replica.end_offset(),
             random: [runtime.random_u64(), runtime.random_u64()],
         };
         let controller = &self.controller;
@@ -182,7 +204,7 @@ impl ActiveController {
     /// Appends one batch. The controller has applied it when this succeeds and is unchanged when it does not.
     async fn append(&mut self, replica: &mut Replica, batch: EncodedBatch) -> Result<(), DecisionError> {
         let mut next = self.controller.clone();
-        let base_offset = replica.raft.log_end_offset();
+        let base_offset = replica.end_offset();
         for (offset, record) in (base_offset.0..).map(Offset).zip(&batch.records) {
             if let Err(error) = next.apply(offset, record) {
                 let why = format!("{} at offset {offset}: {error}", record.name());
@@ -190,7 +212,7 @@ impl ActiveController {
                 return Err(SubmitError::Unexpected(why).into());
             }
         }
-        replica.propose(batch).await?;
+        replica.propose(batch, next.clone()).await?;
         self.controller = next;
         Ok(())
     }

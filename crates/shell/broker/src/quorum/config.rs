@@ -6,15 +6,17 @@ use headwater_controller::missing::Waivers;
 use headwater_controller::{Bootstrap, ControllerConfig};
 use headwater_log::LogConfig;
 use headwater_raft::snapshot::retention::Limits;
-use headwater_raft::{MAX_BATCH_BYTES, VoterNode, VoterSet, observer};
+use headwater_raft::{Config, MAX_BATCH_BYTES, VoterNode, VoterSet};
 
 use crate::tls::links::LinkSecurity;
 
 /// Settings of the metadata quorum on this node. The defaults of the numbers are Kafka's.
 #[derive(Clone, Debug)]
 pub struct QuorumConfig {
-    /// This node as a voter.
-    pub local: VoterNode,
+    /// What the raft machine needs to know.
+    pub raft: Config,
+    /// What the controllers ask of connections.
+    pub link: LinkSecurity,
     /// `controller.quorum.voters`; empty when the voters are in the log (kraft.version 1).
     pub static_voters: VoterSet,
     /// What the controller needs to know.
@@ -40,28 +42,14 @@ pub struct QuorumConfig {
     pub retention: Limits,
 }
 
-/// Settings of a node that follows the metadata log and does not vote.
-#[derive(Clone, Debug)]
-pub struct ObserverConfig {
-    /// What it has in common with a voter.
-    pub quorum: QuorumConfig,
-    /// Whom it asks, and for how much.
-    pub machine: observer::Config,
-    /// `controller.quorum.request.timeout.ms`.
-    pub request_timeout: Duration,
-    /// `controller.quorum.retry.backoff.ms`.
-    pub retry_backoff: Duration,
-    /// What the controllers ask of connections.
-    pub link: LinkSecurity,
-}
-
 impl QuorumConfig {
     /// Kafka's defaults for a node.
     #[must_use]
     pub fn new(local: VoterNode, controller: ControllerConfig) -> Self {
         const DAY_MS: i64 = 24 * 60 * 60 * 1000;
         Self {
-            local,
+            raft: Config::new(local, controller.cluster_id.clone()),
+            link: LinkSecurity::default(),
             static_voters: VoterSet::default(),
             controller,
             default_bootstrap: Bootstrap::default(),

@@ -13,7 +13,6 @@ use headwater_base::config::host_port::HostPort;
 use headwater_base::{ErrorCode, NodeId};
 use headwater_link::{Backoff, Destination, Link, LinkConfig, LinkErrorKind};
 use headwater_protocol::{ApiKey, Message, Request};
-use headwater_raft::observer::Leader;
 use headwater_runtime::sync::{Either, lock, mpsc, oneshot, select2, watch};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
 
@@ -34,18 +33,16 @@ const ANSWER_MOST: Duration = Duration::from_secs(30);
 /// More than any answer, in bytes.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// Where the active controller listens.
+/// Where the active controller is.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct ActiveController {
-    id: NodeId,
-    address: HostPort,
-}
-
-impl ActiveController {
-    /// The leader of the quorum, if it is known where it is.
-    pub(super) fn new(leader: Leader) -> Option<Self> {
-        Some(Self { id: leader.id, address: leader.address? })
-    }
+pub(super) enum Location {
+    Unknown,
+    /// On this node: no connection is needed.
+    Here,
+    There {
+        id: NodeId,
+        address: HostPort,
+    },
 }
 
 /// See the module. Cheap to clone, and can be used from any core.
@@ -54,7 +51,7 @@ pub struct ControllerChannel {
     heartbeats: mpsc::Sender<Box<dyn Call>>,
     requests: mpsc::Sender<Box<dyn Call>>,
     offered: Arc<Offered>,
-    controller: watch::Receiver<Option<ActiveController>>,
+    controller: watch::Receiver<Location>,
     runtime: Runtime,
 }
 
@@ -87,7 +84,7 @@ impl ControllerChannel {
         runtime: &Runtime,
         node_id: NodeId,
         security: &LinkSecurity,
-        controller: &watch::Receiver<Option<ActiveController>>,
+        controller: &watch::Receiver<Location>,
     ) -> Self {
         let offered = Arc::new(Offered::default());
         let open = |name: &str| {
@@ -119,13 +116,14 @@ impl ControllerChannel {
     /// Waits until an active controller is known, or until the quorum's task has ended.
     pub async fn found(&self) {
         // The error means that the task has ended; it says itself why.
-        let _ = self.controller.clone().wait_for(Option::is_some).await;
+        let _ = self.controller.clone().wait_for(|location| *location != Location::Unknown).await;
     }
 
     /// Asks the active controller, whoever that is by then.
     ///
     /// # Errors
-    /// [`SubmitError::TimedOut`] when no controller has answered in time.
+    /// [`SubmitError::TimedOut`] when no controller has answered in time, [`SubmitError::NotController`] when this node has become
+    /// the active one meanwhile.
     pub async fn ask<R>(&self, request: R) -> Result<R::Response, SubmitError>
     where
         R: Request + Send + 'static,
@@ -191,7 +189,7 @@ async fn run(
     runtime: Runtime,
     config: LinkConfig,
     mut queue: mpsc::Receiver<Box<dyn Call>>,
-    mut controller: watch::Receiver<Option<ActiveController>>,
+    mut controller: watch::Receiver<Location>,
     offered: Arc<Offered>,
 ) {
     static LINES: LineLimit = LineLimit::new();
@@ -206,16 +204,21 @@ async fn run(
                 call.give_up();
                 break;
             }
-            let Some(active) = controller.get_and_update() else {
+            let (id, address) = match controller.get_and_update() {
+                Location::There { id, address } => (id, address),
+                // Whoever asked hears of it when the call is dropped.
+                Location::Here => break,
                 // There is one soon, or the time is up.
-                match select2(controller.changed(), runtime.sleep_until(call.deadline())).await {
-                    Either::First(Err(_)) => return,
-                    _ => continue,
+                Location::Unknown => {
+                    match select2(controller.changed(), runtime.sleep_until(call.deadline())).await {
+                        Either::First(Err(_)) => return,
+                        _ => continue,
+                    }
                 }
             };
-            if destination.as_ref().is_none_or(|known| *known.address() != active.address) {
-                tracing::debug!(controller = %active.id, address = %active.address, "asking another controller");
-                destination = Some(Destination::new(active.address));
+            if destination.as_ref().is_none_or(|known| *known.address() != address) {
+                tracing::debug!(controller = %id, %address, "asking another controller");
+                destination = Some(Destination::new(address));
             }
             let link = destination.as_mut().map(|it| it.link(&runtime, &config, Backoff::new(50, 1_000)));
             if let Some(Ok(link)) = link {

@@ -1,11 +1,10 @@
-//! The quorum's task. It owns the replica, the loader of committed metadata and, while this node leads, the controller, and
+//! The quorum's task. It owns the replica, the loader of committed metadata and, while this node leads, the active controller, and
 //! passes on what one of them has for the others.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI16, Ordering};
 
-use headwater_controller::missing::Waivers;
-use headwater_controller::{Bootstrap, Controller};
+use headwater_controller::Bootstrap;
+use headwater_controller::missing::missing;
 use headwater_raft::Event;
 use headwater_runtime::sync::{Either3, mpsc, oneshot, select3};
 use headwater_runtime::{Runtime, Tick};
@@ -14,59 +13,64 @@ use headwater_storage::log_directory::LogDirectory;
 use super::active::ActiveController;
 use super::config::QuorumConfig;
 use super::error::{QuorumError, SubmitError};
-use super::handle::{Message, QuorumState, RunningQuorum};
-use super::load;
-use super::metadata_fetches::MetadataFetches;
+use super::handle::{Message, RunningQuorum};
+use super::load::{self, Machines};
 use super::metadata_loader::MetadataLoader;
 use super::publish::{Publication, Subscriber};
-use super::replica::{DiskEvent, Replica};
-use super::snapshot_fetches::fetch_snapshot;
-use super::snapshots::Snapshots;
-use super::wiring::{self, Wiring};
-
-/// What the controller begins with when this node becomes the leader.
-struct Standby {
-    /// Has applied the whole log.
-    controller: Controller,
-    bootstrap: Bootstrap,
-    waivers: Waivers,
-}
+use super::replica::{self, Outcome, Replica};
+use super::wiring::{Outlets, Wiring};
 
 struct Driver {
-    runtime: Runtime,
+    config: QuorumConfig,
+    /// With what an empty log begins.
+    bootstrap: Bootstrap,
     replica: Replica,
     loader: MetadataLoader,
-    /// Taken when this node becomes the leader.
-    standby: Option<Standby>,
     active: Option<ActiveController>,
-    cluster_id: String,
-    /// Replicas of the log on other nodes.
-    fetches: MetadataFetches,
-    publications: mpsc::Sender<Publication>,
-    /// Told when the controller is active and the first image published.
-    activated: Option<oneshot::Sender<()>>,
+    outlets: Outlets,
+    /// Told when the task has ended after a shutdown.
+    stopping: Vec<oneshot::Sender<()>>,
 }
 
-/// Starts the quorum's task and returns at once. The task loads the metadata log in `directory`, wins the election, activates
-/// the controller and publishes the first image: [`RunningQuorum::activated`] waits for that. Must be called on the control
-/// core; the subscribers stay there. When storage fails the directory goes offline.
+/// Starts the quorum's task and returns at once. The task loads the metadata log in `directory`, becomes the leader or catches up
+/// with one, and publishes the first image: [`RunningQuorum::activated`] waits for that. Must be called on the control core; the
+/// subscribers stay there. When storage fails the directory goes offline.
 pub fn start(
     runtime: &Runtime,
     directory: Arc<LogDirectory>,
     config: QuorumConfig,
     subscribers: Vec<Box<dyn Subscriber>>,
 ) -> RunningQuorum {
-    let Wiring { handle, mut messages, publications, publisher, activated, first_image } =
-        Wiring::new(runtime, subscribers, None);
-    let (kraft_version, is_answering) = (Arc::clone(&handle.kraft_version), Arc::clone(&handle.is_answering));
-    let clock = runtime.clone();
+    let Wiring { handle, messages, outlets, publisher, first_image } =
+        Wiring::new(runtime, &config, subscribers);
+    let ground = runtime.clone();
     let task = runtime.spawn_local("quorum", async move {
-        let loaded =
-            Driver::load(clock, Arc::clone(&directory), config, kraft_version, publications, activated).await;
-        let serve = async |driver: &mut Driver| driver.serve(&mut messages, &is_answering).await;
-        wiring::run(&directory, loaded, publisher, serve, |driver| driver.active.is_some()).await
+        let loaded = Driver::load(ground, Arc::clone(&directory), config, outlets).await;
+        let mut driver = loaded.inspect_err(|error| report_failure(&directory, error, false))?;
+        let result = driver.serve(messages).await;
+        if let Err(error) = &result {
+            report_failure(&directory, error, driver.outlets.first_image.is_none());
+        }
+        let stopping = std::mem::take(&mut driver.stopping);
+        // The publisher ends when there is no driver that could publish any more.
+        drop(driver);
+        let _ = publisher.await;
+        drop(stopping);
+        result
     });
     RunningQuorum { handle, task, first_image }
+}
+
+/// Logs why the task ends, and takes the directory offline that is at fault. `served`: the node had started.
+fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
+    if served {
+        tracing::error!(%error, "metadata quorum stopped");
+        // At once: nothing may report the directory as online from here on.
+        directory.fail(&error.to_string());
+    } else if matches!(error, QuorumError::Io { .. } | QuorumError::Storage(_)) {
+        // Whoever waits for the start reports the error. The directory is at fault only where storage failed.
+        directory.fail(&error.to_string());
+    }
 }
 
 impl Driver {
@@ -74,139 +78,131 @@ impl Driver {
         runtime: Runtime,
         directory: Arc<LogDirectory>,
         config: QuorumConfig,
-        kraft_version: Arc<AtomicI16>,
-        publications: mpsc::Sender<Publication>,
-        activated: oneshot::Sender<()>,
+        outlets: Outlets,
     ) -> Result<Self, QuorumError> {
-        let now_ms = runtime.wall_clock_ms();
-        let (disk, load_config) = (Arc::clone(&directory.disk), config.clone());
-        let machines = directory.io.run(move || load::load(disk, &load_config, now_ms)).await?;
-        let (stored, bytes_since) = (machines.snapshots, machines.bytes_since_snapshot);
-        let snapshots = Snapshots::new(&config, stored, bytes_since, runtime.now());
-        let level = machines.raft.kraft_version().level();
-        Ok(Self {
-            loader: MetadataLoader::new(machines.loader, kraft_version, level),
-            replica: Replica::new(runtime.clone(), directory, machines.raft, machines.log, snapshots),
-            standby: Some(Standby {
-                controller: machines.controller,
-                bootstrap: machines.bootstrap,
-                waivers: config.waivers,
-            }),
-            active: None,
-            cluster_id: config.controller.cluster_id,
-            fetches: MetadataFetches::default(),
-            runtime,
-            publications,
-            activated: Some(activated),
-        })
+        let (disk, load_config, now) = (Arc::clone(&directory.disk), config.clone(), replica::now(&runtime));
+        let Machines { raft, loader, bootstrap } =
+            directory.io.run(move || load::load(disk, &load_config, now)).await?;
+        let replica = Replica::new(runtime, directory, &config, raft);
+        Ok(Self { config, bootstrap, replica, loader, active: None, outlets, stopping: Vec::new() })
     }
 
     /// Serves until shutdown or failure.
-    async fn serve(
+    async fn serve(&mut self, mut messages: mpsc::Receiver<Message>) -> Result<(), QuorumError> {
+        self.replica.step(Event::Time).await?;
+        loop {
+            self.settle().await?;
+            if self.replica.raft.is_stopped() {
+                return self.replica.close().await;
+            }
+            match self.next(&mut messages).await {
+                Either3::First(outcome) => self.replica.take(outcome).await?,
+                Either3::Second(Some(message)) => self.on_message(message).await?,
+                // Nobody has a handle any more.
+                Either3::Second(None) => return self.replica.close().await,
+                Either3::Third(()) => self.on_time().await?,
+            }
+        }
+    }
+
+    /// Time comes last: after a pause of the process, what others have said meanwhile is heard before they are taken for dead.
+    async fn next(
         &mut self,
         messages: &mut mpsc::Receiver<Message>,
-        is_answering: &AtomicBool,
-    ) -> Result<Option<oneshot::Sender<()>>, QuorumError> {
-        // The first image waits for the controller: a new cluster has no features before its bootstrap records.
-        let mut publication = Publication { images: vec![self.loader.first()], ..Publication::default() };
-        self.replica.step(Event::Ready).await?;
-        is_answering.store(true, Ordering::Release);
-        loop {
-            self.fetches.progress(&self.replica);
-            match self.next(messages).await {
-                Wake::Disk(DiskEvent::Synced(synced)) => self.replica.synced(*synced).await?,
-                Wake::Disk(DiskEvent::SnapshotWritten) => {}
-                Wake::Message(Some(Message::Submit { question, deadline })) => match &mut self.active {
-                    Some(_) if deadline <= self.runtime.now() => question.refuse(SubmitError::TimedOut),
-                    Some(active) => active.submit(&mut self.replica, question).await?,
-                    None => question.refuse(SubmitError::NotController),
-                },
-                Wake::Message(Some(Message::Describe { reply })) => {
-                    let observers = self.fetches.observers(self.runtime.wall_clock_ms());
-                    let _ = reply.send(QuorumState { observers, ..self.replica.state() });
-                }
-                Wake::Message(Some(Message::Fetch(asked))) => {
-                    self.fetches.fetch(&self.replica, &self.cluster_id, asked);
-                }
-                Wake::Message(Some(Message::FetchSnapshot(asked))) => {
-                    fetch_snapshot(&self.replica, &self.cluster_id, asked);
-                }
-                Wake::Message(Some(Message::Shutdown { done })) => {
-                    self.shut_down(publication).await?;
-                    return Ok(Some(done));
-                }
-                Wake::Message(None) => {
-                    self.shut_down(publication).await?;
-                    return Ok(None);
-                }
-                Wake::Time => {
-                    if let Some(active) = &mut self.active {
-                        active.act(&mut self.replica).await?;
-                    }
-                }
-            }
-            self.commit(&mut publication)?;
-            if self.replica.raft.is_effective_leader() {
-                self.lead(&mut publication).await?;
-                self.publish(std::mem::take(&mut publication)).await;
-                self.replica.maintain_snapshots().await;
-            }
-        }
-    }
-
-    async fn next(&mut self, messages: &mut mpsc::Receiver<Message>) -> Wake {
+    ) -> Either3<Outcome, Option<Message>, ()> {
         let active = self.active.as_ref().map_or(Tick::NEVER, ActiveController::deadline);
-        let deadline = active.min(self.replica.snapshots.deadline()).min(self.fetches.deadline());
-        let timer = self.runtime.sleep_until(deadline);
-        match select3(self.replica.disk_event(), messages.recv(), timer).await {
-            Either3::First(event) => Wake::Disk(event),
-            Either3::Second(message) => Wake::Message(message),
-            Either3::Third(()) => Wake::Time,
+        let runtime = self.replica.runtime.clone();
+        let timer = runtime.sleep_until(active.min(self.replica.deadline()).min(self.loader.deadline()));
+        select3(self.replica.outcome(), messages.recv(), timer).await
+    }
+
+    async fn on_time(&mut self) -> Result<(), QuorumError> {
+        self.replica.step(Event::Time).await?;
+        match &mut self.active {
+            Some(active) if active.leads(&self.replica) => active.act(&mut self.replica).await,
+            _ => Ok(()),
         }
     }
 
-    /// Activates the controller if this node has just become the leader, and commits the records that this takes.
-    async fn lead(&mut self, publication: &mut Publication) -> Result<(), QuorumError> {
-        let Some(Standby { controller, bootstrap, waivers }) = self.standby.take() else { return Ok(()) };
-        let active = ActiveController::activate(controller, bootstrap, waivers, &mut self.replica).await?;
-        self.replica.sync_all().await?;
-        self.active = Some(active);
-        self.commit(publication)?;
-        publication.done = self.activated.take();
-        Ok(())
-    }
-
-    /// Loads what is committed now, and collects the answers that waited for it.
-    fn commit(&mut self, publication: &mut Publication) -> Result<(), QuorumError> {
-        publication.images.extend(self.loader.load(&mut self.replica)?);
-        if let (Some(active), Some(high_watermark)) = (&mut self.active, self.replica.raft.high_watermark()) {
-            publication.answers.extend(active.committed(high_watermark));
+    async fn on_message(&mut self, message: Message) -> Result<(), QuorumError> {
+        match message {
+            Message::Submit { question, deadline } => match &mut self.active {
+                Some(_) if deadline <= self.replica.runtime.now() => question.refuse(SubmitError::TimedOut),
+                Some(active) => active.submit(&mut self.replica, question).await?,
+                None => question.refuse(SubmitError::NotController),
+            },
+            Message::Describe { reply } => drop(reply.send(self.replica.describe())),
+            Message::Raft { request, listener, reply } => {
+                self.replica.serve(request, listener, reply).await?
+            }
+            Message::Shutdown { done } => {
+                self.stopping.push(done);
+                // Where this node votes alone, that commits all that was submitted.
+                self.replica.sync_all().await?;
+                self.replica.step(Event::Shutdown).await?;
+            }
         }
         Ok(())
     }
 
-    async fn publish(&mut self, publication: Publication) {
+    /// Brings loader, controller and the rest of the node in line with the replica.
+    async fn settle(&mut self) -> Result<(), QuorumError> {
+        let images = self.loader.load(&mut self.replica)?;
+        let applied = self.loader.applied();
+        let answers = self.active.as_mut().map(|active| active.committed(applied)).unwrap_or_default();
+        let resigned = self.active.take_if(|active| !active.leads(&self.replica));
+        let raft = &self.replica.raft;
+        if self.active.is_none() && raft.is_established_leader() && applied >= raft.high_watermark() {
+            self.activate().await?;
+        }
+        self.outlets.tell(&self.replica.raft, self.active.is_some());
+        if let Some(resigned) = resigned {
+            // Only now, so that those who are refused look elsewhere.
+            resigned.resign(&mut self.replica);
+        }
+        self.publish(Publication { images, answers, done: None }).await
+    }
+
+    /// The standby controller has applied all that earlier leaders wrote.
+    async fn activate(&mut self) -> Result<(), QuorumError> {
+        load::check_features(self.loader.image(), &self.bootstrap, &self.config)?;
+        let controller = self.loader.standby().expect("only a controller leads").clone();
+        let (bootstrap, waivers) = (self.bootstrap.clone(), self.config.waivers.clone());
+        let bootstrap = bootstrap.lowered(&waivers);
+        self.active =
+            Some(ActiveController::activate(controller, bootstrap, waivers, &mut self.replica).await?);
+        Ok(())
+    }
+
+    async fn publish(&mut self, mut publication: Publication) -> Result<(), QuorumError> {
+        if self.outlets.first_image.is_some() {
+            if !self.has_caught_up() {
+                return Ok(());
+            }
+            let missing = missing(self.loader.image(), &[], &self.config.waivers);
+            if !missing.is_empty() {
+                return Err(QuorumError::MissingInCluster(missing));
+            }
+            load::tell_what_is_idle(self.loader.image(), self.config.has_authorizer);
+            // Nothing is seen of what changed while this node was away.
+            publication.images = vec![self.loader.first()];
+            publication.done = self.outlets.first_image.take();
+        }
         if !publication.is_empty() {
             // The publisher ends only after the driver.
-            let _ = self.publications.send(publication).await;
+            let _ = self.outlets.publications.send(publication).await;
         }
-    }
-
-    /// Commits what was appended and closes the log.
-    async fn shut_down(&mut self, mut publication: Publication) -> Result<(), QuorumError> {
-        self.replica.sync_all().await?;
-        self.commit(&mut publication)?;
-        self.replica.close().await?;
-        if self.active.is_some() {
-            self.publish(publication).await;
-        }
+        self.replica.maintain_snapshots(&mut self.loader).await;
         Ok(())
     }
-}
 
-/// Why the driver woke up.
-enum Wake {
-    Disk(DiskEvent),
-    Message(Option<Message>),
-    Time,
+    fn has_caught_up(&self) -> bool {
+        let (raft, applied) = (&self.replica.raft, self.loader.applied());
+        // A new cluster has no features before its first controller has written them.
+        let has_begun = self.loader.image().features.metadata_version().is_some();
+        match &self.active {
+            Some(active) => applied >= active.activated_at(),
+            None => has_begun && raft.is_caught_up() && applied >= raft.high_watermark(),
+        }
+    }
 }

@@ -30,8 +30,6 @@ pub enum QuorumError {
         /// The snapshots that are there but cannot be used, each with the reason.
         damaged: Vec<(SnapshotId, String)>,
     },
-    /// Nothing says who votes.
-    NoVoters,
     /// This replica cannot take part.
     Raft(StartError),
     /// A record cannot be read or contradicts those before it.
@@ -65,13 +63,12 @@ impl fmt::Display for QuorumError {
             QuorumError::Log(error) => write!(f, "metadata log: {error}"),
             QuorumError::QuorumState(error) => error.fmt(f),
             QuorumError::NoSnapshot { log_start_offset, damaged } => {
-                write!(f, "the metadata log begins at offset {log_start_offset} and no usable snapshot reaches it")?;
+                write!(
+                    f,
+                    "the metadata log begins at offset {log_start_offset} and no usable snapshot reaches it"
+                )?;
                 damaged.iter().try_for_each(|(id, why)| write!(f, "; {}: {why}", id.file_name()))
             }
-            QuorumError::NoVoters => f.write_str(
-                "nothing says who votes in the metadata quorum: format the directory with --standalone, or set \
-                 controller.quorum.voters",
-            ),
             QuorumError::Raft(error) => error.fmt(f),
             QuorumError::Record { offset, why } => write!(f, "metadata record at offset {offset}: {why}"),
             QuorumError::Missing(missing) => {
@@ -105,6 +102,8 @@ pub enum SubmitError {
     TimedOut,
     /// The records could not be appended.
     Storage(String),
+    /// `kraft.version` cannot be raised: not every voter has told the leader that it supports the level.
+    VotersNotReady,
     /// A bug: the decision panicked or cannot be applied.
     Unexpected(String),
 }
@@ -117,6 +116,7 @@ impl SubmitError {
             SubmitError::NotController => ErrorCode::NotController,
             SubmitError::TimedOut => ErrorCode::RequestTimedOut,
             SubmitError::Storage(_) => ErrorCode::KafkaStorageError,
+            SubmitError::VotersNotReady => ErrorCode::InvalidUpdateVersion,
             SubmitError::Unexpected(_) => ErrorCode::UnknownServerError,
         }
     }
@@ -129,7 +129,9 @@ impl SubmitError {
     pub fn told_to_clients(&self) -> ApiError {
         match self {
             SubmitError::NotController | SubmitError::TimedOut => ApiError::of(ErrorCode::RequestTimedOut),
-            SubmitError::Storage(_) => ApiError::new(self.error_code(), self.to_string()),
+            SubmitError::Storage(_) | SubmitError::VotersNotReady => {
+                ApiError::new(self.error_code(), self.to_string())
+            }
             SubmitError::Unexpected(_) => ApiError::of(self.error_code()),
         }
     }
@@ -141,6 +143,9 @@ impl fmt::Display for SubmitError {
             SubmitError::NotController => f.write_str("the controller is not active"),
             SubmitError::TimedOut => f.write_str("the controller did not get to it in time"),
             SubmitError::Storage(why) => write!(f, "the metadata log took no record: {why}"),
+            SubmitError::VotersNotReady => {
+                f.write_str("Invalid upgrade of kraft.version because not all of the voters support it")
+            }
             SubmitError::Unexpected(why) => write!(f, "unexpected: {why}"),
         }
     }

@@ -1,26 +1,21 @@
 //! How the rest of the node reaches the quorum.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI16, Ordering};
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use arc_swap::ArcSwap;
-use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_base::Offset;
 use headwater_controller::Operation;
 use headwater_metadata::Image;
 use headwater_protocol::Request;
-use headwater_protocol::messages::fetch_request::FetchRequest;
-use headwater_protocol::messages::fetch_response::FetchResponse;
-use headwater_protocol::messages::fetch_snapshot_request::FetchSnapshotRequest;
-use headwater_protocol::messages::fetch_snapshot_response::FetchSnapshotResponse;
-use headwater_raft::VoterSet;
+use headwater_raft::messages as raft;
 use headwater_runtime::sync::{mpsc, oneshot, watch};
 use headwater_runtime::{TaskHandle, Tick};
 
 use super::controller_channel::ControllerChannel;
 use super::error::{QuorumError, SubmitError};
-use super::metadata_fetches::Asked;
-use super::observers::ObserverState;
 use super::question::{Question, ask};
+use super::status::{QuorumDescription, QuorumStatus};
 
 /// Questions that may wait for the driver before those who submit wait too.
 pub(super) const QUEUE: usize = 1024;
@@ -33,32 +28,18 @@ pub(super) enum Message {
         deadline: Tick,
     },
     Describe {
-        reply: oneshot::Sender<QuorumState>,
+        reply: oneshot::Sender<Option<QuorumDescription>>,
     },
-    /// Another node's replica follows the log.
-    Fetch(Asked<FetchRequest>),
-    /// It needs a snapshot.
-    FetchSnapshot(Asked<FetchSnapshotRequest>),
+    /// For the raft machine.
+    Raft {
+        request: raft::Request,
+        listener: Arc<str>,
+        reply: oneshot::Sender<raft::Response>,
+    },
+    /// `done` is dropped when the task has ended.
     Shutdown {
         done: oneshot::Sender<()>,
     },
-}
-
-/// How the quorum stands.
-#[derive(Clone, Debug, Default)]
-pub struct QuorumState {
-    /// The leader, if known.
-    pub leader_id: Option<NodeId>,
-    /// The epoch.
-    pub epoch: LeaderEpoch,
-    /// Records below it are committed.
-    pub high_watermark: Option<Offset>,
-    /// End of the log.
-    pub log_end_offset: Offset,
-    /// Who votes.
-    pub voters: VoterSet,
-    /// Who else follows the log, as far as this node leads.
-    pub observers: Vec<ObserverState>,
 }
 
 /// Access to the metadata from any core. Cheap to clone.
@@ -67,15 +48,13 @@ pub struct QuorumHandle {
     pub(super) queue: mpsc::Sender<Message>,
     pub(super) image: Arc<ArcSwap<Image>>,
     pub(super) changed: watch::Receiver<Arc<Image>>,
-    pub(super) kraft_version: Arc<AtomicI16>,
-    /// Whether the task answers. Until the log is loaded and the first election is over, this node knows no leader.
-    pub(super) is_answering: Arc<AtomicBool>,
-    /// The way to the controller where it is never on this node.
-    pub(super) controller: Option<ControllerChannel>,
+    pub(super) status: watch::Receiver<QuorumStatus>,
+    pub(super) log_end_offset: Arc<AtomicI64>,
+    pub(super) controller: ControllerChannel,
 }
 
 impl QuorumHandle {
-    /// Asks the controller and waits until its answer is committed and its effect is published on this node.
+    /// Asks the controller of this node and waits until its answer is committed and its effect is published on this node.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -92,7 +71,7 @@ impl QuorumHandle {
         deadline: Tick,
         operation: O,
     ) -> Result<O::Answer, SubmitError> {
-        if !self.is_answering.load(Ordering::Acquire) {
+        if !self.status().is_active {
             return Err(SubmitError::NotController);
         }
         let (question, answer) = ask(operation);
@@ -107,71 +86,72 @@ impl QuorumHandle {
     /// See [`SubmitError`].
     pub async fn ask<R>(&self, request: R) -> Result<R::Response, SubmitError>
     where
-        R: Request + Operation<Answer = <R as Request>::Response>,
+        R: Request + Clone + Operation<Answer = <R as Request>::Response>,
         R::Response: Send,
     {
-        match &self.controller {
-            Some(controller) => controller.ask(request).await,
-            None => self.submit(request).await,
+        loop {
+            let is_here = self.status().is_active;
+            let request = request.clone();
+            let outcome =
+                if is_here { self.submit(request).await } else { self.controller.ask(request).await };
+            let has_moved = self.status().is_active != is_here;
+            if !(has_moved && matches!(outcome, Err(SubmitError::NotController))) {
+                return outcome;
+            }
         }
     }
 
-    /// The way to the controller where it is never on this node.
+    /// The way to the active controller, unless that is on this node.
     #[must_use]
     pub fn controller(&self) -> Option<&ControllerChannel> {
-        self.controller.as_ref()
+        (!self.status().is_active).then_some(&self.controller)
     }
 
     /// How the quorum stands.
-    ///
-    /// # Errors
-    /// When the driver has ended.
-    pub async fn describe(&self) -> Result<QuorumState, SubmitError> {
-        if !self.is_answering.load(Ordering::Acquire) {
-            return Ok(QuorumState::default());
-        }
-        let (reply, state) = oneshot::channel();
-        self.queue.send(Message::Describe { reply }).await.map_err(|_| SubmitError::NotController)?;
-        state.await.map_err(|_| SubmitError::NotController)
+    #[must_use]
+    pub fn status(&self) -> QuorumStatus {
+        self.status.get()
     }
 
-    /// Answers a replica of the metadata log on another node that came through `listener`.
-    ///
-    /// # Errors
-    /// When there is no answer yet or any more.
-    pub async fn fetch(
-        &self,
-        request: FetchRequest,
-        listener: Arc<str>,
-    ) -> Result<FetchResponse, SubmitError> {
-        self.answer(Message::Fetch, request, listener).await
+    /// A receiver of that from now on.
+    #[must_use]
+    pub fn statuses(&self) -> watch::Receiver<QuorumStatus> {
+        self.status.clone()
     }
 
-    /// Answers a node that needs a snapshot of the metadata.
-    ///
-    /// # Errors
-    /// When there is no answer yet or any more.
-    pub async fn fetch_snapshot(
-        &self,
-        request: FetchSnapshotRequest,
-        listener: Arc<str>,
-    ) -> Result<FetchSnapshotResponse, SubmitError> {
-        self.answer(Message::FetchSnapshot, request, listener).await
+    /// Whether no other node can be the active controller.
+    #[must_use]
+    pub fn is_only_voter(&self) -> bool {
+        self.status().is_only_voter
     }
 
-    async fn answer<R: Request>(
-        &self,
-        message: fn(Asked<R>) -> Message,
-        request: R,
-        listener: Arc<str>,
-    ) -> Result<R::Response, SubmitError> {
-        if !self.is_answering.load(Ordering::Acquire) {
-            return Err(SubmitError::NotController);
-        }
-        let (reply, answer) = oneshot::channel();
-        let asked = Asked { request, listener, reply };
-        self.queue.send(message(asked)).await.map_err(|_| SubmitError::NotController)?;
-        answer.await.map_err(|_| SubmitError::NotController)
+    /// How far the replicas of the metadata log are; `None` unless this node leads.
+    pub async fn describe(&self) -> Option<QuorumDescription> {
+        // The task takes no questions while it loads the log.
+        self.status().leader_id?;
+        let (reply, description) = oneshot::channel();
+        self.queue.send(Message::Describe { reply }).await.ok()?;
+        description.await.ok()?
+    }
+
+    /// The raft machine's response to a request that came through `listener`; `None` when the task has ended.
+    pub async fn serve(&self, request: raft::Request, listener: Arc<str>) -> Option<raft::Response> {
+        let (reply, response) = oneshot::channel();
+        self.queue.send(Message::Raft { request, listener, reply }).await.ok()?;
+        response.await.ok()
+    }
+
+    /// The end of this node's metadata log, with what is not committed.
+    #[must_use]
+    pub fn log_end_offset(&self) -> Offset {
+        Offset(self.log_end_offset.load(Ordering::Acquire))
+    }
+
+    /// Waits until all that is in this node's metadata log now is committed and published. That may be never.
+    pub async fn published(&self) {
+        let end_offset = self.log_end_offset();
+        // The error means that the task has ended.
+        let _ = self.images().wait_for(|image| image.provenance.offset + 1 >= end_offset).await;
     }
 
     /// The image that was published last. Costs no lock.
@@ -180,23 +160,16 @@ impl QuorumHandle {
         self.image.load_full()
     }
 
-    /// The finalized level of `kraft.version`, which the image does not have: it is the quorum's own.
-    #[must_use]
-    pub fn kraft_version(&self) -> i16 {
-        self.kraft_version.load(Ordering::Acquire)
-    }
-
     /// A receiver of images from now on; it may skip some, but never goes back.
     #[must_use]
     pub fn images(&self) -> watch::Receiver<Arc<Image>> {
         self.changed.clone()
     }
 
-    /// Commits what was submitted, closes the log and ends the driver. Answers that still come are given out.
+    /// Hands the leadership over, closes the log and ends the driver. Answers that still come are given out.
     pub async fn shutdown(&self) {
         let (done, wait) = oneshot::channel();
         if self.queue.send(Message::Shutdown { done }).await.is_ok() {
-            // An error means that the driver ended by itself.
             let _ = wait.await;
         }
     }
@@ -219,7 +192,7 @@ pub struct RunningQuorum {
 }
 
 impl RunningQuorum {
-    /// Waits until the controller is active and the first image is published. To be called once.
+    /// Waits until this node has caught up and the first image is published. To be called once.
     ///
     /// # Errors
     /// When the files are damaged, the node may not take part in the quorum, or storage fails.

@@ -1,144 +1,78 @@
 //! From the files to machines that are ready for an election. Everything here blocks.
 //!
 //! The newest usable snapshot comes first, then the log behind it. A damaged snapshot is passed over as long as the log
-//! still reaches the end of an older one, or the log's begin; it stays where it is, as evidence. With one voter all of
-//! the log is committed as soon as the next epoch is, so it is applied at once and published then.
+//! still reaches the end of an older one, or the log's begin; it stays where it is, as evidence. The log is
+//! read for its voters. Its records are applied when they are known to be committed, which the only voter knows at once.
 
 use std::sync::Arc;
 
-use headwater_base::{LeaderEpoch, Offset};
+use headwater_base::Offset;
+use headwater_controller::Bootstrap;
 use headwater_controller::missing::missing;
-use headwater_controller::{Bootstrap, Controller};
-use headwater_metadata::loader::Batch;
-use headwater_metadata::{Image, Loaded, Loader, Provenance};
-use headwater_protocol::metadata::MetadataRecord;
-use headwater_raft::control::{self, ControlRecord};
+use headwater_metadata::Image;
 use headwater_raft::snapshot::BOOTSTRAP_FILE_NAME;
-use headwater_raft::snapshot::retention::SnapshotInfo;
-use headwater_raft::{Config, ElectionState, KRaftVersion, Raft, SnapshotId, Stored, VoterSet};
-use headwater_records::BatchView;
+use headwater_raft::{Now, Raft, RaftLog, SnapshotId, VoterHistory};
 use headwater_runtime::Disk;
 
 use super::config::QuorumConfig;
 use super::error::QuorumError;
+use super::metadata_loader::MetadataLoader;
 use super::metadata_log::MetadataLog;
-use super::{records, storage};
+use super::storage;
 
 /// Everything that the driver drives.
 pub(super) struct Machines {
-    pub raft: Raft,
-    pub log: MetadataLog,
-    pub controller: Controller,
-    pub loader: Loader,
-    /// All checkpoints, ascending.
-    pub snapshots: Vec<SnapshotInfo>,
-    /// Bytes of the log behind the latest usable snapshot.
-    pub bytes_since_snapshot: u64,
+    pub raft: Raft<MetadataLog>,
+    pub loader: MetadataLoader,
     /// With what an empty log begins.
     pub bootstrap: Bootstrap,
 }
 
-/// The quorum as snapshots and control records tell it, up to a point in the log.
-pub(super) struct Quorum {
-    pub kraft_version: KRaftVersion,
-    pub voters: Option<VoterSet>,
-    pub voters_in_log: bool,
-}
-
-impl Quorum {
-    fn set_version(&mut self, level: i16, offset: Offset) -> Result<(), QuorumError> {
-        self.kraft_version = KRaftVersion::from_level(level).ok_or_else(|| QuorumError::Record {
-            offset,
-            why: format!("kraft.version {level} is not known"),
-        })?;
-        Ok(())
-    }
-}
-
-/// The files, with the newest usable snapshot applied and nothing of the log behind it.
-pub(super) struct Opened {
-    pub election: Option<ElectionState>,
-    pub log: MetadataLog,
-    pub loader: Loader,
-    pub quorum: Quorum,
-    /// What is applied.
-    pub snapshot: Option<SnapshotId>,
-    /// All checkpoints, ascending.
-    pub snapshots: Vec<SnapshotInfo>,
-}
-
-impl Opened {
-    /// Where the log behind the snapshot begins.
-    pub(super) fn applied(&self) -> Offset {
-        self.snapshot.map_or(Offset::ZERO, |id| id.end_offset)
-    }
-
-    /// The epoch of the last record, wherever that is.
-    pub(super) fn last_epoch(&self) -> LeaderEpoch {
-        self.log.last_epoch().max(self.snapshot.map_or(LeaderEpoch(0), |id| id.epoch))
-    }
-}
-
-/// Opens the metadata log's directory.
-pub(super) fn open(disk: Arc<dyn Disk>, config: &QuorumConfig, now_ms: i64) -> Result<Opened, QuorumError> {
+/// Loads the metadata log's directory.
+pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now: Now) -> Result<Machines, QuorumError> {
     storage::create_folder(&*disk)?;
     let election = storage::read_election(&*disk)?;
     let ids = storage::list_snapshots(&*disk)?;
-    let mut log = MetadataLog::open(disk.clone(), config.log(), config.power_lost, now_ms)?;
-    let mut quorum = Quorum { kraft_version: KRaftVersion::V0, voters: None, voters_in_log: false };
-    let mut loader = Loader::new(Image::default());
-    let snapshot = load_snapshot(&*disk, &ids, log.start_offset(), &mut loader, &mut quorum)?;
-    let (ids, outdated): (Vec<_>, Vec<_>) =
-        ids.into_iter().partition(|id| id.end_offset >= log.start_offset());
-    storage::remove_snapshots(&*disk, &outdated)?;
-    if let Some(id) = snapshot
-        && (id.epoch, id.end_offset) > (log.last_epoch(), log.end_offset())
-    {
-        // The log lost a tail that the snapshot still stands for.
-        tracing::warn!(snapshot = %id, log_end = %log.end_offset(), "metadata log restarts at the end of its snapshot");
-        log.truncate_fully(id.end_offset, now_ms)?;
+    let mut log = MetadataLog::open(disk.clone(), config.log(), config.power_lost, now.wall_ms)?;
+    let mut loader = MetadataLoader::new(config.raft.is_controller.then(|| config.controller.clone()));
+    let mut history = VoterHistory::new(config.static_voters.clone());
+    let snapshot = load_snapshot(&*disk, &ids, log.start_offset(), &mut loader, &mut history)?;
+    if let Some(used) = snapshot {
+        attach_snapshots(&*disk, &mut log, &ids, used, now.wall_ms)?;
     }
-    let snapshots = ids.iter().map(|id| storage::snapshot_info(&*disk, *id)).collect::<Result<_, _>>()?;
-    Ok(Opened { election, log, loader, quorum, snapshot, snapshots })
+    let (from, log_end) = (loader.applied(), log.end().offset);
+    log.for_each_batch(from, log_end, |batch| {
+        history
+            .read(batch)
+            .map_err(|error| QuorumError::Record { offset: batch.base_offset, why: error.to_string() })
+    })?;
+    let raft = Raft::start(config.raft.clone(), log, history, election, now).map_err(QuorumError::Raft)?;
+    if raft.is_only_voter() {
+        loader.read(raft.log(), log_end)?;
+    }
+    // The first image that is published is a change from nothing.
+    drop(loader.take_images());
+    let bootstrap = bootstrap(&*disk, config, loader.image())?;
+    if raft.is_only_voter() {
+        // Before the election writes anything.
+        check_features(loader.image(), &bootstrap, config)?;
+        let snapshot = snapshot.map_or_else(|| "none".to_owned(), |id| id.to_string());
+        tracing::info!(snapshot, replayed_from = %from, %log_end, topics = loader.image().topics.len(), "metadata loaded");
+    } else {
+        tracing::info!(applied = %from, %log_end, "metadata log opened; looking for the controller");
+    }
+    Ok(Machines { raft, loader, bootstrap })
 }
 
-/// Loads the metadata log's directory for a voter.
-pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now_ms: i64) -> Result<Machines, QuorumError> {
-    let opened = open(disk.clone(), config, now_ms)?;
-    let (from, last_epoch) = (opened.applied(), opened.last_epoch());
-    let Opened { election, mut log, mut loader, mut quorum, snapshot, snapshots } = opened;
-    let mut controller = Controller::from_image(config.controller.clone(), loader.image().clone());
-    let bytes_since_snapshot = replay(&mut log, from, &mut controller, &mut loader, &mut quorum)?;
-    let stored = Stored {
-        election,
-        log_end_offset: log.end_offset(),
-        // What a killed process wrote may be in memory only.
-        durable_end_offset: log.start_offset().min(log.end_offset()),
-        last_epoch,
-        kraft_version: quorum.kraft_version,
-        voters: voters(&quorum, config)?,
-        voters_in_log: quorum.voters_in_log,
-    };
-    let raft = Raft::start(Config { local: config.local.clone() }, stored).map_err(QuorumError::Raft)?;
-    controller.set_kraft_version(quorum.kraft_version.level());
-    // What is left unpublished belongs to a transaction that the next leader aborts.
-    drop(loader.publish());
-    let bootstrap = bootstrap(&*disk, config, loader.image())?;
-    let missing = missing(loader.image(), bootstrap.records(), &config.waivers);
-    if !missing.is_empty() {
-        return Err(QuorumError::Missing(missing));
-    }
-    let bootstrap = bootstrap.lowered(&config.waivers);
-    tell_what_is_idle(loader.image(), config.has_authorizer);
-    let from_snapshot = snapshot.map_or_else(|| "none".to_owned(), |id| id.to_string());
-    tracing::info!(
-        snapshot = from_snapshot,
-        replayed_from = %from,
-        log_end = %log.end_offset(),
-        topics = loader.image().topics.len(),
-        "metadata loaded"
-    );
-    Ok(Machines { raft, log, controller, loader, snapshots, bytes_since_snapshot, bootstrap })
+/// Whether this node can be the controller of the cluster, or of the one that it is about to begin.
+pub(super) fn check_features(
+    image: &Image,
+    bootstrap: &Bootstrap,
+    config: &QuorumConfig,
+) -> Result<(), QuorumError> {
+    let is_new = image.features.metadata_version().is_none();
+    let missing = missing(image, if is_new { bootstrap.records() } else { &[] }, &config.waivers);
+    if missing.is_empty() { Ok(()) } else { Err(QuorumError::Missing(missing)) }
 }
 
 /// What the metadata hold and nothing here obeys. None of it is in force: the keys that would make it so are refused.
@@ -159,13 +93,13 @@ fn load_snapshot(
     disk: &dyn Disk,
     ids: &[SnapshotId],
     log_start_offset: Offset,
-    loader: &mut Loader,
-    quorum: &mut Quorum,
+    loader: &mut MetadataLoader,
+    history: &mut VoterHistory,
 ) -> Result<Option<SnapshotId>, QuorumError> {
     let mut damaged = Vec::new();
     for &id in ids.iter().rev().filter(|id| id.end_offset >= log_start_offset) {
-        match load_one(disk, id, loader, quorum) {
-            Ok(_) => return Ok(Some(id)),
+        match load_one(disk, id, loader, history) {
+            Ok(()) => return Ok(Some(id)),
             Err(why) => {
                 tracing::error!(snapshot = %id, why, "cannot use the metadata snapshot; trying an older one");
                 damaged.push((id, why));
@@ -178,109 +112,44 @@ fn load_snapshot(
     Ok(None)
 }
 
-/// Applies a snapshot in the place of everything; without a change when it has no records.
-pub(super) fn load_one(
+/// Changes nothing if the snapshot cannot be used.
+fn load_one(
     disk: &dyn Disk,
     id: SnapshotId,
-    loader: &mut Loader,
-    quorum: &mut Quorum,
-) -> Result<Option<Loaded>, String> {
+    loader: &mut MetadataLoader,
+    history: &mut VoterHistory,
+) -> Result<(), String> {
     let snapshot = storage::read_snapshot(disk, id)?;
-    if let Some(level) = snapshot.header.kraft_version {
-        quorum.set_version(level, id.end_offset).map_err(|error| error.to_string())?;
-    }
-    if snapshot.header.voters.is_some() {
-        quorum.voters = snapshot.header.voters;
-        // Nobody fetches the checkpoint at offset 0, so its voters must be written into the log.
-        quorum.voters_in_log = id.end_offset > Offset::ZERO;
-    }
-    if id.end_offset == Offset::ZERO {
-        return Ok(None);
-    }
-    let provenance = Provenance {
-        offset: id.end_offset + -1,
-        epoch: id.epoch,
-        last_timestamp_ms: snapshot.header.last_contained_log_timestamp_ms,
-    };
-    let count = snapshot.records.len();
-    loader
-        .load_snapshot(provenance, snapshot.records)
-        .map(Some)
-        .map_err(|(index, error)| format!("record {index} of {count}: {error}"))
-}
-
-/// Applies the log from `from` on and gives the size of what was applied, in bytes.
-fn replay(
-    log: &mut MetadataLog,
-    from: Offset,
-    controller: &mut Controller,
-    loader: &mut Loader,
-    quorum: &mut Quorum,
-) -> Result<u64, QuorumError> {
-    let mut bytes = 0;
-    log.for_each_batch(from, log.end_offset(), |batch| {
-        bytes += batch.bytes().len() as u64;
-        let records = if batch.is_control() {
-            read_control(batch, quorum)?;
-            Vec::new()
-        } else {
-            decode(batch)?
-        };
-        for (offset, record) in (batch.base_offset.0..).map(Offset).zip(&records) {
-            controller
-                .apply(offset, record)
-                .map_err(|error| QuorumError::Record { offset, why: error.to_string() })?;
-        }
-        loader
-            .load(batch_info(batch), &records)
-            .map_err(|(offset, error)| QuorumError::Record { offset, why: error.to_string() })?;
-        Ok(())
-    })?;
-    Ok(bytes)
-}
-
-pub(super) fn read_control(batch: &BatchView<'_>, quorum: &mut Quorum) -> Result<(), QuorumError> {
-    let offset = batch.base_offset;
-    let records = control::decode_batch(batch)
-        .map_err(|error| QuorumError::Record { offset, why: error.to_string() })?;
-    for record in records {
-        match record {
-            ControlRecord::KRaftVersion(level) => quorum.set_version(level, offset)?,
-            ControlRecord::Voters(voters) => {
-                quorum.voters = Some(voters);
-                quorum.voters_in_log = true;
-            }
-            _ => {}
-        }
-    }
+    let mut restarted = history.clone();
+    restarted.restart_at(id.end_offset, snapshot.header.clone()).map_err(|error| error.to_string())?;
+    loader.load_snapshot(id, snapshot)?;
+    *history = restarted;
     Ok(())
 }
 
-pub(super) fn decode(batch: &BatchView<'_>) -> Result<Vec<MetadataRecord>, QuorumError> {
-    records::decode(batch)
-        .map_err(|(index, why)| QuorumError::Record { offset: batch.base_offset + index as i64, why })
-}
-
-pub(super) fn batch_info(batch: &BatchView<'_>) -> Batch {
-    Batch {
-        base_offset: batch.base_offset,
-        last_offset: batch.last_offset(),
-        epoch: batch.leader_epoch,
-        append_time_ms: batch.max_timestamp,
+/// Gives the log its snapshots up to the one that is `used`, and removes those from before its start.
+fn attach_snapshots(
+    disk: &dyn Disk,
+    log: &mut MetadataLog,
+    ids: &[SnapshotId],
+    used: SnapshotId,
+    now_ms: i64,
+) -> Result<(), QuorumError> {
+    let (kept, mut outdated): (Vec<_>, Vec<_>) =
+        ids.iter().partition(|id| id.end_offset >= log.start_offset());
+    for id in kept.into_iter().filter(|id| *id <= used) {
+        log.add_snapshot(storage::snapshot_info(disk, id)?);
     }
-}
-
-fn voters(quorum: &Quorum, config: &QuorumConfig) -> Result<VoterSet, QuorumError> {
-    let voters = match quorum.kraft_version {
-        KRaftVersion::V0 => config.static_voters.clone(),
-        KRaftVersion::V1 => quorum.voters.clone().unwrap_or_default(),
-    };
-    if voters.is_empty() { Err(QuorumError::NoVoters) } else { Ok(voters) }
+    if !log.continues(used) {
+        tracing::warn!(snapshot = %used, log_end = %log.end().offset, "metadata log restarts at the end of its snapshot");
+        outdated.extend(log.restart_at(storage::snapshot_info(disk, used)?, now_ms)?);
+    }
+    storage::remove_snapshots(disk, &outdated)
 }
 
 /// With what the log begins if no metadata.version is finalized in it yet; else it does not matter.
 fn bootstrap(disk: &dyn Disk, config: &QuorumConfig, image: &Image) -> Result<Bootstrap, QuorumError> {
-    if image.features.metadata_version().is_some() {
+    if !config.raft.is_controller || image.features.metadata_version().is_some() {
         return Ok(config.default_bootstrap.clone());
     }
     let failed = |why: &str| QuorumError::Activation(format!("{BOOTSTRAP_FILE_NAME}: {why}"));

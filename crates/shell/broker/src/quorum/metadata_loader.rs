@@ -1,32 +1,49 @@
-//! Applies committed batches and makes images of them (`org.apache.kafka.image.loader.MetadataLoader`). Every node does this,
-//! whether it leads the quorum or not.
+//! Applies what is committed: to the images of every node (`org.apache.kafka.image.loader.MetadataLoader`), and to the standby
+//! controller of a node that may come to lead. Nothing else is applied here: a new leader may have it truncated.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicI16, Ordering};
+use std::time::Duration;
 
+use headwater_base::Offset;
+use headwater_controller::{Controller, ControllerConfig};
 use headwater_metadata::loader::Batch;
-use headwater_metadata::{Image, Loaded, Loader};
+use headwater_metadata::{Image, Loaded, Loader, Provenance};
 use headwater_protocol::metadata::MetadataRecord;
-use headwater_raft::{KRaftVersion, SnapshotId};
-use headwater_runtime::Disk;
+use headwater_raft::SnapshotId;
+use headwater_runtime::Tick;
 
 use super::error::QuorumError;
-use super::load::{self, Quorum};
+use super::metadata_log::MetadataLog;
+use super::records;
 use super::replica::Replica;
-use super::snapshots::Snapshots;
+use super::storage::StoredSnapshot;
+
+/// Pause before the log is read again when no file could be opened.
+const READ_AGAIN: Duration = Duration::from_millis(100);
 
 /// See the module.
 pub(super) struct MetadataLoader {
     loader: Loader,
-    /// The committed level of `kraft.version`, which [`QuorumHandle`](super::QuorumHandle) reads.
-    kraft_version: Arc<AtomicI16>,
+    standby: Option<Controller>,
+    /// Everything below is applied.
+    applied: Offset,
+    /// To be published, in order.
+    images: Vec<Loaded>,
+    /// The last image that ends with a batch, and the bytes of the log that were applied, since a snapshot was last considered.
+    progress: (u64, Option<Image>),
+    read_again_at: Tick,
 }
 
 impl MetadataLoader {
-    /// `loader` has applied what was in the log at the start, whose level of `kraft.version` is `level`.
-    pub(super) fn new(loader: Loader, kraft_version: Arc<AtomicI16>, level: i16) -> Self {
-        kraft_version.store(level, Ordering::Release);
-        Self { loader, kraft_version }
+    /// Before the first record; with a configuration where the node is a controller.
+    pub(super) fn new(controller: Option<ControllerConfig>) -> Self {
+        Self {
+            loader: Loader::new(Image::default()),
+            standby: controller.map(Controller::new),
+            applied: Offset::ZERO,
+            images: Vec::new(),
+            progress: (0, None),
+            read_again_at: Tick::NEVER,
+        }
     }
 
     /// The first image, as a change from nothing.
@@ -40,46 +57,106 @@ impl MetadataLoader {
         self.loader.image()
     }
 
+    pub(super) fn standby(&self) -> Option<&Controller> {
+        self.standby.as_ref()
+    }
+
+    pub(super) fn applied(&self) -> Offset {
+        self.applied
+    }
+
+    pub(super) fn deadline(&self) -> Tick {
+        self.read_again_at
+    }
+
+    pub(super) fn take_progress(&mut self) -> (u64, Option<Image>) {
+        std::mem::take(&mut self.progress)
+    }
+
     /// Applies what has been committed, and gives the images to publish, in order.
     pub(super) fn load(&mut self, replica: &mut Replica) -> Result<Vec<Loaded>, QuorumError> {
-        let mut images = Vec::new();
-        while let Some(batch) = replica.next_committed() {
-            images.extend(self.apply(batch.info, &batch.records, batch.kraft_version)?);
+        if let Some((id, snapshot)) = replica.installed.take() {
+            self.load_snapshot(id, snapshot)
+                .map_err(|why| QuorumError::Storage(format!("{}: {why}", id.file_name())))?;
         }
-        images.extend(self.publish(&mut replica.snapshots));
-        Ok(images)
+        self.read_again_at = Tick::NEVER;
+        match self.apply_committed(replica) {
+            Err(QuorumError::Log(error)) if error.is_passing() => {
+                self.read_again_at = replica.runtime.now() + READ_AGAIN
+            }
+            outcome => outcome?,
+        }
+        Ok(self.take_images())
     }
 
-    /// Applies a committed batch. What it gives is to be published before [`MetadataLoader::publish`] is called.
-    pub(super) fn apply(
-        &mut self,
-        info: Batch,
-        records: &[MetadataRecord],
-        kraft_version: Option<KRaftVersion>,
-    ) -> Result<Vec<Loaded>, QuorumError> {
-        if let Some(version) = kraft_version {
-            self.kraft_version.store(version.level(), Ordering::Release);
+    fn apply_committed(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
+        let (log, until) = (replica.raft.log(), replica.raft.high_watermark());
+        while let Some(batch) = replica.proposed.pop_front_if(|first| first.info.last_offset < until) {
+            // The quorum's own batches lie in between.
+            self.read(log, batch.info.base_offset)?;
+            self.apply(batch.info, &batch.records, batch.bytes)?;
+            self.standby = Some(batch.controller);
         }
+        self.read(log, until)
+    }
+
+    /// Applies the log up to `until`.
+    pub(super) fn read(&mut self, log: &MetadataLog, until: Offset) -> Result<(), QuorumError> {
+        if until <= self.applied {
+            return Ok(());
+        }
+        log.for_each_batch(self.applied, until, |batch| {
+            let base_offset = batch.base_offset;
+            let records = if batch.is_control() { Ok(Vec::new()) } else { records::decode(batch) };
+            let records = records
+                .map_err(|(index, why)| QuorumError::Record { offset: base_offset + index as i64, why })?;
+            if let Some(standby) = &mut self.standby {
+                for (offset, record) in (base_offset.0..).map(Offset).zip(&records) {
+                    standby
+                        .apply(offset, record)
+                        .map_err(|error| QuorumError::Record { offset, why: error.to_string() })?;
+                }
+            }
+            let (last_offset, epoch) = (batch.last_offset(), batch.leader_epoch);
+            let info = Batch { base_offset, last_offset, epoch, append_time_ms: batch.max_timestamp };
+            self.apply(info, &records, batch.bytes().len() as u64)
+        })
+    }
+
+    fn apply(&mut self, info: Batch, records: &[MetadataRecord], bytes: u64) -> Result<(), QuorumError> {
         let loaded = self.loader.load(info, records);
-        loaded.map_err(|(offset, error)| QuorumError::Record { offset, why: error.to_string() })
+        self.images.extend(
+            loaded.map_err(|(offset, error)| QuorumError::Record { offset, why: error.to_string() })?,
+        );
+        self.applied = info.last_offset + 1;
+        self.progress.0 += bytes;
+        Ok(())
     }
 
-    /// The image after the batches that were applied, unless a transaction is open.
-    pub(super) fn publish(&mut self, snapshots: &mut Snapshots) -> Option<Loaded> {
-        let loaded = self.loader.publish()?;
-        snapshots.published(&loaded.image);
-        Some(loaded)
+    /// The images of what was applied. A transaction that is open is in none of them.
+    pub(super) fn take_images(&mut self) -> Vec<Loaded> {
+        if let Some(loaded) = self.loader.publish() {
+            self.progress.1 = Some(loaded.image.clone());
+            self.images.push(loaded);
+        }
+        std::mem::take(&mut self.images)
     }
 
-    /// Reads a snapshot in the place of everything, and gives the change to publish.
-    pub(super) fn read_snapshot(
-        &mut self,
-        disk: &dyn Disk,
-        id: SnapshotId,
-        quorum: &mut Quorum,
-    ) -> Result<Option<Loaded>, QuorumError> {
-        let loaded = load::load_one(disk, id, &mut self.loader, quorum);
-        self.kraft_version.store(quorum.kraft_version.level(), Ordering::Release);
-        loaded.map_err(|why| QuorumError::Storage(format!("{}: {why}", id.file_name())))
+    /// Applies a snapshot in the place of everything. Nothing has changed if it cannot be used.
+    pub(super) fn load_snapshot(&mut self, id: SnapshotId, snapshot: StoredSnapshot) -> Result<(), String> {
+        if id.end_offset == Offset::ZERO {
+            return Ok(());
+        }
+        let last_timestamp_ms = snapshot.header.last_contained_log_timestamp_ms;
+        let provenance = Provenance { offset: id.end_offset + -1, epoch: id.epoch, last_timestamp_ms };
+        let count = snapshot.records.len();
+        let loaded = self.loader.load_snapshot(provenance, snapshot.records);
+        let loaded = loaded.map_err(|(index, error)| format!("record {index} of {count}: {error}"))?;
+        if let Some(standby) = &mut self.standby {
+            *standby = Controller::from_image(standby.config().clone(), loaded.image.clone());
+        }
+        self.images.push(loaded);
+        self.applied = id.end_offset;
+        Ok(())
     }
 }

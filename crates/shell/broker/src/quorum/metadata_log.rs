@@ -7,8 +7,8 @@ use headwater_log::{
     AppendContext, AppendError, Log, LogConfig, LogError, LogSlice, OpenContext, Origin, ReadError, Removal,
     SyncKind, SyncPlan,
 };
-use headwater_raft::METADATA_DIR;
-use headwater_raft::observer::LogEnd;
+use headwater_raft::snapshot::retention::SnapshotInfo;
+use headwater_raft::{LogEnd, LogFailure, METADATA_DIR, RaftLog, SnapshotId};
 use headwater_records::{BatchError, BatchView, batches};
 use headwater_runtime::Disk;
 
@@ -20,10 +20,59 @@ const READ_BYTES: u64 = 4 << 20;
 /// `__cluster_metadata-0`.
 pub(super) struct MetadataLog {
     log: Log,
+    /// The usable snapshots from the log's start on, ascending.
+    snapshots: Vec<SnapshotInfo>,
+}
+
+impl RaftLog for MetadataLog {
+    fn start_offset(&self) -> Offset {
+        self.log.log_start_offset()
+    }
+
+    fn end(&self) -> LogEnd {
+        let of_snapshot = self.snapshots.last().map(|latest| latest.id.epoch);
+        let epoch = self.log.latest_epoch().max(of_snapshot).unwrap_or(LeaderEpoch(0));
+        LogEnd { offset: self.log.log_end_offset(), epoch }
+    }
+
+    fn end_of_epoch(&self, epoch: LeaderEpoch) -> Option<LogEnd> {
+        self.log.end_offset_for_epoch(epoch).map(|(epoch, offset)| LogEnd { offset, epoch })
+    }
+
+    fn snapshots(&self) -> &[SnapshotInfo] {
+        &self.snapshots
+    }
+
+    fn append_as_leader(
+        &mut self,
+        mut batch: Vec<u8>,
+        leader_epoch: LeaderEpoch,
+        now_ms: i64,
+    ) -> Result<(), LogFailure> {
+        let context =
+            AppendContext { leader_epoch, origin: Origin::Replication, transaction_version: -1, now_ms };
+        self.log.append_as_leader(&mut batch, &context).map(drop).map_err(|error| failure(&error))
+    }
+
+    fn append_as_follower(&mut self, batch: &[u8], now_ms: i64) -> Result<(), LogFailure> {
+        self.log.append_as_follower(batch, now_ms).map(drop).map_err(|error| failure(&error))
+    }
+
+    fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogFailure> {
+        tracing::info!(%offset, "metadata log truncated: the leader has other records from there on");
+        self.log
+            .truncate_to(offset, now_ms)
+            .map_err(|error| LogFailure { why: error.to_string(), is_passing: false })
+    }
+}
+
+fn failure(error: &AppendError) -> LogFailure {
+    let is_passing = !matches!(error, AppendError::Log(failure) if !failure.is_passing());
+    LogFailure { why: error.to_string(), is_passing }
 }
 
 impl MetadataLog {
-    /// Opens the log and looks at every batch: nobody else has a copy of it, and no checkpoint vouches for it. A torn
+    /// Opens the log and looks at every batch: no checkpoint vouches for it. A torn
     /// tail is cut.
     pub(super) fn open(
         disk: Arc<dyn Disk>,
@@ -45,37 +94,23 @@ impl MetadataLog {
         for line in report.lines() {
             tracing::warn!(partition = METADATA_DIR, what = %line, "log recovered");
         }
-        Ok(Self { log })
+        Ok(Self { log, snapshots: Vec::new() })
     }
 
-    pub(super) fn start_offset(&self) -> Offset {
-        self.log.log_start_offset()
+    /// A snapshot is on disk that is later than all others.
+    pub(super) fn add_snapshot(&mut self, info: SnapshotInfo) {
+        self.snapshots.push(info);
     }
 
-    pub(super) fn end_offset(&self) -> Offset {
-        self.log.log_end_offset()
-    }
-
-    /// The epoch of the last batch; 0 for a log that never had one.
-    pub(super) fn last_epoch(&self) -> LeaderEpoch {
-        self.log.latest_epoch().unwrap_or(LeaderEpoch(0))
+    /// Whether the log goes on where a snapshot ends. It does not when it has lost its tail, or when the node ended between
+    /// fetching the snapshot and dropping the log.
+    pub(super) fn continues(&self, id: SnapshotId) -> bool {
+        let holds = |end: LogEnd| end.epoch == id.epoch && end.offset >= id.end_offset;
+        self.start_offset() == id.end_offset || self.end_of_epoch(id.epoch).is_some_and(holds)
     }
 
     pub(super) fn size_bytes(&self) -> Result<u64, LogError> {
         self.log.size_bytes()
-    }
-
-    /// Appends one batch as the leader and gives the new end.
-    pub(super) fn append(
-        &mut self,
-        mut batch: Vec<u8>,
-        leader_epoch: LeaderEpoch,
-        now_ms: i64,
-    ) -> Result<Offset, AppendError> {
-        let context =
-            AppendContext { leader_epoch, origin: Origin::Replication, transaction_version: -1, now_ms };
-        let appended = self.log.append_as_leader(&mut batch, &context)?.place();
-        Ok(appended.last_offset + 1)
     }
 
     /// What makes the records durable that are in the log now.
@@ -87,26 +122,6 @@ impl MetadataLog {
     pub(super) fn mark_durable(&mut self, plan: &SyncPlan) {
         self.log.mark_durable(plan);
         self.log.on_high_watermark(self.log.durable_offset());
-    }
-
-    /// Appends what was fetched from the quorum's leader, and gives the new end. Batch by batch: an answer may be larger than
-    /// a segment.
-    pub(super) fn append_fetched(&mut self, fetched: &[u8], now_ms: i64) -> Result<(), AppendError> {
-        for batch in batches(fetched) {
-            let batch = batch.map_err(AppendError::Malformed)?;
-            self.log.append_as_follower(batch.bytes(), now_ms)?;
-        }
-        Ok(())
-    }
-
-    /// The largest epoch up to `epoch` that the log knows, and where it ends.
-    pub(super) fn end_of_epoch(&self, epoch: LeaderEpoch) -> Option<LogEnd> {
-        self.log.end_offset_for_epoch(epoch).map(|(epoch, offset)| LogEnd { offset, epoch })
-    }
-
-    /// Drops everything from `offset` on.
-    pub(super) fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
-        self.log.truncate_to(offset, now_ms)
     }
 
     /// Where the batches lie from the one that holds `from` on, up to `until`; one at least, else `max_bytes` at most.
@@ -157,18 +172,30 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Drops everything; the log begins and ends at `offset`.
-    pub(super) fn truncate_fully(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
-        self.log.truncate_fully_and_start_at(offset, now_ms)
+    /// Drops everything: the log begins and ends with a snapshot. Gives the other snapshots, to be removed.
+    pub(super) fn restart_at(
+        &mut self,
+        snapshot: SnapshotInfo,
+        now_ms: i64,
+    ) -> Result<Vec<SnapshotId>, LogError> {
+        self.log.truncate_fully_and_start_at(snapshot.id.end_offset, now_ms)?;
+        let before = std::mem::replace(&mut self.snapshots, vec![snapshot]);
+        Ok(before.iter().map(|info| info.id).filter(|id| *id != snapshot.id).collect())
     }
 
-    /// Lets the log begin at `offset` and gives the files that are not needed any more, to be removed.
-    pub(super) fn advance_start(&mut self, offset: Offset, now_ms: i64) -> Result<Removal, LogError> {
+    /// Lets the log begin at `offset` and gives the segments and snapshots that are not needed any more, to be removed.
+    pub(super) fn advance_start(
+        &mut self,
+        offset: Offset,
+        now_ms: i64,
+    ) -> Result<(Removal, Vec<SnapshotId>), LogError> {
         self.log.increase_log_start_offset(offset)?;
         let bases: Vec<Offset> = self.log.segment_bases().collect();
         // A segment ends where the next one begins; the last one is in use.
         let count = bases.iter().skip(1).take_while(|next| **next <= offset).count();
-        self.log.delete_segments(count, now_ms)
+        let outdated =
+            self.snapshots.extract_if(.., |info| info.id.end_offset < offset).map(|info| info.id).collect();
+        Ok((self.log.delete_segments(count, now_ms)?, outdated))
     }
 
     /// Makes everything durable, indexes and checkpoints too, as a clean stop leaves it.

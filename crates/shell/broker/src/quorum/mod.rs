@@ -6,19 +6,18 @@
 //!        → image → subscribers, in order → the image is visible → answer
 //! ```
 //!
-//! One task, [`driver`], owns three parts: the node's [`replica`] of the log, the [`metadata_loader`] that makes images of what
-//! is committed, and the [`active`] controller, which exists only while this node leads.
+//! One task, [`driver`], owns three parts: the node's [`replica`] of the log, the [`metadata_loader`] that applies what is committed,
+//! and the [`active`] controller, which exists only while this node leads. Voters and observers run the same task; the raft machine
+//! knows the difference.
 //!
-//! While it leads, it answers the replicas of the log on other nodes ([`metadata_fetches`], [`snapshot_fetches`]).
-//!
-//! A node that is no controller has an [`observer`] instead, which follows the log of the others, and a [`controller_channel`] by
-//! which requests reach the one that is active.
+//! Where the active controller is on another node, requests reach it through the [`controller_channel`].
 //!
 //! Invariants
 //! - What a decision does not survive changes nothing: it is applied to a copy, and the copy takes the controller's
 //!   place only when its batch is in the log.
 //! - While a sync runs, inputs go on being decided and appended; the next sync covers all of them.
 //! - An answer leaves when all that the controller had applied by then is committed and published.
+//! - A controller that resigns is dropped with all that was not committed. The next one begins with the standby.
 //! - No record is written while nothing happens.
 //! - A failed sync, or a write of `quorum-state` that failed, ends the driver: the node must stop.
 //!
@@ -29,31 +28,27 @@ mod config;
 mod controller_channel;
 mod driver;
 mod error;
-mod fetch_position;
 mod handle;
 mod load;
-mod metadata_fetches;
 mod metadata_loader;
 mod metadata_log;
-mod observer;
-mod observers;
 mod publish;
 mod question;
 mod quorum_links;
 mod records;
 mod replica;
-mod snapshot_fetches;
+mod replies;
 mod snapshots;
+mod status;
 mod storage;
 #[cfg(test)]
 mod tests;
 mod wiring;
 
-pub use config::{ObserverConfig, QuorumConfig};
+pub use config::QuorumConfig;
 pub use controller_channel::ControllerChannel;
 pub use driver::start;
 pub use error::{QuorumError, SubmitError};
-pub use handle::{QuorumHandle, QuorumState, RunningQuorum};
-pub use observer::observe;
-pub use observers::ObserverState;
+pub use handle::{QuorumHandle, RunningQuorum};
 pub use publish::Subscriber;
+pub use status::{QuorumDescription, QuorumStatus};

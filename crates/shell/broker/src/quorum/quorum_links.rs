@@ -1,37 +1,47 @@
-//! The connections of an observer to the controllers.
+//! The connections by which the raft machine reaches controllers.
+//!
+//! Each request has a connection to itself: responses come in order, so a fetch that waits would hold a vote back. A connection that
+//! has served is kept for the next request.
 
+use std::cell::RefCell;
+use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
-use headwater_link::{Backoff, Destination, Link, LinkConfig, LinkError};
-use headwater_protocol::Request;
-use headwater_raft::observer::Event;
-use headwater_runtime::{LocalBoxFuture, Runtime, Tick};
+use headwater_link::{Backoff, Link, LinkConfig, LinkError, LinkErrorKind};
+use headwater_raft::messages::{Request, Response};
+use headwater_raft::{Event, NoResponse, RequestId};
+use headwater_runtime::sync::mpsc;
+use headwater_runtime::{Runtime, Tick};
 
-use super::config::ObserverConfig;
+use super::config::QuorumConfig;
 
-/// Addresses that are remembered. More than a quorum has members; the oldest is given up.
+/// Idle connections, and addresses that do not answer, are remembered up to this number. The oldest is given up.
 const MOST: usize = 32;
-/// Longest pause before a controller is connected to again, in milliseconds.
-const RECONNECT_MOST_MS: u64 = 1_000;
 /// More than any answer: the first batch comes whole, and is as long as a batch of metadata may be.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// See the module. There is one question at a time.
+/// See the module.
 pub(super) struct QuorumLinks {
+    pool: Rc<Pool>,
+    responses: mpsc::Receiver<Event>,
+}
+
+struct Pool {
     runtime: Runtime,
-    link: Rc<LinkConfig>,
-    backoff: Backoff,
-    timeout: Duration,
-    destinations: Vec<Destination>,
+    config: Rc<LinkConfig>,
+    idle: RefCell<VecDeque<(HostPort, Link)>>,
+    /// Why addresses did not answer the last time. The log tells each reason once.
+    silent: RefCell<VecDeque<(HostPort, LinkErrorKind)>>,
+    responses: mpsc::Sender<Event>,
 }
 
 impl QuorumLinks {
-    pub(super) fn new(runtime: &Runtime, config: &ObserverConfig) -> Self {
-        let timeout_ms = config.request_timeout.as_millis() as u64;
-        let link = LinkConfig {
-            client_id: format!("raft-client-{}", config.quorum.local.key.node_id),
+    pub(super) fn new(runtime: &Runtime, config: &QuorumConfig) -> Self {
+        let timeout_ms = config.raft.timeouts.request_ms.unsigned_abs();
+        let config = Rc::new(LinkConfig {
+            client_id: format!("raft-client-{}", config.controller.node_id),
             asks_versions: true,
             max_in_flight: 1,
             request_timeout_ms: timeout_ms,
@@ -39,57 +49,104 @@ impl QuorumLinks {
             max_idle_ms: None,
             max_response_bytes: MAX_RESPONSE_BYTES,
             security: config.link.security(),
-        };
+        });
+        let (sender, responses) = mpsc::channel(MOST);
+        let (idle, silent) = (RefCell::default(), RefCell::default());
         Self {
-            runtime: runtime.clone(),
-            link: Rc::new(link),
-            backoff: Backoff::new(config.retry_backoff.as_millis() as u64, RECONNECT_MOST_MS),
-            timeout: config.request_timeout,
-            destinations: Vec::new(),
+            pool: Rc::new(Pool { runtime: runtime.clone(), config, idle, silent, responses: sender }),
+            responses,
         }
     }
 
-    /// Asks a controller; `event` is what its answer is to the machine.
-    pub(super) fn ask<R: Request + 'static>(
-        &mut self,
-        to: HostPort,
-        request: R,
-        event: fn(R::Response) -> Event,
-    ) -> LocalBoxFuture<'static, Event> {
-        let (link, runtime, timeout) = (self.link(to), self.runtime.clone(), self.timeout);
-        Box::pin(async move {
-            let link = match link {
-                Ok(link) => link,
-                Err(retry_at) => {
-                    runtime.sleep_until(retry_at).await;
-                    return Event::Unanswered;
-                }
-            };
-            match send(&link, &request, runtime.now() + timeout).await {
-                Ok(answer) => event(answer),
-                Err(error) => {
-                    tracing::debug!(%error, "a controller did not answer");
-                    Event::Unanswered
-                }
-            }
-        })
+    /// Sends a request; [`QuorumLinks::response`] gives what comes of it.
+    pub(super) fn send(&self, id: RequestId, to: HostPort, request: Request) {
+        let pool = Rc::clone(&self.pool);
+        self.pool.runtime.spawn_detached("quorum request", async move {
+            let timeout = Duration::from_millis(pool.config.request_timeout_ms);
+            let asking = pool.ask(&to, &request, pool.runtime.now() + timeout);
+            let response = pool.runtime.timeout(timeout, asking).await.unwrap_or_else(|_| {
+                pool.failed(&to, &LinkError::new(LinkErrorKind::Timeout, "no response in time"));
+                Err(NoResponse::Lost)
+            });
+            // The quorum's task may have ended.
+            let _ = pool.responses.send(Event::Response { id, response }).await;
+        });
     }
 
-    fn link(&mut self, to: HostPort) -> Result<Link, Tick> {
-        let known = self.destinations.iter().position(|destination| *destination.address() == to);
-        let at = known.unwrap_or_else(|| {
-            if self.destinations.len() >= MOST {
-                self.destinations.remove(0);
-            }
-            self.destinations.push(Destination::new(to));
-            self.destinations.len() - 1
-        });
-        self.destinations[at].link(&self.runtime, &self.link, self.backoff)
+    /// The next outcome of a request. Safe to cancel.
+    pub(super) async fn response(&mut self) -> Event {
+        self.responses.recv().await.expect("the pool keeps a sender")
     }
 }
 
+impl Pool {
+    async fn ask(&self, to: &HostPort, request: &Request, deadline: Tick) -> Result<Response, NoResponse> {
+        // Whether the process is gone or only an old connection, a new one tells. Every request of the quorum can be repeated.
+        if let Some(link) = take(&self.idle, to)
+            && let Ok(response) = exchange(&link, request, deadline).await
+        {
+            return Ok(self.served(to, link, response));
+        }
+        let link = Link::open_quietly(&self.runtime, &self.config, to.clone());
+        match exchange(&link, request, deadline).await {
+            Ok(response) => Ok(self.served(to, link, response)),
+            Err(error) => {
+                self.failed(to, &error);
+                Err(if error.kind == LinkErrorKind::Disconnected {
+                    NoResponse::Refused
+                } else {
+                    NoResponse::Lost
+                })
+            }
+        }
+    }
+
+    fn served(&self, to: &HostPort, link: Link, response: Response) -> Response {
+        put(&self.idle, to, link);
+        if take(&self.silent, to).is_some() {
+            tracing::info!(address = %to, "a controller answers again");
+        }
+        response
+    }
+
+    fn failed(&self, to: &HostPort, error: &LinkError) {
+        // They lead to the same process, and each would take its time to fail.
+        self.idle.borrow_mut().retain(|(address, _)| address != to);
+        if take(&self.silent, to) != Some(error.kind) {
+            tracing::warn!(address = %to, %error, "a controller does not answer");
+        }
+        put(&self.silent, to, error.kind);
+    }
+}
+
+fn take<T>(list: &RefCell<VecDeque<(HostPort, T)>>, of: &HostPort) -> Option<T> {
+    let mut list = list.borrow_mut();
+    let at = list.iter().position(|(address, _)| address == of)?;
+    list.remove(at).map(|(_, value)| value)
+}
+
+fn put<T>(list: &RefCell<VecDeque<(HostPort, T)>>, of: &HostPort, value: T) {
+    let mut list = list.borrow_mut();
+    list.push_front((of.clone(), value));
+    list.truncate(MOST);
+}
+
+async fn exchange(link: &Link, request: &Request, deadline: Tick) -> Result<Response, LinkError> {
+    Ok(match request {
+        Request::Vote(request) => send(link, request, deadline).await?.into(),
+        Request::BeginQuorumEpoch(request) => send(link, request, deadline).await?.into(),
+        Request::EndQuorumEpoch(request) => send(link, request, deadline).await?.into(),
+        Request::Fetch(request) => send(link, request, deadline).await?.into(),
+        Request::FetchSnapshot(request) => send(link, request, deadline).await?.into(),
+        Request::AddRaftVoter(request) => send(link, request, deadline).await?.into(),
+        Request::RemoveRaftVoter(request) => send(link, request, deadline).await?.into(),
+        Request::UpdateRaftVoter(request) => send(link, request, deadline).await?.into(),
+        Request::ApiVersions(request) => send(link, request, deadline).await?.into(),
+    })
+}
+
 /// One question and its answer, in the highest version that both sides know.
-pub(super) async fn send<R: Request>(
+pub(super) async fn send<R: headwater_protocol::Request>(
     link: &Link,
     request: &R,
     deadline: Tick,

@@ -1,117 +1,153 @@
-//! This node's replica of the metadata log: the raft machine, the log, `quorum-state` and the snapshots. Every node of the
-//! quorum has one, whether it leads or not.
+//! This node's replica of the metadata log: the raft machine with its log, `quorum-state` and the snapshots. Every node has one,
+//! whether it leads, votes or observes.
 //!
-//! It steps the raft machine, carries out the machine's actions, and gives out committed batches in the order of the log. It
-//! does not know what the records mean.
+//! It steps the machine and carries out its actions. It does not know what the records mean.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::{AppendError, LogError, SyncPlan};
+use headwater_base::Offset;
+use headwater_controller::Controller;
+use headwater_log::{LogError, SyncPlan};
 use headwater_metadata::loader::Batch;
 use headwater_protocol::metadata::MetadataRecord;
-use headwater_raft::observer::LogEnd;
-use headwater_raft::{Action, Event, KRaftVersion, METADATA_DIR, Raft};
-use headwater_runtime::Runtime;
-use headwater_runtime::sync::{Either, oneshot, select2};
+use headwater_raft::messages::{Request, Response};
+use headwater_raft::{
+    Action, Event, KRaftVersion, METADATA_DIR, Now, ProposalError, Raft, RaftLog, SnapshotId,
+};
+use headwater_runtime::sync::{Either3, oneshot, select3};
+use headwater_runtime::{LineLimit, Runtime, Tick};
 use headwater_storage::log_directory::LogDirectory;
 
+use super::config::QuorumConfig;
 use super::error::{DecisionError, QuorumError, SubmitError};
-use super::fetch_position::{FetchPosition, LeaderLog};
-use super::handle::QuorumState;
+use super::metadata_loader::MetadataLoader;
 use super::metadata_log::MetadataLog;
+use super::quorum_links::QuorumLinks;
 use super::records::EncodedBatch;
+use super::replies::Replies;
 use super::snapshots::Snapshots;
-use super::storage::{self, QuorumAtSnapshot};
+use super::status::QuorumDescription;
+use super::storage::{self, StoredSnapshot};
 
 /// Pause before a sync is tried again for which no file could be opened.
 const SYNC_AGAIN: Duration = Duration::from_millis(100);
 
-/// A batch that this node appended while it leads. It stays in memory until it is committed.
-pub(super) struct AppendedBatch {
+/// A batch of the active controller on this node. It stays in memory until it is committed, so nobody reads and applies it again.
+pub(super) struct ProposedBatch {
     pub info: Batch,
-    /// Empty for a control batch.
     pub records: Vec<MetadataRecord>,
     /// Size in the log.
     pub bytes: u64,
-    /// The level of `kraft.version` that the batch sets.
-    pub kraft_version: Option<KRaftVersion>,
+    /// The controller that has applied it.
+    pub controller: Controller,
 }
 
 /// The outcome of a sync, sent by an I/O thread.
 pub(super) struct Synced {
-    end_offset: Offset,
     plan: Box<SyncPlan>,
     result: Result<(), LogError>,
+}
+
+/// What has come of something that the replica began.
+pub(super) enum Outcome {
+    Synced(Synced),
+    SnapshotWritten,
+    Response(Event),
 }
 
 /// See the module.
 pub(super) struct Replica {
     pub(super) runtime: Runtime,
-    pub(super) directory: Arc<LogDirectory>,
-    pub(super) raft: Raft,
-    pub(super) log: MetadataLog,
-    pub(super) snapshots: Snapshots,
-    uncommitted: VecDeque<AppendedBatch>,
+    pub(super) raft: Raft<MetadataLog>,
+    /// Not committed yet, ascending. Empty unless this node leads.
+    pub(super) proposed: VecDeque<ProposedBatch>,
+    /// A snapshot of the leader that has taken the log's place, and is not loaded yet.
+    pub(super) installed: Option<(SnapshotId, StoredSnapshot)>,
+    directory: Arc<LogDirectory>,
+    snapshots: Snapshots,
+    links: QuorumLinks,
+    replies: Replies,
     syncing: Option<oneshot::Receiver<Synced>>,
+    warnings: LineLimit,
+}
+
+/// This moment, for the machine.
+pub(super) fn now(runtime: &Runtime) -> Now {
+    Now {
+        monotonic_ms: runtime.now().as_millis().cast_signed(),
+        wall_ms: runtime.wall_clock_ms(),
+        random: runtime.random_u64(),
+    }
 }
 
 impl Replica {
     pub(super) fn new(
         runtime: Runtime,
         directory: Arc<LogDirectory>,
-        raft: Raft,
-        log: MetadataLog,
-        snapshots: Snapshots,
+        config: &QuorumConfig,
+        raft: Raft<MetadataLog>,
     ) -> Self {
-        Self { runtime, directory, raft, log, snapshots, uncommitted: VecDeque::new(), syncing: None }
-    }
-
-    pub(super) fn state(&self) -> QuorumState {
-        QuorumState {
-            leader_id: self.raft.leader_id(),
-            epoch: self.raft.epoch(),
-            high_watermark: self.raft.high_watermark(),
-            log_end_offset: self.raft.log_end_offset(),
-            voters: self.raft.voters().clone(),
-            observers: Vec::new(),
+        Self {
+            snapshots: Snapshots::new(config, runtime.now()),
+            links: QuorumLinks::new(&runtime, config),
+            replies: Replies::new(runtime.clone(), Arc::clone(&directory)),
+            runtime,
+            directory,
+            raft,
+            proposed: VecDeque::new(),
+            installed: None,
+            syncing: None,
+            warnings: LineLimit::new(),
         }
     }
 
-    /// Whether a replica on another node can go on from where its log ends.
-    pub(super) fn position(&self, asked: LogEnd) -> FetchPosition {
-        let snapshots = self.snapshots.ids();
-        let of_snapshot = snapshots.last().map_or(LeaderEpoch(0), |latest| latest.epoch);
-        let epoch = self.log.last_epoch().max(of_snapshot);
-        let log = LeaderLog {
-            start: self.log.start_offset(),
-            end: LogEnd { offset: self.log.end_offset(), epoch },
-            snapshots: &snapshots,
-            end_of_epoch: &|epoch| self.log.end_of_epoch(epoch),
-        };
-        log.position(asked)
+    /// The log's end, with what is not committed.
+    pub(super) fn end_offset(&self) -> Offset {
+        self.raft.log().end().offset
     }
 
-    /// The next batch that is committed and was not given out yet.
-    pub(super) fn next_committed(&mut self) -> Option<AppendedBatch> {
-        let high_watermark = self.raft.high_watermark()?;
-        let batch = self.uncommitted.pop_front_if(|first| first.info.last_offset < high_watermark)?;
-        self.snapshots.committed(batch.bytes);
-        Some(batch)
+    /// When it has something to do by itself.
+    pub(super) fn deadline(&self) -> Tick {
+        let at = |ms: i64| Tick::default() + Duration::from_millis(u64::try_from(ms).unwrap_or(0));
+        self.raft.deadline_ms().map_or(Tick::NEVER, at).min(self.snapshots.deadline(self.raft.log()))
     }
 
-    /// Appends a batch of metadata records as the leader.
-    pub(super) async fn propose(&mut self, batch: EncodedBatch) -> Result<(), DecisionError> {
-        let EncodedBatch { bytes: batch, records } = batch;
-        let proposal = Event::Propose { batch, record_count: records.len() as u32 };
-        self.append_as_leader(proposal, records, None).await
+    pub(super) fn describe(&self) -> Option<QuorumDescription> {
+        Some(QuorumDescription {
+            replication: self.raft.replication(now(&self.runtime))?,
+            epoch: self.raft.election().epoch,
+            high_watermark: self.raft.is_established_leader().then(|| self.raft.high_watermark()),
+            voters: self.raft.membership().voters.clone(),
+        })
+    }
+
+    /// Appends a batch of metadata records as the leader. `controller` has applied them.
+    pub(super) async fn propose(
+        &mut self,
+        batch: EncodedBatch,
+        controller: Controller,
+    ) -> Result<(), DecisionError> {
+        let (now, base_offset, bytes) = (now(&self.runtime), self.end_offset(), batch.bytes.len() as u64);
+        let outcome = self.raft.propose(now, batch.bytes);
+        if outcome.is_ok() {
+            let end = self.raft.log().end();
+            let info = Batch {
+                base_offset,
+                last_offset: end.offset + -1,
+                epoch: end.epoch,
+                append_time_ms: now.wall_ms,
+            };
+            self.proposed.push_back(ProposedBatch { info, records: batch.records, bytes, controller });
+        }
+        self.after_proposal(outcome).await
     }
 
     /// Raises `kraft.version`: appends a control batch with the level and the voters.
     pub(super) async fn upgrade(&mut self, version: KRaftVersion) -> Result<(), DecisionError> {
-        self.append_as_leader(Event::Upgrade(version), Vec::new(), Some(version)).await?;
+        let outcome = self.raft.upgrade(now(&self.runtime), version);
+        self.after_proposal(outcome).await?;
         tracing::info!(
             level = version.level(),
             "kraft.version raised: the voters are in the log from here on"
@@ -119,86 +155,104 @@ impl Replica {
         Ok(())
     }
 
-    async fn append_as_leader(
-        &mut self,
-        proposal: Event,
-        records: Vec<MetadataRecord>,
-        kraft_version: Option<KRaftVersion>,
-    ) -> Result<(), DecisionError> {
-        let mut actions = Vec::new();
-        self.raft.step(self.runtime.wall_clock_ms(), proposal, &mut actions);
-        let Some(Action::Append { epoch, batch, .. }) = actions.pop() else {
-            return Err(SubmitError::NotController.into());
-        };
-        match self.append(epoch, batch, records, kraft_version) {
-            Ok(end_offset) => Ok(self.step(Event::Appended { end_offset }).await?),
-            Err(error) => {
-                tracing::error!(%error, "metadata append failed");
-                if matches!(&error, AppendError::Log(failure) if !failure.is_passing()) {
-                    // The next append would fail as well: a node that cannot change metadata is better restarted.
-                    self.directory.fail(&format!("a metadata append failed: {error}"));
-                    self.step(Event::StorageFailed).await?;
-                    return Err(QuorumError::Storage(error.to_string()).into());
-                }
-                self.step(Event::AppendFailed).await?;
-                Err(SubmitError::Storage(error.to_string()).into())
+    async fn after_proposal(&mut self, outcome: Result<(), ProposalError>) -> Result<(), DecisionError> {
+        let outcome = outcome.map_err(|error| match error {
+            ProposalError::NotLeader => SubmitError::NotController,
+            ProposalError::NotSupported => SubmitError::VotersNotReady,
+            ProposalError::Log(failure) => {
+                tracing::error!(error = %failure.why, "metadata append failed");
+                SubmitError::Storage(failure.why)
             }
-        }
+        });
+        self.carry_out().await?;
+        Ok(outcome?)
     }
 
-    /// Writes a batch to the log's end and gives the new end.
-    fn append(
+    /// Takes a request of another node.
+    pub(super) async fn serve(
         &mut self,
-        epoch: LeaderEpoch,
-        batch: Vec<u8>,
-        records: Vec<MetadataRecord>,
-        kraft_version: Option<KRaftVersion>,
-    ) -> Result<Offset, AppendError> {
-        let (base_offset, bytes) = (self.raft.log_end_offset(), batch.len() as u64);
-        let append_time_ms = self.runtime.wall_clock_ms();
-        let end_offset = self.log.append(batch, epoch, append_time_ms)?;
-        let info = Batch { base_offset, last_offset: end_offset + -1, epoch, append_time_ms };
-        self.uncommitted.push_back(AppendedBatch { info, records, bytes, kraft_version });
-        Ok(end_offset)
+        request: Request,
+        listener: Arc<str>,
+        reply: oneshot::Sender<Response>,
+    ) -> Result<(), QuorumError> {
+        let ticket = self.replies.expect(reply);
+        self.step(Event::Request { ticket, listener, request }).await
     }
 
     /// Steps the raft machine and carries out its actions.
     pub(super) async fn step(&mut self, event: Event) -> Result<(), QuorumError> {
-        let mut events = VecDeque::from([event]);
-        let mut actions = Vec::new();
-        while let Some(event) = events.pop_front() {
-            self.raft.step(self.runtime.wall_clock_ms(), event, &mut actions);
-            for action in actions.drain(..) {
-                match action {
-                    Action::PersistElectionState(state) => {
-                        let disk = Arc::clone(&self.directory.disk);
-                        let (version, voters) = (self.raft.kraft_version(), self.raft.voters().clone());
-                        let write = move || storage::write_election(&*disk, state, version, &voters);
-                        self.directory.io.run(write).await?;
-                        events.push_back(Event::ElectionStatePersisted);
-                    }
-                    Action::Append { epoch, batch, .. } => {
-                        let end_offset = self
-                            .append(epoch, batch, Vec::new(), None)
-                            .map_err(|error| QuorumError::Storage(error.to_string()))?;
-                        events.push_back(Event::Appended { end_offset });
-                    }
-                    Action::Sync { end_offset } => self.start_sync(end_offset).await?,
-                    // `next_committed` reads it from the machine.
-                    Action::HighWatermark(_) => {}
-                    Action::BecameLeader { epoch, epoch_start } => {
-                        tracing::debug!(%epoch, %epoch_start, "leader of the metadata quorum");
-                    }
-                    Action::LostLeadership { epoch } => tracing::info!(%epoch, "metadata quorum resigned"),
-                    Action::RefuseProposal => unreachable!("only a proposal is refused"),
+        self.raft.step(now(&self.runtime), event);
+        self.carry_out().await
+    }
+
+    async fn carry_out(&mut self) -> Result<(), QuorumError> {
+        while let Some(action) = self.raft.next_action() {
+            match action {
+                Action::PersistElectionState(state) => {
+                    self.replies.enter(state.epoch);
+                    let (disk, membership) =
+                        (Arc::clone(&self.directory.disk), self.raft.membership().clone());
+                    self.directory
+                        .io
+                        .run(move || storage::write_election(&*disk, state, &membership))
+                        .await?;
+                    self.raft.step(now(&self.runtime), Event::ElectionStatePersisted);
                 }
+                Action::Sync => self.start_sync().await?,
+                Action::Send { id, to, request } => self.links.send(id, to, request),
+                Action::Answer { ticket, response } => self.replies.answer(ticket, response),
+                Action::AnswerWithRecords { ticket, response, from, max_bytes } => {
+                    let slice = self.raft.log().slice(from, max_bytes, self.end_offset());
+                    self.replies.answer_with_records(ticket, response, slice);
+                }
+                Action::AnswerWithSnapshot { ticket, response, id, bytes } => {
+                    self.replies.answer_with_snapshot(ticket, response, id, bytes);
+                }
+                Action::StoreSnapshot { id, position, bytes, is_last } => {
+                    // One of this node's own must not come to an end later, or share the file.
+                    self.snapshots.finish(self.raft.log_mut()).await;
+                    let disk = Arc::clone(&self.directory.disk);
+                    self.directory
+                        .io
+                        .run(move || storage::write_piece(&*disk, id, position, &bytes, is_last))
+                        .await?;
+                    if is_last {
+                        self.install(id).await?;
+                    }
+                }
+                Action::Warn(why) => {
+                    if let Some(unlogged) = self.warnings.admit(self.runtime.now()) {
+                        tracing::warn!(why, unlogged, "cannot follow the metadata log; trying again");
+                    }
+                }
+                Action::Fail(why) => return Err(QuorumError::Storage(why)),
             }
         }
         Ok(())
     }
 
-    async fn start_sync(&mut self, end_offset: Offset) -> Result<(), QuorumError> {
-        let plan = self.log.sync_plan()?;
+    /// A snapshot of the leader takes the place of the log and of all other snapshots.
+    async fn install(&mut self, id: SnapshotId) -> Result<(), QuorumError> {
+        let disk = Arc::clone(&self.directory.disk);
+        let read = move || {
+            let unusable = |why| QuorumError::Storage(format!("{}: {why}", id.file_name()));
+            Ok::<_, QuorumError>((
+                storage::read_snapshot(&*disk, id).map_err(unusable)?,
+                storage::snapshot_info(&*disk, id)?,
+            ))
+        };
+        let (snapshot, info) = self.directory.io.run(read).await?;
+        let outdated = self.raft.log_mut().restart_at(info, self.runtime.wall_clock_ms())?;
+        let disk = Arc::clone(&self.directory.disk);
+        self.directory.io.run(move || storage::remove_snapshots(&*disk, &outdated)).await?;
+        tracing::info!(snapshot = %id, "metadata snapshot fetched");
+        self.raft.step(now(&self.runtime), Event::SnapshotInstalled(snapshot.header.clone()));
+        self.installed = Some((id, snapshot));
+        Ok(())
+    }
+
+    async fn start_sync(&mut self) -> Result<(), QuorumError> {
+        let plan = self.raft.log_mut().sync_plan()?;
         let disk = Arc::clone(&self.directory.disk);
         let (sender, receiver) = oneshot::channel();
         self.syncing = Some(receiver);
@@ -208,34 +262,32 @@ impl Replica {
                 let path = METADATA_DIR.to_owned();
                 let result = plan.run(&*disk).map_err(|source| LogError::Io { path, source });
                 // The driver may have ended meanwhile.
-                let _ = sender.send(Synced { end_offset, plan: Box::new(plan), result });
+                let _ = sender.send(Synced { plan: Box::new(plan), result });
             }))
             .await;
         Ok(())
     }
 
-    /// Takes in the outcome of a sync.
-    pub(super) async fn synced(&mut self, synced: Synced) -> Result<(), QuorumError> {
+    async fn synced(&mut self, synced: Synced) -> Result<(), QuorumError> {
         self.syncing = None;
         if let Err(error) = synced.result {
             if error.is_passing() {
                 // No sync has failed: a file could not be opened for it.
                 tracing::warn!(%error, "a sync of the metadata log is delayed");
                 self.runtime.sleep(SYNC_AGAIN).await;
-                return self.start_sync(synced.end_offset).await;
+                return self.start_sync().await;
             }
             let why = error.to_string();
             // What is on disk is unknown and stays so: another sync would report success (fsyncgate). The next start must not
             // trust the page cache either.
             self.directory.fail(&format!("a sync of the metadata log failed: {why}"));
-            self.step(Event::StorageFailed).await?;
             return Err(QuorumError::Storage(why));
         }
-        self.log.mark_durable(&synced.plan);
-        self.step(Event::Synced { end_offset: synced.end_offset }).await
+        self.raft.log_mut().mark_durable(&synced.plan);
+        self.step(Event::Synced).await
     }
 
-    /// Waits until everything that was appended is committed.
+    /// Waits until everything that was appended is on this node's disk.
     pub(super) async fn sync_all(&mut self) -> Result<(), QuorumError> {
         while self.syncing.is_some() {
             let synced = received(&mut self.syncing).await;
@@ -244,35 +296,35 @@ impl Replica {
         Ok(())
     }
 
-    /// Waits for the disk: for a sync, or for a snapshot that is being written.
-    pub(super) async fn disk_event(&mut self) -> DiskEvent {
-        let Self { syncing, snapshots, .. } = self;
-        match select2(received(syncing), snapshots.written()).await {
-            Either::First(synced) => DiskEvent::Synced(Box::new(synced)),
-            Either::Second(()) => DiskEvent::SnapshotWritten,
+    /// Waits for the disk and for other nodes. Safe to cancel.
+    pub(super) async fn outcome(&mut self) -> Outcome {
+        match select3(received(&mut self.syncing), self.snapshots.written(), self.links.response()).await {
+            Either3::First(synced) => Outcome::Synced(synced),
+            Either3::Second(()) => Outcome::SnapshotWritten,
+            Either3::Third(event) => Outcome::Response(event),
+        }
+    }
+
+    pub(super) async fn take(&mut self, outcome: Outcome) -> Result<(), QuorumError> {
+        match outcome {
+            Outcome::Synced(synced) => self.synced(synced).await,
+            Outcome::Response(event) => self.step(event).await,
+            Outcome::SnapshotWritten => Ok(()),
         }
     }
 
     /// Takes in a written snapshot and starts the next one if it is due.
-    pub(super) async fn maintain_snapshots(&mut self) {
-        let Self { runtime, directory, raft, log, snapshots, .. } = self;
-        let quorum =
-            || QuorumAtSnapshot { kraft_version: raft.kraft_version(), voters: raft.voters().clone() };
-        snapshots.maintain(runtime, directory, log, quorum).await;
+    pub(super) async fn maintain_snapshots(&mut self, loader: &mut MetadataLoader) {
+        let (bytes, image) = loader.take_progress();
+        self.snapshots.progressed(bytes, image);
+        self.snapshots.maintain(&self.runtime, &self.directory, &mut self.raft).await;
     }
 
-    /// Gives up the leadership and closes the log, of which everything is committed.
     pub(super) async fn close(&mut self) -> Result<(), QuorumError> {
-        self.snapshots.finish().await;
-        self.step(Event::Shutdown).await?;
-        self.log.close().map_err(QuorumError::Log)
+        self.sync_all().await?;
+        self.snapshots.finish(self.raft.log_mut()).await;
+        self.raft.log_mut().close().map_err(QuorumError::Log)
     }
-}
-
-/// What the disk has done.
-pub(super) enum DiskEvent {
-    Synced(Box<Synced>),
-    SnapshotWritten,
 }
 
 /// Waits for what a receiver brings, for ever if there is none. A job that is dropped before it runs belongs to a node that

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use headwater_base::Offset;
 use headwater_metadata::Image;
-use headwater_raft::SnapshotId;
 use headwater_raft::snapshot::retention::{Limits, SnapshotInfo, new_log_start};
+use headwater_raft::{Membership, Raft, RaftLog, SnapshotId};
 use headwater_runtime::sync::oneshot;
 use headwater_runtime::{Runtime, Tick};
 use headwater_storage::log_directory::LogDirectory;
@@ -15,17 +15,15 @@ use super::config::QuorumConfig;
 use super::error::QuorumError;
 use super::metadata_log::MetadataLog;
 use super::replica::received;
-use super::storage::{self, QuorumAtSnapshot};
+use super::storage;
 
 type Written = Result<SnapshotInfo, QuorumError>;
 
-/// The snapshots on disk and the way to the next one.
+/// The way to the next snapshot.
 pub(super) struct Snapshots {
     bytes_limit: u64,
     interval: Duration,
     retention: Limits,
-    /// Ascending.
-    stored: Vec<SnapshotInfo>,
     bytes_since: u64,
     last_at: Tick,
     /// The last image that ends with a batch and outside a transaction.
@@ -35,14 +33,12 @@ pub(super) struct Snapshots {
 }
 
 impl Snapshots {
-    /// `stored` are on disk, and `bytes_since` of the log are committed behind them.
-    pub(super) fn new(config: &QuorumConfig, stored: Vec<SnapshotInfo>, bytes_since: u64, now: Tick) -> Self {
+    pub(super) fn new(config: &QuorumConfig, now: Tick) -> Self {
         Self {
             bytes_limit: config.snapshot_bytes,
             interval: config.snapshot_interval,
             retention: config.retention,
-            stored,
-            bytes_since,
+            bytes_since: 0,
             last_at: now,
             image: Image::default(),
             writing: None,
@@ -50,29 +46,17 @@ impl Snapshots {
         }
     }
 
-    /// The snapshots on disk, ascending.
-    pub(super) fn ids(&self) -> Vec<SnapshotId> {
-        self.stored.iter().map(|info| info.id).collect()
-    }
-
-    /// Size of a snapshot on disk, in bytes.
-    pub(super) fn size_of(&self, id: SnapshotId) -> Option<u64> {
-        self.stored.iter().find(|info| info.id == id).map(|info| info.size_bytes)
-    }
-
-    /// Bytes of the log became committed.
-    pub(super) fn committed(&mut self, bytes: u64) {
+    /// Bytes of the log became committed, and there may be a later image to take a snapshot of.
+    pub(super) fn progressed(&mut self, bytes: u64, image: Option<Image>) {
         self.bytes_since += bytes;
-    }
-
-    /// An image that a snapshot may be taken of.
-    pub(super) fn published(&mut self, image: &Image) {
-        self.image = image.clone();
+        if let Some(image) = image {
+            self.image = image;
+        }
     }
 
     /// When time alone asks for a snapshot.
-    pub(super) fn deadline(&self) -> Tick {
-        let by_time = self.writing.is_none() && !self.interval.is_zero() && self.has_news();
+    pub(super) fn deadline(&self, log: &MetadataLog) -> Tick {
+        let by_time = self.writing.is_none() && !self.interval.is_zero() && self.has_news(log);
         if by_time { self.last_at + self.interval } else { Tick::NEVER }
     }
 
@@ -84,10 +68,11 @@ impl Snapshots {
     }
 
     /// Waits for the snapshot that is being written, if there is one.
-    pub(super) async fn finish(&mut self) {
+    pub(super) async fn finish(&mut self, log: &mut MetadataLog) {
         if self.writing.is_some() {
             self.written().await;
         }
+        self.take_written(log);
     }
 
     fn id(&self) -> SnapshotId {
@@ -96,45 +81,46 @@ impl Snapshots {
     }
 
     /// Whether the image holds records that no snapshot holds.
-    fn has_news(&self) -> bool {
-        let latest = self.stored.last().map_or(Offset::ZERO, |info| info.id.end_offset);
+    fn has_news(&self, log: &MetadataLog) -> bool {
+        let latest = log.snapshots().last().map_or(Offset::ZERO, |info| info.id.end_offset);
         self.bytes_since > 0 && self.id().end_offset > latest
     }
 
-    fn is_due(&self, now: Tick) -> bool {
+    fn is_due(&self, log: &MetadataLog, now: Tick) -> bool {
         let by_bytes = self.bytes_since >= self.bytes_limit;
-        self.writing.is_none() && self.has_news() && (by_bytes || self.deadline() <= now)
+        self.writing.is_none() && self.has_news(log) && (by_bytes || self.deadline(log) <= now)
     }
 
-    /// A snapshot that came from the quorum's leader.
-    pub(super) fn fetched(&mut self, info: SnapshotInfo) {
-        self.stored.push(info);
-        self.bytes_since = 0;
-    }
-
-    /// Takes in a written snapshot and starts the next one if it is due. `quorum` is how it stands where the image does.
-    pub(super) async fn maintain(
-        &mut self,
-        runtime: &Runtime,
-        directory: &LogDirectory,
-        log: &mut MetadataLog,
-        quorum: impl FnOnce() -> QuorumAtSnapshot,
-    ) {
+    /// True if there is a new snapshot.
+    fn take_written(&mut self, log: &mut MetadataLog) -> bool {
         match self.written.take() {
             Some(Ok(info)) => {
                 tracing::info!(snapshot = %info.id, bytes = info.size_bytes, "metadata snapshot written");
-                self.stored.push(info);
-                self.clean(runtime, directory, log).await;
+                log.add_snapshot(info);
+                return true;
             }
             Some(Err(error)) => tracing::error!(%error, "metadata snapshot failed; the log is kept"),
             None => {}
         }
-        if self.is_due(runtime.now()) {
-            self.write(runtime, directory, quorum()).await;
+        false
+    }
+
+    /// Takes in a written snapshot and starts the next one if it is due.
+    pub(super) async fn maintain(
+        &mut self,
+        runtime: &Runtime,
+        directory: &LogDirectory,
+        raft: &mut Raft<MetadataLog>,
+    ) {
+        if self.take_written(raft.log_mut()) {
+            self.clean(runtime, directory, raft.log_mut()).await;
+        }
+        if self.is_due(raft.log(), runtime.now()) {
+            self.write(runtime, directory, raft.membership_at(self.id().end_offset).clone()).await;
         }
     }
 
-    async fn write(&mut self, runtime: &Runtime, directory: &LogDirectory, quorum: QuorumAtSnapshot) {
+    async fn write(&mut self, runtime: &Runtime, directory: &LogDirectory, quorum: Membership) {
         let (id, image) = (self.id(), self.image.clone());
         let disk = Arc::clone(&directory.disk);
         let now_ms = runtime.wall_clock_ms();
@@ -167,13 +153,9 @@ impl Snapshots {
         log: &mut MetadataLog,
     ) -> Result<Option<Offset>, QuorumError> {
         let start =
-            new_log_start(&self.stored, log.start_offset(), log.size_bytes()?, now_ms, self.retention);
+            new_log_start(log.snapshots(), log.start_offset(), log.size_bytes()?, now_ms, self.retention);
         let Some(start) = start else { return Ok(None) };
-        let segments = log.advance_start(start, now_ms)?;
-        let (gone, kept): (Vec<SnapshotInfo>, Vec<SnapshotInfo>) =
-            self.stored.iter().partition(|info| info.id.end_offset < start);
-        self.stored = kept;
-        let ids: Vec<SnapshotId> = gone.iter().map(|info| info.id).collect();
+        let (segments, ids) = log.advance_start(start, now_ms)?;
         let disk = Arc::clone(&directory.disk);
         let removal = move || {
             segments.run(&*disk).map_err(QuorumError::io("removing segments of the metadata log"))?;

@@ -9,7 +9,7 @@ use headwater_raft::snapshot::retention::SnapshotInfo;
 use headwater_raft::snapshot::{
     SnapshotFile, SnapshotHeader, SnapshotOptions, SnapshotReader, SnapshotWriter,
 };
-use headwater_raft::{ElectionState, KRaftVersion, METADATA_DIR, SnapshotId, VoterSet};
+use headwater_raft::{ElectionState, METADATA_DIR, Membership, SnapshotId};
 use headwater_runtime::{Disk, OpenMode};
 
 use super::error::QuorumError;
@@ -46,10 +46,9 @@ pub(crate) fn read_election(disk: &dyn Disk) -> Result<Option<ElectionState>, Qu
 pub(crate) fn write_election(
     disk: &dyn Disk,
     state: ElectionState,
-    version: KRaftVersion,
-    voters: &VoterSet,
+    membership: &Membership,
 ) -> Result<(), QuorumError> {
-    let text = state.to_file(version, voters.ids());
+    let text = state.to_file(membership.kraft_version, membership.voters.ids());
     replace_whole(disk, &path(FILE_NAME), text.as_bytes())
         .map_err(QuorumError::io(format!("writing {}", path(FILE_NAME))))
 }
@@ -119,19 +118,12 @@ pub(crate) fn snapshot_info(disk: &dyn Disk, id: SnapshotId) -> Result<SnapshotI
     Ok(SnapshotInfo { id, size_bytes, last_contained_log_timestamp_ms: time.unwrap_or(0) })
 }
 
-/// The quorum at the time of a snapshot.
-#[derive(Clone, Debug)]
-pub(crate) struct QuorumAtSnapshot {
-    pub kraft_version: KRaftVersion,
-    pub voters: VoterSet,
-}
-
 /// Writes a snapshot of `image` and gives its size; a crash leaves the whole file or none under its name.
 pub(crate) fn write_snapshot(
     disk: &dyn Disk,
     id: SnapshotId,
     image: &Image,
-    quorum: &QuorumAtSnapshot,
+    quorum: &Membership,
     now_ms: i64,
 ) -> Result<SnapshotInfo, QuorumError> {
     let partial = path(&id.partial_file_name());

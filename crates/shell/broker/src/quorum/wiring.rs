@@ -1,37 +1,47 @@
-//! What the quorum's task has in common on voters and observers: its queue, the publisher of images, and how it ends.
+//! The channels between the quorum's task and the rest of the node.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicI16};
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use arc_swap::ArcSwap;
+use headwater_base::NodeId;
 use headwater_metadata::Image;
+use headwater_raft::{Raft, RaftLog, Role};
 use headwater_runtime::sync::{mpsc, oneshot, watch};
 use headwater_runtime::{Runtime, TaskHandle};
-use headwater_storage::log_directory::LogDirectory;
 
-use super::controller_channel::ControllerChannel;
-use super::error::QuorumError;
+use super::config::QuorumConfig;
+use super::controller_channel::{ControllerChannel, Location};
 use super::handle::{self, Message, QuorumHandle};
+use super::metadata_log::MetadataLog;
 use super::publish::{self, Publication, Subscriber};
+use super::status::QuorumStatus;
 
 /// See the module.
 pub(super) struct Wiring {
     pub handle: QuorumHandle,
     pub messages: mpsc::Receiver<Message>,
-    pub publications: mpsc::Sender<Publication>,
+    pub outlets: Outlets,
     /// Ends when nobody publishes any more.
     pub publisher: TaskHandle<()>,
-    /// To be told when the first image is published.
-    pub activated: oneshot::Sender<()>,
     pub first_image: oneshot::Receiver<()>,
 }
 
+/// What the task tells.
+pub(super) struct Outlets {
+    pub publications: mpsc::Sender<Publication>,
+    /// To be told when the first image is published.
+    pub first_image: Option<oneshot::Sender<()>>,
+    status: watch::Sender<QuorumStatus>,
+    location: watch::Sender<Location>,
+    log_end_offset: Arc<AtomicI64>,
+}
+
 impl Wiring {
-    /// `controller` is the way to it where it is never on this node.
     pub(super) fn new(
         runtime: &Runtime,
+        config: &QuorumConfig,
         subscribers: Vec<Box<dyn Subscriber>>,
-        controller: Option<ControllerChannel>,
     ) -> Self {
         let image = Arc::new(ArcSwap::from_pointee(Image::default()));
         let (changed, images) = watch::channel(Arc::new(Image::default()));
@@ -41,50 +51,63 @@ impl Wiring {
             publish::run(publication_queue, subscribers, Arc::clone(&image), changed),
         );
         let (queue, messages) = mpsc::channel(handle::QUEUE);
+        let (status, statuses) = watch::channel(QuorumStatus::default());
+        let (location, locations) = watch::channel(Location::Unknown);
+        let log_end_offset = Arc::new(AtomicI64::new(0));
         let handle = QuorumHandle {
             queue,
             image,
             changed: images,
-            kraft_version: Arc::new(AtomicI16::new(0)),
-            is_answering: Arc::new(AtomicBool::new(false)),
-            controller,
+            status: statuses,
+            log_end_offset: Arc::clone(&log_end_offset),
+            controller: ControllerChannel::start(
+                runtime,
+                config.controller.node_id,
+                &config.link,
+                &locations,
+            ),
         };
-        let (activated, first_image) = oneshot::channel();
-        Self { handle, messages, publications, publisher, activated, first_image }
+        let (published, first_image) = oneshot::channel();
+        let outlets =
+            Outlets { publications, first_image: Some(published), status, location, log_end_offset };
+        Self { handle, messages, outlets, publisher, first_image }
     }
 }
 
-/// The quorum's task once its driver is loaded: serves until a shutdown, which is told when all is over, or until it fails.
-/// `has_served` says whether the node had started by then.
-pub(super) async fn run<D>(
-    directory: &LogDirectory,
-    loaded: Result<D, QuorumError>,
-    publisher: TaskHandle<()>,
-    serve: impl AsyncFnOnce(&mut D) -> Result<Option<oneshot::Sender<()>>, QuorumError>,
-    has_served: impl FnOnce(&D) -> bool,
-) -> Result<(), QuorumError> {
-    let mut driver = loaded.inspect_err(|error| report_failure(directory, error, false))?;
-    let result = serve(&mut driver).await;
-    if let Err(error) = &result {
-        report_failure(directory, error, has_served(&driver));
-    }
-    // The publisher ends when there is no driver that could publish any more.
-    drop(driver);
-    let _ = publisher.await;
-    if let Some(done) = result? {
-        let _ = done.send(());
-    }
-    Ok(())
-}
-
-/// Logs why the task ends, if it failed, and takes the directory offline that is at fault. `served`: the node had started.
-fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
-    if served {
-        tracing::error!(%error, "metadata quorum stopped");
-        // At once: nothing may report the directory as online from here on.
-        directory.fail(&error.to_string());
-    } else if matches!(error, QuorumError::Io { .. } | QuorumError::Storage(_)) {
-        // Whoever waits for the start reports the error. The directory is at fault only where storage failed.
-        directory.fail(&error.to_string());
+impl Outlets {
+    /// Tells what has changed.
+    pub(super) fn tell(&self, raft: &Raft<MetadataLog>, is_active: bool) {
+        self.log_end_offset.store(raft.log().end().offset.0, Ordering::Release);
+        let (election, role) = (raft.election(), raft.role());
+        let own_vote = election.leader_id.filter(|_| role == Role::Leader);
+        let status = QuorumStatus {
+            epoch: election.epoch,
+            leader_id: election.leader_id.filter(|_| role != Role::Resigned),
+            voted_id: election.voted.map(|key| key.node_id).or(own_vote),
+            is_active,
+            is_only_voter: raft.is_only_voter(),
+            voters: raft.membership().voters.len(),
+            kraft_version: raft.membership_at(raft.high_watermark()).kraft_version.level(),
+        };
+        let before = self.status.get();
+        if status != before {
+            if !status.is_only_voter && (status.epoch, status.leader_id) != (before.epoch, before.leader_id) {
+                let leader = status.leader_id.unwrap_or(NodeId::NONE);
+                tracing::info!(epoch = %status.epoch, %leader, "the metadata quorum has a new epoch");
+            }
+            if before.voters > 0 && before.voters != status.voters {
+                let voters: Vec<i32> = raft.membership().voters.ids().map(|id| id.0).collect();
+                tracing::info!(?voters, "the metadata quorum has other voters");
+            }
+            self.status.send(status);
+        }
+        let location = match status.leader_id.zip(raft.leader_address()) {
+            _ if is_active => Location::Here,
+            Some((id, address)) if role != Role::Leader => Location::There { id, address },
+            _ => Location::Unknown,
+        };
+        if location != self.location.get() {
+            self.location.send(location);
+        }
     }
 }

@@ -496,6 +496,20 @@ fn of_nodes(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
             lines::<m::assign_replicas_to_dirs_response::AssignReplicasToDirsResponse>(reader, version)
         }
         ApiKey::Envelope => lines::<m::envelope_response::EnvelopeResponse>(reader, version),
+        ApiKey::Vote => lines::<m::vote_response::VoteResponse>(reader, version),
+        ApiKey::BeginQuorumEpoch => {
+            lines::<m::begin_quorum_epoch_response::BeginQuorumEpochResponse>(reader, version)
+        }
+        ApiKey::EndQuorumEpoch => {
+            lines::<m::end_quorum_epoch_response::EndQuorumEpochResponse>(reader, version)
+        }
+        ApiKey::AddRaftVoter => lines::<m::add_raft_voter_response::AddRaftVoterResponse>(reader, version),
+        ApiKey::RemoveRaftVoter => {
+            lines::<m::remove_raft_voter_response::RemoveRaftVoterResponse>(reader, version)
+        }
+        ApiKey::UpdateRaftVoter => {
+            lines::<m::update_raft_voter_response::UpdateRaftVoterResponse>(reader, version)
+        }
         ApiKey::FetchSnapshot => lines::<m::fetch_snapshot_response::FetchSnapshotResponse>(reader, version),
         other => panic!("the corpus does not know answers of {other:?}"),
     }

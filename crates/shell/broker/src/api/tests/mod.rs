@@ -236,6 +236,10 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
         ApiKey::AlterClientQuotas => &["ALTER_CONFIGS cluster"],
         ApiKey::AlterPartition
         | ApiKey::Envelope
+        | ApiKey::Vote
+        | ApiKey::BeginQuorumEpoch
+        | ApiKey::EndQuorumEpoch
+        | ApiKey::UpdateRaftVoter
         | ApiKey::FetchSnapshot
         | ApiKey::BrokerRegistration
         | ApiKey::BrokerHeartbeat

@@ -452,6 +452,49 @@ async fn ask_controller(client: &Client, key: ApiKey, version: i16) -> Response 
             client.answer(version, &alter_partition::AlterPartitionRequest::default()).await
         }
         ApiKey::Envelope => client.answer(version, &envelope::EnvelopeRequest::default()).await,
+        ApiKey::Vote => {
+            client.answer(version, &headwater_protocol::messages::vote_request::VoteRequest::default()).await
+        }
+        ApiKey::BeginQuorumEpoch => client
+            .answer(
+                version,
+                &headwater_protocol::messages::begin_quorum_epoch_request::BeginQuorumEpochRequest::default(),
+            )
+            .await,
+        ApiKey::EndQuorumEpoch => {
+            client
+                .answer(
+                    version,
+                    &headwater_protocol::messages::end_quorum_epoch_request::EndQuorumEpochRequest::default(),
+                )
+                .await
+        }
+        ApiKey::AddRaftVoter => {
+            client
+                .answer(
+                    version,
+                    &headwater_protocol::messages::add_raft_voter_request::AddRaftVoterRequest::default(),
+                )
+                .await
+        }
+        ApiKey::RemoveRaftVoter => {
+            client
+                .answer(
+                    version,
+                    &headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest::default(
+                    ),
+                )
+                .await
+        }
+        ApiKey::UpdateRaftVoter => {
+            client
+                .answer(
+                    version,
+                    &headwater_protocol::messages::update_raft_voter_request::UpdateRaftVoterRequest::default(
+                    ),
+                )
+                .await
+        }
         ApiKey::FetchSnapshot => {
             client.answer(version, &fetch_snapshot::FetchSnapshotRequest::default()).await
         }

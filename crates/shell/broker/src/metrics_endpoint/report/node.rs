@@ -106,8 +106,10 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
     let active = image.cluster.brokers().filter(|broker| broker.is_active()).count();
     let provenance = image.provenance;
     let offset = provenance.offset.0;
+    let status = broker.quorum.status();
+    let is_behind = !status.is_active && broker.quorum.log_end_offset() > provenance.offset + 1;
     let values = [
-        ("activecontrollercount", "1 where the active controller is.", 1),
+        ("activecontrollercount", "1 where the active controller is.", i64::from(status.is_active)),
         ("activebrokercount", "Brokers that are registered and not fenced.", active as i64),
         ("fencedbrokercount", "Brokers that are registered and fenced.", fenced as i64),
         ("globaltopiccount", "Topics of the cluster.", image.topics.len() as i64),
@@ -127,18 +129,22 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
         ),
         (
             "lastappliedrecordlagms",
-            "How far this node is behind the active controller, which it is itself.",
-            0,
+            "Age of that record while later ones wait to be applied, in milliseconds; else 0.",
+            if is_behind {
+                (broker.runtime.wall_clock_ms() - provenance.last_timestamp_ms).max(0)
+            } else {
+                0
+            },
         ),
     ];
     for (name, help, value) in values {
         text.single(&format!("kafka_controller_kafkacontroller_{name}"), Kind::Gauge, help, value);
     }
-    let node = i64::from(broker.node_id.0);
+    let node = |id: Option<NodeId>| i64::from(id.unwrap_or(NodeId::NONE).0);
     let raft = [
-        ("current_leader", "Who leads the metadata quorum.", node),
-        ("current_vote", "Whom this node voted for.", node),
-        ("current_epoch", "Epoch of the metadata quorum.", i64::from(provenance.epoch.0)),
+        ("current_leader", "Who leads the metadata quorum.", node(status.leader_id)),
+        ("current_vote", "Whom this node voted for.", node(status.voted_id)),
+        ("current_epoch", "Epoch of the metadata quorum.", i64::from(status.epoch.0)),
         ("high_watermark", "Offset behind the last committed record of the metadata.", offset + 1),
     ];
     for (name, help, value) in raft {

@@ -70,7 +70,8 @@ pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeEr
     let acceptors = Acceptors::new(runtime);
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
-    let mut tasks = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
+    let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
+    let mut tasks = Tasks::default();
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
     let cold_reads = runtime
@@ -99,5 +100,6 @@ pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeEr
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
     metrics.endpoint.enter(NodePhase::Serving(observed));
     let (tasks, quotas) = (std::mem::take(&mut tasks.0), acceptors.quotas);
-    Ok(Node { broker, data, quorum, bound, tasks, quotas, metrics })
+    let controller_acceptors = std::mem::take(&mut of_controller.0);
+    Ok(Node { broker, data, quorum, bound, tasks, controller_acceptors, quotas, metrics })
 }

@@ -7,18 +7,17 @@ use headwater_base::Uuid;
 use headwater_base::config::node::NodeConfig;
 use headwater_controller::ControllerConfig;
 use headwater_controller::missing::Waivers;
-use headwater_raft::observer;
 use headwater_raft::snapshot::retention;
-use headwater_raft::{Endpoint, ReplicaKey, VoterNode, VoterSet};
+use headwater_raft::{Config, Endpoint, ReplicaKey, Timeouts, VoterNode, VoterSet};
 use headwater_runtime::Runtime;
 use headwater_storage::data::DataDirectories;
 
 use super::listeners::actual_port;
 use crate::node::Bound;
-use crate::quorum::{ObserverConfig, QuorumConfig, RunningQuorum, Subscriber};
-use crate::tls::links::{LinkSecurity, Links};
+use crate::quorum::{QuorumConfig, RunningQuorum, Subscriber};
+use crate::tls::links::Links;
 
-/// Starts the quorum's task: that of a voter, or that of an observer where the controllers are other nodes.
+/// Starts the quorum's task.
 pub(super) fn start(
     runtime: &Runtime,
     config: &NodeConfig,
@@ -27,13 +26,10 @@ pub(super) fn start(
     subscribers: Vec<Box<dyn Subscriber>>,
     links: &Links,
 ) -> RunningQuorum {
-    let directory = Arc::clone(&data.metadata);
-    if config.roles.controller {
-        crate::quorum::start(runtime, directory, self::config(config, data, bound), subscribers)
-    } else {
-        let observer = ObserverConfig { link: links.controllers.clone(), ..observer(config, data, bound) };
-        crate::quorum::observe(runtime, directory, observer, subscribers)
-    }
+    let quorum = self::config(config, data, bound);
+    let raft = Config { planted: runtime.planted(), ..raft(config, quorum.raft) };
+    let quorum = QuorumConfig { raft, link: links.controllers.clone(), ..quorum };
+    crate::quorum::start(runtime, Arc::clone(&data.metadata), quorum, subscribers)
 }
 
 fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> QuorumConfig {
@@ -75,28 +71,22 @@ fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> Quoru
     }
 }
 
-/// The same for a node that is no controller.
-fn observer(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> ObserverConfig {
-    let quorum = self::config(config, data, bound);
-    let members = &config.quorum;
-    let voters = members.voters.iter().cloned();
-    let servers = match members.bootstrap_servers.as_slice() {
-        [] => members.voters.iter().map(|(_, address)| address.clone()).collect(),
-        servers => servers.to_vec(),
-    };
-    let machine = observer::Config {
-        local: quorum.local.key,
-        cluster_id: data.cluster_id.clone(),
-        voters: voters.collect(),
-        servers,
-        fetch_max_bytes: members.fetch_max_bytes,
-        fetch_snapshot_max_bytes: members.fetch_snapshot_max_bytes,
-    };
-    ObserverConfig {
-        quorum,
-        machine,
-        request_timeout: Duration::from_millis(members.request_timeout_ms),
-        retry_backoff: Duration::from_millis(members.retry_backoff_ms),
-        link: LinkSecurity::default(),
+fn raft(config: &NodeConfig, defaults: Config) -> Config {
+    let quorum = &config.quorum;
+    Config {
+        is_controller: config.roles.controller,
+        listener: config.listeners.controller_names.first().cloned().unwrap_or_default(),
+        bootstrap_servers: quorum.bootstrap_servers.clone(),
+        auto_join: quorum.auto_join,
+        fetch_max_bytes: quorum.fetch_max_bytes,
+        fetch_snapshot_max_bytes: quorum.fetch_snapshot_max_bytes,
+        timeouts: Timeouts {
+            fetch_ms: quorum.fetch_timeout_ms.cast_signed(),
+            election_ms: quorum.election_timeout_ms.cast_signed(),
+            election_backoff_max_ms: quorum.election_backoff_max_ms.cast_signed(),
+            request_ms: quorum.request_timeout_ms.cast_signed(),
+            retry_backoff_ms: quorum.retry_backoff_ms.cast_signed(),
+        },
+        ..defaults
     }
 }

@@ -27,14 +27,15 @@ const REGISTER_AGAIN: Duration = Duration::from_millis(500);
 const IMAGE_WAIT: Duration = Duration::from_secs(10);
 
 /// Waits until the node has the cluster's metadata. Where the controllers are other nodes, one of them must be found within
-/// `initial.broker.registration.timeout.ms`, as in Kafka; then the log takes as long as it takes.
+/// `initial.broker.registration.timeout.ms`, as in Kafka; then the log takes as long as it takes. A controller waits without limit:
+/// the others may need its vote.
 pub(super) async fn catch_up(
     runtime: &Runtime,
     config: &NodeConfig,
     quorum: &mut RunningQuorum,
 ) -> Result<(), NodeError> {
     let patience = Duration::from_millis(config.initial_broker_registration_timeout_ms());
-    if let Some(controller) = quorum.handle.controller()
+    if let Some(controller) = quorum.handle.controller().filter(|_| !config.roles.controller)
         && runtime.timeout(patience, controller.found()).await.is_err()
     {
         return Err(NodeError::NoController(patience));
@@ -50,7 +51,7 @@ pub(super) async fn register_broker(
 ) -> Result<(), NodeError> {
     let patience = Duration::from_millis(config.initial_broker_registration_timeout_ms());
     let deadline = broker.runtime.now() + patience;
-    let is_remote = broker.quorum.controller().is_some();
+    let is_remote = !broker.quorum.is_only_voter();
     // The same each time: the controller may have carried out one whose answer was lost.
     let request = request(broker, config, bound);
     let epoch = loop {
@@ -81,7 +82,7 @@ pub(super) async fn register_broker(
 /// Sends heartbeats until the broker is not fenced, and its own metadata show that. The controller of this process lets it in
 /// at the first one; another one waits until the broker has read its registration.
 async fn unfence(broker: &Broker) -> Result<(), NodeError> {
-    let is_remote = broker.quorum.controller().is_some();
+    let is_remote = !broker.quorum.is_only_voter();
     loop {
         match heartbeat(broker, false).await {
             Ok(answer) if !answer.is_fenced => break,
@@ -127,7 +128,12 @@ pub(super) async fn register_controller(
         listeners: listeners.collect(),
         features: features.collect(),
     };
-    let answer = broker.quorum.ask(request).await;
+    let answer = loop {
+        match broker.quorum.ask(request.clone()).await {
+            Err(SubmitError::TimedOut) => {}
+            outcome => break outcome,
+        }
+    };
     let answer = answer.map_err(|error| NodeError::Registration(error.to_string()))?;
     match ErrorCode::from_code(answer.error_code) {
         ErrorCode::None => Ok(()),

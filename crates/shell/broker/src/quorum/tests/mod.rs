@@ -221,12 +221,11 @@ fn before_there_is_a_leader_questions_are_answered_and_operations_refused() {
     let (sim, node, _disk) = world(21);
     life(&sim, node, |runtime| async move {
         let mut quorum = start_on(&runtime, config(), Seen::default());
-        let state = quorum.handle.describe().await.expect("answered");
-        assert_eq!((state.leader_id, state.high_watermark), (None, None));
+        assert!(quorum.handle.describe().await.is_none());
         let refused = quorum.handle.submit(registration(5)).await;
         assert_eq!(refused.err(), Some(SubmitError::NotController));
         quorum.activated().await.expect("starts");
-        assert_eq!(quorum.handle.describe().await.expect("answered").leader_id, Some(NodeId(1)));
+        assert_eq!(quorum.handle.describe().await.expect("it leads").epoch, LeaderEpoch(1));
         register(&quorum.handle, 5).await;
     });
 }
@@ -449,7 +448,7 @@ fn a_directory_without_voters_is_refused() {
     let node = sim.add_node("node", 1);
     drop(sim.disk(node, ROOT));
     let refused = life(&sim, node, |runtime| async move { open(&runtime, config()).await.err() });
-    assert!(matches!(refused, Some(QuorumError::NoVoters)), "{refused:?}");
+    assert!(matches!(refused, Some(QuorumError::Raft(headwater_raft::StartError::NoVoters))), "{refused:?}");
     let image = life(&sim, node, |runtime| async move {
         let mut config = config();
         config.static_voters =

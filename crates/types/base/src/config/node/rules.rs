@@ -14,6 +14,14 @@ pub struct Quorum {
     pub voters: Vec<(NodeId, HostPort)>,
     /// Where members of a dynamic quorum can be found.
     pub bootstrap_servers: Vec<HostPort>,
+    /// `controller.quorum.auto.join.enable`: a controller asks by itself to become a voter.
+    pub auto_join: bool,
+    /// `controller.quorum.fetch.timeout.ms`: silence of the leader after which a voter stands for election.
+    pub fetch_timeout_ms: u64,
+    /// `controller.quorum.election.timeout.ms`: how long an election may take.
+    pub election_timeout_ms: u64,
+    /// `controller.quorum.election.backoff.max.ms`: longest pause between two elections.
+    pub election_backoff_max_ms: u64,
     /// `controller.quorum.request.timeout.ms`: wait for an answer of another member.
     pub request_timeout_ms: u64,
     /// `controller.quorum.retry.backoff.ms`: pause before a request is repeated.
@@ -111,6 +119,10 @@ pub(super) fn quorum(values: &Values, roles: Roles, node_id: NodeId) -> Result<Q
     Ok(Quorum {
         voters,
         bootstrap_servers,
+        auto_join: values.boolean("controller.quorum.auto.join.enable"),
+        fetch_timeout_ms: ms("controller.quorum.fetch.timeout.ms"),
+        election_timeout_ms: ms("controller.quorum.election.timeout.ms"),
+        election_backoff_max_ms: ms("controller.quorum.election.backoff.max.ms"),
         request_timeout_ms: ms("controller.quorum.request.timeout.ms"),
         retry_backoff_ms: ms("controller.quorum.retry.backoff.ms"),
         fetch_max_bytes: values.int("controller.quorum.fetch.max.bytes"),

@@ -20,13 +20,13 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Fixed quorum: its members as id@host:port."),
     list("controller.quorum.bootstrap.servers", is("")).check(HostPorts).high().used()
         .doc("Where members of a dynamic quorum can be found."),
-    boolean("controller.quorum.auto.join.enable", is("false")).low()
+    boolean("controller.quorum.auto.join.enable", is("false")).low().used()
         .doc("Whether a new controller asks to join the quorum by itself."),
-    int("controller.quorum.election.timeout.ms", is("1000")).at_least(0.0).high()
+    int("controller.quorum.election.timeout.ms", is("1000")).at_least(0.0).high().used()
         .doc("Wait of a voter without leader before it calls an election."),
-    int("controller.quorum.fetch.timeout.ms", is("2000")).at_least(0.0).high()
+    int("controller.quorum.fetch.timeout.ms", is("2000")).at_least(0.0).high().used()
         .doc("Silence of the leader after which a voter becomes a candidate."),
-    int("controller.quorum.election.backoff.max.ms", is("1000")).at_least(0.0).high()
+    int("controller.quorum.election.backoff.max.ms", is("1000")).at_least(0.0).high().used()
         .doc("Longest random pause between two elections."),
     int("controller.quorum.append.linger.ms", is("25")).at_least(0.0)
         .doc("How long the leader collects metadata records before it writes them."),

@@ -1,8 +1,9 @@
 //! Whether a replica can go on from where its log ends (`RaftLog.validateOffsetAndEpoch`, `KafkaRaftLog.endOffsetForEpoch`).
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_raft::SnapshotId;
-use headwater_raft::observer::LogEnd;
+use headwater_replica::LogEnd;
+
+use crate::snapshot::SnapshotId;
 
 /// What the leader answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +22,7 @@ pub(super) struct LeaderLog<'a> {
     pub end: LogEnd,
     /// The checkpoints on disk, ascending.
     pub snapshots: &'a [SnapshotId],
-    /// See [`super::metadata_log::MetadataLog::end_of_epoch`].
+    /// See [`crate::RaftLog::end_of_epoch`].
     pub end_of_epoch: &'a dyn Fn(LeaderEpoch) -> Option<LogEnd>,
 }
 

@@ -1,0 +1,78 @@
+//! What the machine is told of its node.
+
+use headwater_base::PlantedBug;
+use headwater_base::config::host_port::HostPort;
+
+use crate::voters::VoterNode;
+
+/// What the node is, from its configuration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Config {
+    /// This replica: its key, where its controller listens, which levels of `kraft.version` it supports.
+    pub local: VoterNode,
+    /// Whether the node has the controller's role. Only then can it vote.
+    pub is_controller: bool,
+    /// `cluster.id`.
+    pub cluster_id: String,
+    /// The listener by which controllers are reached: the first of `controller.listener.names`.
+    pub listener: String,
+    /// `controller.quorum.bootstrap.servers`: whom to ask for the leader, beside the voters.
+    pub bootstrap_servers: Vec<HostPort>,
+    /// `controller.quorum.auto.join.enable`.
+    pub auto_join: bool,
+    /// `controller.quorum.fetch.max.bytes`. The first batch comes whole, also if it is larger.
+    pub fetch_max_bytes: i32,
+    /// `controller.quorum.fetch.snapshot.max.bytes`.
+    pub fetch_snapshot_max_bytes: i32,
+    /// How long things may take.
+    pub timeouts: Timeouts,
+    /// For the simulation.
+    pub planted: PlantedBug,
+}
+
+/// The times of `controller.quorum.*`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timeouts {
+    /// Silence of the leader after which a voter asks for pre-votes.
+    pub fetch_ms: i64,
+    /// An election may take one to two times as long.
+    pub election_ms: i64,
+    /// The longest pause between two elections.
+    pub election_backoff_max_ms: i64,
+    /// Wait for a response.
+    pub request_ms: i64,
+    /// Pause before a request is repeated.
+    pub retry_backoff_ms: i64,
+}
+
+impl Config {
+    /// A controller with Kafka's defaults.
+    #[must_use]
+    pub fn new(local: VoterNode, cluster_id: String) -> Self {
+        Self {
+            listener: local.endpoints.first().map(|first| first.name.clone()).unwrap_or_default(),
+            local,
+            is_controller: true,
+            cluster_id,
+            bootstrap_servers: Vec::new(),
+            auto_join: false,
+            fetch_max_bytes: 1 << 20,
+            fetch_snapshot_max_bytes: 1 << 20,
+            timeouts: Timeouts {
+                fetch_ms: 2_000,
+                election_ms: 1_000,
+                election_backoff_max_ms: 1_000,
+                request_ms: 2_000,
+                retry_backoff_ms: 20,
+            },
+            planted: PlantedBug::Nothing,
+        }
+    }
+}
+
+impl Timeouts {
+    /// Silence of a majority after which a leader resigns (`LeaderState.CHECK_QUORUM_TIMEOUT_FACTOR`).
+    pub(super) fn check_quorum_ms(self) -> i64 {
+        self.fetch_ms + self.fetch_ms / 2
+    }
+}

@@ -1,0 +1,291 @@
+//! How a replica follows the leader, and finds one. One fetch is under way at most, and the log does not change meanwhile.
+//!
+//! | Response | Next |
+//! |---|---|
+//! | records | append, sync, fetch on |
+//! | the logs part before the end of this one | truncate, fetch on |
+//! | what is asked for is only in a snapshot | download it |
+//! | another leader or epoch | fetch from that one |
+//! | an error, or none | pause; after the leader somebody else is asked, and after that the leader again |
+
+use headwater_base::config::host_port::HostPort;
+use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, Offset, PlantedBug, Uuid};
+use headwater_protocol::Records;
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
+use headwater_protocol::messages::fetch_response::FetchResponse;
+use headwater_records::{batches, check_fetched};
+use headwater_replica::{LogEnd, truncation_offset};
+
+use super::download::Download;
+use super::roles::{Told, told};
+use super::{Action, NEVER, NoResponse, Purpose, Raft, State};
+use crate::log::{LogFailure, RaftLog};
+use crate::messages::{Response, only};
+use crate::snapshot::SnapshotId;
+
+/// How long the leader may wait for news before it answers (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
+const MAX_WAIT_MS: i64 = 500;
+/// The pause grows by `controller.quorum.retry.backoff.ms` after so many failures, up to so many times that.
+const PAUSE_STEPS: i64 = 10;
+
+#[derive(Debug, Default)]
+pub(super) struct Fetcher {
+    /// [`NEVER`] while a fetch is under way.
+    next_at_ms: i64,
+    /// The leader did not answer as one: somebody else may know the next.
+    asks_others: bool,
+    /// Whom of those the next question goes to.
+    turn: usize,
+    failures: i64,
+    pub download: Option<Download>,
+}
+
+impl Fetcher {
+    pub(super) fn begin_anew(&mut self) {
+        *self = Self { turn: self.turn, failures: self.failures, ..Self::default() };
+    }
+
+    pub(super) fn pause_until(&mut self, at_ms: i64) {
+        self.next_at_ms = at_ms;
+    }
+}
+
+/// Why a fetch has brought nothing.
+pub(super) enum Miss {
+    /// The response has changed the role.
+    Outdated,
+    /// Whoever was asked does not lead, or does not run.
+    NoLeader,
+    /// No response came.
+    Lost,
+    /// An operator should know.
+    Wrong(String),
+    /// This replica must not go on.
+    Fatal(String),
+}
+
+impl From<LogFailure> for Miss {
+    fn from(failure: LogFailure) -> Self {
+        if failure.is_passing { Miss::Wrong(failure.why) } else { Miss::Fatal(failure.why) }
+    }
+}
+
+pub(super) fn check_error(error_code: i16) -> Result<(), Miss> {
+    match ErrorCode::from_code(error_code) {
+        ErrorCode::None => Ok(()),
+        ErrorCode::UnknownLeaderEpoch
+        | ErrorCode::FencedLeaderEpoch
+        | ErrorCode::NotLeaderOrFollower
+        | ErrorCode::BrokerNotAvailable => Err(Miss::NoLeader),
+        error => Err(Miss::Wrong(format!("a controller answered {}", error.name()))),
+    }
+}
+
+impl<L: RaftLog> Raft<L> {
+    /// Whether everything is here that the leader called committed in its last response.
+    #[must_use]
+    pub fn is_caught_up(&self) -> bool {
+        let State::Follower(follower) = &self.state else { return false };
+        follower.leader_high_watermark.is_some_and(|leaders| self.high_watermark >= leaders)
+    }
+
+    /// Who may know the leader.
+    pub(super) fn servers(&self) -> Vec<HostPort> {
+        let mut servers: Vec<HostPort> =
+            self.other_voters().into_iter().map(|(_, address)| address).collect();
+        for server in &self.config.bootstrap_servers {
+            let is_own = self
+                .config
+                .local
+                .endpoints
+                .iter()
+                .any(|own| own.host == server.host && own.port == server.port);
+            // Port 0 stands for this node where it chooses its port itself.
+            if !is_own && server.port != 0 && !servers.contains(server) {
+                servers.push(server.clone());
+            }
+        }
+        servers
+    }
+
+    pub(super) fn next_fetch_ms(&self) -> i64 {
+        let waits_for_disk = self.syncing.is_some() && !self.has(PlantedBug::VoterFetchesBeforeSync);
+        match self.state {
+            State::Unattached | State::Follower(_) if !waits_for_disk => self.fetcher.next_at_ms,
+            _ => NEVER,
+        }
+    }
+
+    pub(super) fn fetch_if_due(&mut self) {
+        if self.now.monotonic_ms < self.next_fetch_ms() {
+            return;
+        }
+        self.fetcher.next_at_ms = NEVER;
+        let Some(to) = self.fetch_destination() else { return };
+        let purpose = Purpose::Fetch(to.clone());
+        match self.fetcher.download {
+            Some(download) => self.send(to, purpose, self.snapshot_request(download)),
+            None => self.send(to, purpose, self.fetch_request()),
+        }
+    }
+
+    fn fetch_destination(&mut self) -> Option<HostPort> {
+        let leader = self.leader_address();
+        if leader.is_some() && !self.fetcher.asks_others {
+            return leader;
+        }
+        let mut others = self.servers();
+        others.retain(|server| Some(server) != leader.as_ref());
+        self.fetcher.turn.checked_rem(others.len()).map(|at| others.swap_remove(at)).or(leader)
+    }
+
+    fn fetch_request(&self) -> FetchRequest {
+        let (local, end, timeouts) = (self.config.local.key, self.log.end(), self.config.timeouts);
+        // Whoever knows none is answered at once.
+        let knows = matches!(&self.state, State::Follower(it) if it.is_leader_alive && it.leader_high_watermark.is_some());
+        let partition = FetchPartition {
+            partition: 0,
+            current_leader_epoch: self.election.epoch.0,
+            fetch_offset: end.offset.0,
+            last_fetched_epoch: end.epoch.0,
+            partition_max_bytes: self.config.fetch_max_bytes,
+            replica_directory_id: local.directory_id,
+            high_watermark: if knows { self.high_watermark.0 } else { -1 },
+            ..FetchPartition::default()
+        };
+        let topic = FetchTopic {
+            topic: METADATA_TOPIC.to_owned(),
+            topic_id: Uuid::METADATA_TOPIC,
+            partitions: vec![partition],
+        };
+        FetchRequest {
+            cluster_id: Some(self.config.cluster_id.clone()),
+            replica_state: ReplicaState { replica_id: local.node_id.0, ..ReplicaState::default() },
+            max_wait_ms: MAX_WAIT_MS.min(timeouts.fetch_ms.min(timeouts.request_ms) / 4) as i32,
+            min_bytes: 0,
+            max_bytes: self.config.fetch_max_bytes,
+            topics: vec![topic],
+            ..FetchRequest::default()
+        }
+    }
+
+    pub(super) fn on_fetch_response(&mut self, asked: &HostPort, response: Result<Response, NoResponse>) {
+        self.fetcher.next_at_ms = self.now.monotonic_ms;
+        let outcome = match response {
+            Ok(Response::Fetch(response)) => self.on_fetched(&response),
+            Ok(Response::FetchSnapshot(response)) => self.on_piece(response),
+            Err(NoResponse::Refused) => Err(Miss::NoLeader),
+            _ => Err(Miss::Lost),
+        };
+        let Err(miss) = outcome else {
+            self.fetcher.failures = 0;
+            return;
+        };
+        let asked_leader = self.leader_address().as_ref() == Some(asked);
+        match (miss, &mut self.state) {
+            (Miss::Outdated, _) => return,
+            (Miss::NoLeader, State::Follower(follower)) if asked_leader => {
+                follower.is_leader_alive = false;
+                self.stand_soon();
+            }
+            (Miss::NoLeader | Miss::Lost, _) => {}
+            (Miss::Wrong(why), _) => self.actions.push_back(Action::Warn(why)),
+            (Miss::Fatal(why), _) => self.actions.push_back(Action::Fail(why)),
+        }
+        let fetcher = &mut self.fetcher;
+        fetcher.asks_others = asked_leader;
+        fetcher.turn = fetcher.turn.wrapping_add(usize::from(!asked_leader));
+        fetcher.failures += 1;
+        let steps = (1 + fetcher.failures / PAUSE_STEPS).min(PAUSE_STEPS);
+        fetcher.next_at_ms += self.config.timeouts.retry_backoff_ms.max(1) * steps;
+    }
+
+    /// `Ok` if a response comes from the leader that this replica follows.
+    pub(super) fn check_fetched_from(&mut self, told: &Told<'_>, error_code: i16) -> Result<(), Miss> {
+        if self.learn(told) {
+            return Err(Miss::Outdated);
+        }
+        check_error(error_code)?;
+        match &mut self.state {
+            State::Follower(follower) if told.epoch == self.election.epoch.0 => {
+                follower.is_leader_alive = true
+            }
+            _ => return Err(Miss::NoLeader),
+        }
+        self.timeout_at_ms = self.now.monotonic_ms + self.config.timeouts.fetch_ms;
+        self.lost_elections = 0;
+        Ok(())
+    }
+
+    fn on_fetched(&mut self, response: &FetchResponse) -> Result<(), Miss> {
+        check_error(response.error_code)?;
+        let partition = only(&response.responses).and_then(|topic| only(&topic.partitions));
+        let partition =
+            partition.ok_or_else(|| Miss::Wrong("an answer to Fetch names no partition".to_owned()))?;
+        self.check_fetched_from(&told!(response, partition.current_leader), partition.error_code)?;
+        let (diverging, snapshot) = (&partition.diverging_epoch, &partition.snapshot_id);
+        if diverging.epoch >= 0 {
+            return self.truncate(LogEnd {
+                offset: Offset(diverging.end_offset),
+                epoch: LeaderEpoch(diverging.epoch),
+            });
+        }
+        if snapshot.epoch >= 0 && snapshot.end_offset >= 0 {
+            return self.download(SnapshotId {
+                end_offset: Offset(snapshot.end_offset),
+                epoch: LeaderEpoch(snapshot.epoch),
+            });
+        }
+        if let Records::Bytes(bytes) = &partition.records
+            && !bytes.is_empty()
+        {
+            self.append_fetched(bytes)?;
+        }
+        // Only now is this log known to be a beginning of the leader's.
+        if let State::Follower(follower) = &mut self.state
+            && partition.high_watermark >= 0
+        {
+            let leaders = Offset(partition.high_watermark);
+            follower.leader_high_watermark = Some(leaders);
+            self.high_watermark = self.high_watermark.max(leaders.min(self.log.end().offset));
+        }
+        Ok(())
+    }
+
+    /// Batch by batch: a response may be larger than a segment.
+    fn append_fetched(&mut self, bytes: &[u8]) -> Result<(), Miss> {
+        let damaged = |why: String| Miss::Wrong(format!("what was fetched is damaged: {why}"));
+        let fetched = check_fetched(bytes, self.log.end().offset, self.election.epoch)
+            .map_err(|error| damaged(error.to_string()))?;
+        let fetched = fetched.ok_or_else(|| damaged("it holds no whole batch".to_owned()))?;
+        for batch in batches(fetched.bytes).flatten() {
+            let (offset, end) = (batch.base_offset, self.log.end().offset);
+            if offset != end {
+                return Err(damaged(format!("a batch begins at offset {offset}, and the log ends at {end}")));
+            }
+            self.log.append_as_follower(batch.bytes(), self.now.wall_ms)?;
+            self.history.read(&batch).map_err(|error| Miss::Fatal(format!("offset {offset}: {error}")))?;
+        }
+        Ok(())
+    }
+
+    fn truncate(&mut self, diverging: LogEnd) -> Result<(), Miss> {
+        let offset = match self.config.planted {
+            PlantedBug::VoterTruncatesToWatermark => self.high_watermark,
+            _ => truncation_offset(self.log.end_of_epoch(diverging.epoch), diverging),
+        };
+        if offset < self.high_watermark {
+            return Err(Miss::Fatal(format!(
+                "the quorum's leader asks to cut the metadata log at offset {offset}, and records below {} are committed",
+                self.high_watermark
+            )));
+        }
+        self.log.truncate_to(offset, self.now.wall_ms)?;
+        let end = self.log.end().offset;
+        self.durable_end_offset = self.durable_end_offset.min(end);
+        if !self.has(PlantedBug::VotersSurviveTruncation) {
+            self.history.truncate_to(end);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,194 @@
+//! The leader: it begins its epoch, appends, moves the high watermark, and resigns when a majority is silent (`LeaderState`).
+
+use std::collections::BTreeSet;
+
+use headwater_base::{NodeId, Offset, PlantedBug};
+
+use super::fetch::ParkedFetch;
+use super::replicas::Replicas;
+use super::voter_change::VoterChange;
+use super::{Action, NEVER, Now, Raft, State};
+use crate::control;
+use crate::history::Membership;
+use crate::log::{LogFailure, RaftLog};
+use crate::voters::{KRaftVersion, VoterNode, VoterSet};
+
+#[derive(Debug)]
+pub(super) struct Leader {
+    /// Offset of the control batch with which the epoch begins.
+    epoch_start: Offset,
+    since_ms: i64,
+    granted: BTreeSet<NodeId>,
+    pub replicas: Replicas,
+    pub parked: Vec<ParkedFetch>,
+    /// When silent voters are next told of this epoch.
+    pub announce_at_ms: i64,
+    pub change: Option<VoterChange>,
+    /// At `kraft.version` 0: the voters as they have described themselves.
+    pub described: VoterSet,
+}
+
+/// Why nothing was appended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProposalError {
+    /// This node does not lead, or its epoch is not established.
+    NotLeader,
+    /// Not every voter has said that it supports the level of `kraft.version`.
+    NotSupported,
+    /// The log took no batch.
+    Log(LogFailure),
+}
+
+impl<L: RaftLog> Raft<L> {
+    pub(super) fn leader(&self) -> Option<&Leader> {
+        match &self.state {
+            State::Leader(leader) => Some(leader),
+            _ => None,
+        }
+    }
+
+    /// Whether this node leads and the first batch of its epoch is committed, and with it all of earlier epochs.
+    #[must_use]
+    pub fn is_established_leader(&self) -> bool {
+        self.leader().is_some_and(|leader| self.high_watermark > leader.epoch_start)
+    }
+
+    pub(super) fn become_leader(&mut self, granted: BTreeSet<NodeId>) {
+        (self.election.leader_id, self.election.voted) = (Some(self.local_id()), None);
+        self.leader_endpoints = self.own_endpoints();
+        self.lost_elections = 0;
+        self.enter(State::Leader(Box::new(Leader {
+            epoch_start: self.log.end().offset,
+            since_ms: self.now.monotonic_ms,
+            granted,
+            replicas: Replicas::default(),
+            parked: Vec::new(),
+            announce_at_ms: self.now.monotonic_ms,
+            change: None,
+            described: VoterSet::new([self.config.local.clone()]),
+        })));
+    }
+
+    /// Appends the first batch of the epoch. It has the voters if the log has none yet, or another address for this one.
+    pub(super) fn begin_epoch(&mut self) {
+        let State::Leader(leader) = &mut self.state else { return };
+        leader.since_ms = self.now.monotonic_ms;
+        let granted = std::mem::take(&mut leader.granted);
+        let Membership { kraft_version, voters } = self.membership();
+        let is_outdated = self.history.changed_at() == Offset::ZERO || self.is_own_entry_outdated();
+        let written = (*kraft_version != KRaftVersion::V0 && is_outdated).then(|| Membership {
+            kraft_version: *kraft_version,
+            voters: voters.with_updated(self.config.local.clone()),
+        });
+        let quorum = written.as_ref().map(|it| (it.kraft_version, &it.voters));
+        let batch = control::begin_epoch_batch(
+            self.now.wall_ms,
+            self.local_id(),
+            voters.ids(),
+            granted.into_iter(),
+            quorum,
+        );
+        if let Err(LogFailure { why, is_passing: true }) = self.append(batch, written) {
+            self.actions.push_back(Action::Fail(why));
+        }
+    }
+
+    /// Appends a batch of the application at the log's end. Actions follow as after a step.
+    ///
+    /// # Errors
+    /// Then nothing was appended.
+    pub fn propose(&mut self, now: Now, batch: Vec<u8>) -> Result<(), ProposalError> {
+        self.propose_with(now, batch, None)
+    }
+
+    pub(super) fn propose_with(
+        &mut self,
+        now: Now,
+        batch: Vec<u8>,
+        sets: Option<Membership>,
+    ) -> Result<(), ProposalError> {
+        self.now = now;
+        if !self.is_established_leader() {
+            return Err(ProposalError::NotLeader);
+        }
+        self.append(batch, sets).map_err(ProposalError::Log)?;
+        self.proceed();
+        Ok(())
+    }
+
+    pub(super) fn append(&mut self, batch: Vec<u8>, sets: Option<Membership>) -> Result<(), LogFailure> {
+        if let Err(failure) = self.log.append_as_leader(batch, self.election.epoch, self.now.wall_ms) {
+            if !failure.is_passing {
+                self.actions.push_back(Action::Fail(failure.why.clone()));
+            }
+            return Err(failure);
+        }
+        if let Some(membership) = sets {
+            self.history.push(self.log.end().offset, membership);
+        }
+        Ok(())
+    }
+
+    /// Does what is due.
+    pub(super) fn lead(&mut self) {
+        self.advance_high_watermark();
+        self.finish_voter_change();
+        self.answer_parked_fetches();
+        self.announce_if_due();
+        if self.is_established_leader() && !self.may_stand() {
+            self.resign();
+        }
+    }
+
+    pub(super) fn leader_deadline_ms(&self) -> i64 {
+        let Some(leader) = self.leader() else { return NEVER };
+        let announce = (!self.is_only_voter()).then_some(leader.announce_at_ms);
+        let change = leader.change.as_ref().map(|change| change.deadline_ms);
+        leader
+            .parked
+            .iter()
+            .map(|fetch| fetch.deadline_ms)
+            .chain(announce)
+            .chain(change)
+            .min()
+            .unwrap_or(NEVER)
+    }
+
+    /// What a majority has on disk is committed, once that reaches into this epoch: a record of an earlier one can still be
+    /// overwritten, however many have it. The leader need not be among them.
+    fn advance_high_watermark(&mut self) {
+        let Some(leader) = self.leader() else { return };
+        let own = if self.has(PlantedBug::LeaderCountsUnsynced) {
+            self.log.end().offset
+        } else {
+            self.durable_end_offset
+        };
+        let on_disk = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
+            true => own,
+            false => leader.replicas.of(voter.key).map_or(Offset::ZERO, |replica| replica.log_end_offset),
+        };
+        let Some(majority) = self.voters().reached_by_majority(on_disk) else { return };
+        if majority > leader.epoch_start || self.has(PlantedBug::CommitsEarlierEpoch) {
+            self.high_watermark = self.high_watermark.max(majority);
+        }
+    }
+
+    /// When a majority has been silent for too long. The others may have a new leader by then.
+    pub(super) fn check_quorum_at_ms(&self, leader: &Leader) -> i64 {
+        let heard_at_ms = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
+            true => NEVER,
+            false => leader.replicas.of(voter.key).map_or(leader.since_ms, |replica| replica.heard_at_ms),
+        };
+        let heard =
+            self.voters().reached_by_majority(heard_at_ms).filter(|_| !self.has(PlantedBug::NoCheckQuorum));
+        heard.unwrap_or(NEVER).saturating_add(self.config.timeouts.check_quorum_ms())
+    }
+
+    /// Answers all who wait for a leader that is none any more.
+    pub(super) fn end_leadership(&mut self, leader: Leader) {
+        leader.parked.into_iter().for_each(|fetch| self.refuse_parked(&fetch));
+        if let Some(change) = leader.change {
+            self.abandon_voter_change(&change);
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! The other replicas, as the leader knows them by their fetches (`LeaderState.ReplicaState`).
+
+use std::collections::BTreeMap;
+
+use headwater_base::{Offset, Uuid};
+
+use super::{Now, Raft};
+use crate::log::RaftLog;
+use crate::voters::{ReplicaKey, VoterNode, VoterSet};
+
+/// An observer that has not fetched for so long is forgotten (`OBSERVER_SESSION_TIMEOUT_MS`).
+const SESSION_MS: i64 = 300_000;
+/// Observers that are remembered; more than a cluster has brokers.
+const MOST_OBSERVERS: usize = 10_000;
+
+/// How far a replica is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ReplicaState {
+    /// Who.
+    pub key: ReplicaKey,
+    /// It has everything before; −1 if that is not known.
+    pub log_end_offset: Offset,
+    /// When it last fetched records, by the wall clock; −1 for never.
+    pub last_fetch_ms: i64,
+    /// When it last had everything that the leader had; −1 for never.
+    pub last_caught_up_ms: i64,
+    /// The end of the leader's log when it last fetched.
+    leader_end: Offset,
+    /// When it last asked for anything, by the monotonic clock.
+    pub(super) heard_at_ms: i64,
+}
+
+/// How far all replicas are.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replication {
+    /// Those who vote, by their ids.
+    pub voters: Vec<ReplicaState>,
+    /// The others that fetched lately.
+    pub observers: Vec<ReplicaState>,
+}
+
+impl ReplicaState {
+    fn unknown(key: ReplicaKey) -> Self {
+        let none = Offset::NONE;
+        Self {
+            key,
+            log_end_offset: none,
+            last_fetch_ms: -1,
+            last_caught_up_ms: -1,
+            leader_end: none,
+            heard_at_ms: 0,
+        }
+    }
+
+    /// It asks for what comes at `offset`, where the leader's log ends at `leader_end`.
+    pub(super) fn fetched(&mut self, offset: Offset, leader_end: Offset, wall_ms: i64) {
+        if offset >= leader_end {
+            self.last_caught_up_ms = self.last_caught_up_ms.max(wall_ms);
+        } else if self.leader_end > Offset::ZERO && offset >= self.leader_end {
+            self.last_caught_up_ms = self.last_caught_up_ms.max(self.last_fetch_ms);
+        }
+        self.leader_end = leader_end;
+        self.log_end_offset = offset;
+        self.last_fetch_ms = self.last_fetch_ms.max(wall_ms);
+    }
+}
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct Replicas(BTreeMap<ReplicaKey, ReplicaState>);
+
+impl Replicas {
+    /// The replica that `key` names.
+    pub(super) fn of(&self, key: ReplicaKey) -> Option<&ReplicaState> {
+        let of_node =
+            ReplicaKey::new(key.node_id, Uuid::ZERO)..=ReplicaKey::new(key.node_id, Uuid(u128::MAX));
+        self.0.range(of_node).map(|(_, state)| state).find(|state| key.names(state.key))
+    }
+
+    /// Notes that a replica is alive. `None` for one without id, and where there is no room for another observer.
+    pub(super) fn heard(
+        &mut self,
+        key: ReplicaKey,
+        voters: &VoterSet,
+        now_ms: i64,
+    ) -> Option<&mut ReplicaState> {
+        if !self.0.contains_key(&key) {
+            let votes = voters.contains(key);
+            // A static voter has no directory: the one that fetches now is the one that counts.
+            self.0.retain(|known, state| match voters.contains(*known) {
+                true => !votes || known.node_id != key.node_id,
+                false => now_ms - state.heard_at_ms < SESSION_MS,
+            });
+            if key.node_id.0 < 0 || (!votes && self.0.len() >= MOST_OBSERVERS) {
+                return None;
+            }
+        }
+        let state = self.0.entry(key).or_insert(ReplicaState::unknown(key));
+        state.heard_at_ms = now_ms;
+        Some(state)
+    }
+}
+
+impl<L: RaftLog> Raft<L> {
+    /// How far the replicas are. Only the leader knows.
+    #[must_use]
+    pub fn replication(&self, now: Now) -> Option<Replication> {
+        let (replicas, end) = (&self.leader()?.replicas, self.log.end().offset);
+        let mut own = ReplicaState::unknown(self.config.local.key);
+        own.fetched(end, end, now.wall_ms);
+        let of_voter = |&VoterNode { key, .. }: &VoterNode| {
+            let known = if key.names(own.key) { Some(&own) } else { replicas.of(key) };
+            known.map_or(ReplicaState::unknown(key), |state| ReplicaState { key, ..*state })
+        };
+        let lately = replicas.0.values().filter(|state| now.monotonic_ms - state.heard_at_ms < SESSION_MS);
+        let observers = lately.chain([&own]).filter(|state| !self.voters().contains(state.key));
+        Some(Replication {
+            voters: self.voters().iter().map(of_voter).collect(),
+            observers: observers.copied().collect(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_base::NodeId;
+
+    use super::*;
+
+    const KEY: ReplicaKey = ReplicaKey::new(NodeId(7), Uuid(1));
+
+    #[test]
+    fn whoever_has_what_the_leader_had_at_the_fetch_before_was_caught_up_then() {
+        let mut state = ReplicaState::unknown(KEY);
+        let mut fetched = |offset, leader_end, now_ms| {
+            state.fetched(Offset(offset), Offset(leader_end), now_ms);
+            state.last_caught_up_ms
+        };
+        assert_eq!(fetched(0, 10, 1_000), -1);
+        assert_eq!(fetched(10, 12, 2_000), 1_000, "as of the fetch before");
+        assert_eq!(fetched(11, 13, 3_000), 1_000, "it has not even what there was then");
+        assert_eq!(fetched(13, 13, 4_000), 4_000);
+    }
+
+    #[test]
+    fn a_silent_observer_is_forgotten() {
+        let (mut replicas, voters) = (Replicas::default(), VoterSet::default());
+        replicas.heard(KEY, &voters, 0);
+        replicas.heard(ReplicaKey::new(NodeId(8), Uuid(2)), &voters, SESSION_MS - 1);
+        assert!(replicas.of(KEY).is_some());
+        replicas.heard(ReplicaKey::new(NodeId(9), Uuid(3)), &voters, SESSION_MS);
+        assert!(replicas.of(KEY).is_none());
+    }
+}

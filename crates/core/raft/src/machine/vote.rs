@@ -1,0 +1,85 @@
+//! Vote: what a replica answers to one that stands (`KafkaRaftClient.handleVoteRequest`).
+//!
+//! | Role | Pre-vote | Vote |
+//! |---|---|---|
+//! | Leader, Follower of a leader that is alive | no | no |
+//! | other roles in an epoch that has a leader | by the log | no |
+//! | any other | by the log | by the log, for one candidate in an epoch |
+//!
+//! By the log: yes if the asker's log ends in a later epoch, or in the same one and is not shorter. An observer answers like a voter:
+//! it may be one in a record that it does not have yet.
+
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, PlantedBug};
+use headwater_protocol::messages::vote_request::{PartitionData, VoteRequest};
+use headwater_protocol::messages::vote_response::{self, VoteResponse};
+
+use super::election::TURN_MS;
+use super::roles::election_response;
+use super::{Raft, State};
+use crate::log::RaftLog;
+use crate::messages::the_partition;
+use crate::voters::ReplicaKey;
+
+impl<L: RaftLog> Raft<L> {
+    pub(super) fn on_vote(&mut self, listener: &str, request: &VoteRequest) -> VoteResponse {
+        let asked = the_partition!(request).ok_or(ErrorCode::InvalidRequest);
+        let outcome = match self.check_cluster(request.cluster_id.as_deref()).and(asked) {
+            Ok(asked) => self.vote(request.voter_id, asked),
+            Err(error) => return VoteResponse { error_code: error.code(), ..VoteResponse::default() },
+        };
+        let vote_granted = outcome == Ok(true);
+        election_response!(vote_response::VoteResponse, self.tell(listener), outcome, vote_granted)
+    }
+
+    fn vote(&mut self, voter_id: i32, asked: &PartitionData) -> Result<bool, ErrorCode> {
+        // A candidate's epoch is new, so it has no record.
+        let latest_epoch = asked.replica_epoch.saturating_sub(i32::from(!asked.pre_vote));
+        if asked.last_offset < 0 || !(0..=latest_epoch).contains(&asked.last_offset_epoch) {
+            return Err(ErrorCode::InvalidRequest);
+        }
+        self.check_sender(asked.replica_id, asked.replica_epoch)?;
+        if asked.replica_epoch > self.election.epoch.0 {
+            self.enter_epoch(LeaderEpoch(asked.replica_epoch));
+        }
+        self.check_receiver(voter_id, asked.voter_directory_id)?;
+        let end = self.log.end();
+        let is_up_to_date = match self.config.planted {
+            PlantedBug::VoteByOffsetAlone => asked.last_offset >= end.offset.0,
+            _ => (asked.last_offset_epoch, asked.last_offset) >= (end.epoch.0, end.offset.0),
+        };
+        let candidate = ReplicaKey::new(NodeId(asked.replica_id), asked.replica_directory_id);
+        Ok(if asked.pre_vote {
+            self.pre_vote(is_up_to_date)
+        } else {
+            self.give_vote(candidate, is_up_to_date)
+        })
+    }
+
+    fn pre_vote(&mut self, is_up_to_date: bool) -> bool {
+        match &self.state {
+            State::Leader(_) => return false,
+            State::Follower(follower) if follower.is_leader_alive => return false,
+            State::Unattached | State::Follower(_) if is_up_to_date => {
+                // Its request for the vote is about to come.
+                self.timeout_at_ms = self.timeout_at_ms.max(self.now.monotonic_ms + 2 * TURN_MS);
+            }
+            // It misses a leader, and this replica would be the better one.
+            State::Unattached | State::Follower(_) => self.stand_within(TURN_MS),
+            _ => {}
+        }
+        is_up_to_date
+    }
+
+    fn give_vote(&mut self, candidate: ReplicaKey, is_up_to_date: bool) -> bool {
+        match self.election.voted {
+            _ if self.election.leader_id.is_some() => false,
+            Some(voted) if !self.has(PlantedBug::VotesTwice) => voted.names(candidate),
+            _ if is_up_to_date => {
+                self.election.voted = Some(candidate);
+                self.enter(State::Unattached);
+                true
+            }
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! What adding, removing and updating a voter have in common (KIP-853).
+//!
+//! Sets that differ in one voter cannot have two majorities without a common member. So a change begins only when the one before is
+//! committed, and when the leader has committed a record of its own epoch, which rules out a change that an earlier leader began.
+
+use headwater_base::{ErrorCode, Offset, PlantedBug};
+use headwater_protocol::messages::add_raft_voter_response::AddRaftVoterResponse;
+use headwater_protocol::messages::remove_raft_voter_response::RemoveRaftVoterResponse;
+
+use super::{Raft, State, Ticket};
+use crate::control;
+use crate::history::Membership;
+use crate::log::RaftLog;
+use crate::voters::{KRaftVersion, ReplicaKey, VoterNode, VoterSet};
+
+/// Who waits for a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Asker {
+    Add(Ticket),
+    Remove(Ticket),
+}
+
+/// A change that somebody waits for.
+#[derive(Debug)]
+pub(super) struct VoterChange {
+    pub asker: Asker,
+    pub stage: Stage,
+    pub deadline_ms: i64,
+}
+
+#[derive(Debug)]
+pub(super) enum Stage {
+    /// The new voter is asked which levels it supports.
+    Checking { voter: VoterNode, waits_for_commit: bool },
+    /// Its record ends here.
+    Appended(Offset),
+}
+
+/// Why there is no change. The messages are Kafka's, since its tools print them.
+pub(super) struct Refusal(pub ErrorCode, pub String);
+
+impl From<ErrorCode> for Refusal {
+    fn from(error: ErrorCode) -> Self {
+        Refusal(error, error.message().to_owned())
+    }
+}
+
+/// A replica in a message.
+pub(super) fn shown(key: ReplicaKey) -> String {
+    format!("ReplicaKey(id={}, directoryId={})", key.node_id, key.directory_id)
+}
+
+/// The voters in a message.
+pub(super) fn all_shown(voters: &VoterSet) -> String {
+    format!("[{}]", voters.iter().map(|voter| shown(voter.key)).collect::<Vec<_>>().join(", "))
+}
+
+impl<L: RaftLog> Raft<L> {
+    /// What a request to add or remove is checked for first; `what` is "Add" or "Remove".
+    pub(super) fn check_change_request(
+        &self,
+        what: &str,
+        cluster_id: Option<&str>,
+        voter: ReplicaKey,
+    ) -> Result<(), Refusal> {
+        self.check_cluster(cluster_id).map_err(|error| {
+            let (given, own) = (cluster_id.unwrap_or_default(), &self.config.cluster_id);
+            Refusal(error, format!("The given id \"{given}\" doesn't match the cluster id \"{own}\""))
+        })?;
+        self.check_leader(self.election.epoch.0).map_err(|error| Refusal(error, String::new()))?;
+        if voter.node_id.0 < 0 || voter.directory_id.is_zero() {
+            return Err(Refusal(
+                ErrorCode::InvalidRequest,
+                format!("{what} voter request didn't include a valid voter"),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether a change may begin now.
+    pub(super) fn check_no_change_pending(&self) -> Result<(), Refusal> {
+        let is_pending = self.leader().is_some_and(|leader| leader.change.is_some());
+        let waits_for = if is_pending {
+            "leader to handle previous voter change request"
+        } else if !self.is_established_leader() {
+            "leader to establish HWM and fence previous voter changes"
+        } else if self.history.changed_at() > self.high_watermark && !self.has(PlantedBug::TwoVoterChanges) {
+            "voters to commit the latest voter change"
+        } else {
+            return Ok(());
+        };
+        Err(Refusal(ErrorCode::RequestTimedOut, format!("Request timed out waiting for {waits_for}")))
+    }
+
+    /// `doing` is "adding" or "removing".
+    pub(super) fn check_dynamic(&self, doing: &str) -> Result<(), Refusal> {
+        if self.membership().kraft_version == KRaftVersion::V0 {
+            let why = format!("Cluster doesn't support {doing} voter because the kraft.version feature is 0");
+            return Err(Refusal(ErrorCode::UnsupportedVersion, why));
+        }
+        Ok(())
+    }
+
+    pub(super) fn append_voters(&mut self, voters: VoterSet) -> Result<Stage, Refusal> {
+        let batch = control::voters_batch(self.now.wall_ms, None, &voters);
+        let membership = Membership { kraft_version: self.membership().kraft_version, voters };
+        self.append(batch, Some(membership))
+            .map_err(|failure| Refusal(ErrorCode::KafkaStorageError, failure.why))?;
+        Ok(Stage::Appended(self.log.end().offset))
+    }
+
+    /// Lets somebody wait for the end of a stage, or tells why not.
+    pub(super) fn await_stage(&mut self, asker: Asker, stage: Result<Stage, Refusal>) {
+        let deadline_ms = self.now.monotonic_ms + self.config.timeouts.request_ms;
+        match (stage, &mut self.state) {
+            (Ok(stage), State::Leader(leader)) => {
+                leader.change = Some(VoterChange { asker, stage, deadline_ms })
+            }
+            (Ok(_), _) => unreachable!("only a leader begins a change"),
+            (Err(refusal), _) => self.answer_change(asker, Err(refusal)),
+        }
+    }
+
+    /// A change whose time is up may still be committed later.
+    pub(super) fn finish_voter_change(&mut self) {
+        let State::Leader(leader) = &mut self.state else { return };
+        let is_committed =
+            |change: &VoterChange| matches!(change.stage, Stage::Appended(end) if end <= self.high_watermark);
+        if let Some(change) =
+            leader.change.take_if(|it| is_committed(it) || it.deadline_ms <= self.now.monotonic_ms)
+        {
+            let outcome = if is_committed(&change) { Ok(()) } else { Err(ErrorCode::RequestTimedOut.into()) };
+            self.answer_change(change.asker, outcome);
+        }
+    }
+
+    pub(super) fn abandon_voter_change(&mut self, change: &VoterChange) {
+        self.answer_change(change.asker, Err(ErrorCode::NotLeaderOrFollower.into()));
+    }
+
+    pub(super) fn answer_change(&mut self, asker: Asker, outcome: Result<(), Refusal>) {
+        let (error_code, error_message) = match outcome {
+            Ok(()) => (0, None),
+            Err(Refusal(error, message)) => (error.code(), Some(message)),
+        };
+        match asker {
+            Asker::Add(ticket) => {
+                self.answer(ticket, AddRaftVoterResponse { throttle_time_ms: 0, error_code, error_message })
+            }
+            Asker::Remove(ticket) => self
+                .answer(ticket, RemoveRaftVoterResponse { throttle_time_ms: 0, error_code, error_message }),
+        }
+    }
+}
