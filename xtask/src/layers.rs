@@ -33,7 +33,11 @@ const LAYERS: &[Row] = &[
     Row { folder: "crates/core/metadata", ours: &["base", "protocol"], others: &["imbl"] },
     // Primitives of the logins: hashes, and comparisons whose time tells nothing. A crate of its own, so that a program with our
     // client compiles nothing of the server.
-    Row { folder: "crates/core/login", ours: &["base"], others: &["hmac", "pbkdf2", "sha2", "subtle"] },
+    Row {
+        folder: "crates/core/login",
+        ours: &["base"],
+        others: &["base64", "hmac", "pbkdf2", "serde_json", "sha2", "subtle"],
+    },
     // The names in certificates become users by regular expressions.
     Row {
         folder: "crates/core/security",
@@ -94,6 +98,12 @@ const LAYERS: &[Row] = &[
             "x509-parser",
         ],
     },
+    // Asks identity providers. `ring` checks their signatures; TLS has it anyway.
+    Row {
+        folder: "crates/shell/oauth",
+        ours: &["base", "login", "runtime", "link", "tls"],
+        others: &["ring", "serde_json", "tracing", "ureq-proto"],
+    },
     Row {
         folder: "crates/shell/broker",
         ours: &[
@@ -114,12 +124,13 @@ const LAYERS: &[Row] = &[
             "storage",
             "link",
             "tls",
+            "oauth",
         ],
         others: &["arc-swap", "tracing"],
     },
     Row {
         folder: "crates/shell/client",
-        ours: &["base", "protocol", "records", "login", "runtime", "link", "tls"],
+        ours: &["base", "protocol", "records", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row {
@@ -143,7 +154,7 @@ const LAYERS: &[Row] = &[
     // passwords, which the protocol wants done by who sets them.
     Row {
         folder: "crates/apps/tools",
-        ours: &["base", "protocol", "records", "log", "group", "runtime", "client"],
+        ours: &["base", "protocol", "records", "log", "login", "group", "runtime", "client"],
         others: &["comfy-table", "pbkdf2", "sha2", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
@@ -182,7 +193,7 @@ const LAYERS: &[Row] = &[
     // Judges any cluster; its own clients are ours.
     Row { folder: "crates/apps/history", ours: &["runtime", "client"], others: &[] },
     // Writes good requests to make bad ones of them.
-    Row { folder: "crates/apps/hostile", ours: &["base", "protocol", "records"], others: &[] },
+    Row { folder: "crates/apps/hostile", ours: &["base", "protocol", "records"], others: &["rustls"] },
     // The load generator shares nothing with what it measures.
     Row { folder: "crates/apps/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
     Row { folder: "xtask", ours: &["base"], others: &["flate2", "serde_json"] },

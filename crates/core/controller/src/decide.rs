@@ -1,6 +1,6 @@
 //! Operations and decisions.
 
-use headwater_base::Offset;
+use headwater_base::{ErrorCode, Offset};
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
 use headwater_protocol::messages::allocate_producer_ids_response::AllocateProducerIdsResponse;
 use headwater_protocol::messages::alter_client_quotas_response::AlterClientQuotasResponse;
@@ -37,6 +37,9 @@ use crate::alter_client_quotas::AlterClientQuotas;
 use crate::alter_configs::AlterConfigs;
 use crate::balance_leaders::BalanceLeaders;
 use crate::create_acls::{CreateAcls, CreatedAcls};
+use crate::delegation_tokens::{
+    CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens, RenewDelegationToken,
+};
 use crate::delete_acls::{DeleteAcls, DeletedAcls};
 use crate::delete_topics::DeleteTopics;
 use crate::error::ApiError;
@@ -98,6 +101,10 @@ operations! {
     AlterClientQuotas => AlterClientQuotasResponse: |controller, _context, it| controller.alter_client_quotas(it);
     CreateAcls => CreatedAcls: |controller, context, it| controller.create_acls(context, &it.0);
     DeleteAcls => DeletedAcls: |controller, _context, it| controller.delete_acls(&it.0);
+    CreateDelegationToken => Result<CreatedToken, ErrorCode>: |controller, context, it| controller.create_token(context, it);
+    RenewDelegationToken => Result<i64, ErrorCode>: |controller, _context, it| controller.renew_token(&it.0);
+    ExpireDelegationToken => Result<i64, ErrorCode>: |controller, _context, it| controller.expire_token(&it.0);
+    RemoveExpiredTokens => usize: |controller, _context, it| controller.remove_expired_tokens(it.wall_clock_ms);
     DeleteTopics => DeleteTopicsResponse:
         |controller, context, it| controller.delete_topics(context, it, None);
     OfClient<DeleteTopics> => DeleteTopicsResponse:

@@ -34,6 +34,7 @@ mod create_acls;
 mod create_partitions;
 mod create_topics;
 mod decide;
+mod delegation_tokens;
 mod delete_acls;
 mod delete_topics;
 mod effective_config;
@@ -70,6 +71,10 @@ pub use balance_leaders::BalanceLeaders;
 pub use config::ControllerConfig;
 pub use create_acls::{CreateAcls, CreatedAcls};
 pub use decide::{Context, Decision, Operation};
+pub use delegation_tokens::{
+    CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens, RenewDelegationToken,
+    TokenChange,
+};
 pub use delete_acls::{DeleteAcls, DeletedAcls};
 pub use delete_topics::DeleteTopics;
 pub use effective_config::ConfigSource;

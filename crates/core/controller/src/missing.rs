@@ -8,7 +8,7 @@
 //! | topics in tiered storage | – | |
 //!
 //! ACLs, logins and delegation tokens are not here: they are in force only with keys of the node's configuration
-//! (`authorizer.class.name`, listeners with SASL), and those are refused where the configuration is read. They are kept.
+//! (`authorizer.class.name`, listeners with SASL, `delegation.token.secret.key`). Without those they are kept.
 
 use std::fmt;
 

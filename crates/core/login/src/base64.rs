@@ -1,44 +1,38 @@
-//! Base64 with padding, as SCRAM's messages have it.
+//! Base64 as SCRAM's messages have it, and as tokens do.
 
-const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
+use base64::{Engine as _, alphabet};
 
-/// The text of some bytes.
+/// Bits behind the last byte do not count, as in Java.
+const LENIENT: GeneralPurposeConfig = GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true);
+const STANDARD: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, LENIENT);
+const URL: GeneralPurpose = GeneralPurpose::new(
+    &alphabet::URL_SAFE,
+    LENIENT.with_encode_padding(false).with_decode_padding_mode(DecodePaddingMode::Indifferent),
+);
+
+/// The text of some bytes, with padding.
 #[must_use]
 pub fn encode(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for chunk in bytes.chunks(3) {
-        let word = chunk.iter().fold(0_u32, |word, byte| (word << 8) | u32::from(*byte));
-        let word = word << (8 * (3 - chunk.len()));
-        for place in 0..4 {
-            let letter = LETTERS[(word >> (18 - 6 * place)) as usize & 63];
-            text.push(if place <= chunk.len() { char::from(letter) } else { '=' });
-        }
-    }
-    text
+    STANDARD.encode(bytes)
 }
 
-/// The bytes of a text; `None` for what is none. Bits behind the last byte do not count.
+/// The bytes of such a text; `None` for what is none.
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
-    let (groups, rest) = text.as_bytes().as_chunks::<4>();
-    if !rest.is_empty() {
-        return None;
-    }
-    let mut bytes = Vec::with_capacity(groups.len() * 3);
-    for (index, group) in groups.iter().enumerate() {
-        let padding = group.iter().rev().take_while(|letter| **letter == b'=').count();
-        if padding > 2 || (padding > 0 && index + 1 < groups.len()) {
-            return None;
-        }
-        let mut word = 0_u32;
-        for letter in &group[..4 - padding] {
-            let value = LETTERS.iter().position(|known| known == letter)?;
-            word = (word << 6) | u32::try_from(value).ok()?;
-        }
-        word <<= 6 * padding;
-        bytes.extend_from_slice(&word.to_be_bytes()[1..4 - padding]);
-    }
-    Some(bytes)
+    STANDARD.decode(text).ok()
+}
+
+/// The text of some bytes in the letters for URLs, without padding.
+#[must_use]
+pub fn encode_url(bytes: &[u8]) -> String {
+    URL.encode(bytes)
+}
+
+/// The bytes of such a text; `None` for what is none.
+#[must_use]
+pub fn decode_url(text: &str) -> Option<Vec<u8>> {
+    URL.decode(text).ok()
 }
 
 #[cfg(test)]

@@ -4,10 +4,13 @@
 //! PLAIN   client  NUL user NUL password            server  (nothing)
 //! SCRAM   client  n,,n=user,r=NONCE                server  r=NONCE+THEIRS,s=SALT,i=ITERATIONS
 //!         client  c=biws,r=NONCE+THEIRS,p=PROOF    server  v=SIGNATURE
+//! bearer  client  n,,^Aauth=Bearer TOKEN^A^A       server  (nothing), or why not; then the client says ^A
 //! ```
 
+use std::collections::BTreeMap;
 use std::fmt;
 
+use headwater_base::config::login::{PasswordLogin, Secret};
 use headwater_base::config::node::SaslMechanism;
 use subtle::ConstantTimeEq as _;
 
@@ -18,19 +21,27 @@ use crate::scram::{MIN_ITERATIONS, hash, hmac, salted_password};
 const MAX_ITERATIONS: i32 = 1_000_000;
 
 /// Who logs in, and by what.
-#[derive(Clone, PartialEq, Eq)]
-pub struct Credentials {
-    /// The mechanism.
-    pub mechanism: SaslMechanism,
-    /// The user's name.
-    pub user: String,
-    /// The password.
-    pub password: String,
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Credentials {
+    /// For PLAIN or SCRAM.
+    Password(PasswordLogin),
+    /// For OAUTHBEARER.
+    Bearer {
+        /// The token.
+        token: Secret,
+        /// What is said beside it.
+        extensions: BTreeMap<String, String>,
+    },
 }
 
-impl fmt::Debug for Credentials {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} by {} [hidden]", self.user, self.mechanism.name())
+impl Credentials {
+    /// The mechanism that they are for.
+    #[must_use]
+    pub fn mechanism(&self) -> SaslMechanism {
+        match self {
+            Self::Password(login) => login.mechanism,
+            Self::Bearer { .. } => SaslMechanism::OAuthBearer,
+        }
     }
 }
 
@@ -52,8 +63,9 @@ pub struct Exchange(State);
 enum State {
     /// Nothing more is said; the server's word is enough.
     Plain,
+    Bearer,
     ScramFirst {
-        credentials: Credentials,
+        credentials: PasswordLogin,
         nonce: String,
         /// The first message behind its first two fields.
         bare: String,
@@ -73,12 +85,24 @@ impl Exchange {
     /// Begins a login, and gives its first message. `random` is fresh each time.
     #[must_use]
     pub fn begin(credentials: &Credentials, random: [u8; 16]) -> (Self, Vec<u8>) {
-        let Credentials { mechanism, user, password } = credentials;
+        let credentials = match credentials {
+            Credentials::Password(login) => login,
+            Credentials::Bearer { token: Secret(token), extensions } => {
+                let more: String =
+                    extensions.iter().flat_map(|(key, value)| [key, "=", value, "\x01"]).collect();
+                return (
+                    Self(State::Bearer),
+                    format!("n,,\x01auth=Bearer {token}\x01{more}\x01").into_bytes(),
+                );
+            }
+        };
+        let PasswordLogin { mechanism, user, password: Secret(password), is_delegation_token } = credentials;
         if *mechanism == SaslMechanism::Plain {
             return (Self(State::Plain), format!("\0{user}\0{password}").into_bytes());
         }
         let nonce = format!("{:032x}", u128::from_be_bytes(random));
-        let bare = format!("n={},r={nonce}", user.replace('=', "=3D").replace(',', "=2C"));
+        let extension = if *is_delegation_token { ",tokenauth=true" } else { "" };
+        let bare = format!("n={},r={nonce}{extension}", user.replace('=', "=3D").replace(',', "=2C"));
         let first = format!("n,,{bare}").into_bytes();
         (Self(State::ScramFirst { credentials: credentials.clone(), nonce, bare }), first)
     }
@@ -90,6 +114,8 @@ impl Exchange {
     pub fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Distrust> {
         match std::mem::replace(&mut self.0, State::Over) {
             State::Plain => Ok(None),
+            // A refusal is acknowledged; then the server says it again, as an error.
+            State::Bearer => Ok((!message.is_empty()).then(|| vec![1])),
             State::ScramFirst { credentials, nonce, bare } => {
                 let (signature, last) = prove(&credentials, &nonce, &bare, message)?;
                 self.0 = State::ScramFinal(signature);
@@ -103,7 +129,7 @@ impl Exchange {
 
 /// Answers the server's first message. Gives the signature by which it must prove itself, and the answer.
 fn prove(
-    credentials: &Credentials,
+    credentials: &PasswordLogin,
     own_nonce: &str,
     bare: &str,
     message: &[u8],
@@ -126,7 +152,7 @@ fn prove(
         let message = format!("Requested iterations {iterations} is more than {MAX_ITERATIONS} for {named}");
         return Err(Distrust(message));
     }
-    let salted = salted_password(mechanism, &credentials.password, &salt, iterations);
+    let salted = salted_password(mechanism, &credentials.password.0, &salt, iterations);
     let without_proof = format!("c=biws,r={nonce}");
     let said = format!("{bare},{text},{without_proof}");
     let client_key = hmac(mechanism, &salted, b"Client Key");
@@ -160,13 +186,24 @@ fn check_signature(expected: &[u8], message: &[u8]) -> Result<(), Distrust> {
 mod tests {
     use super::*;
 
-    fn credentials(mechanism: SaslMechanism) -> Credentials {
-        Credentials { mechanism, user: "user".to_owned(), password: "pencil".to_owned() }
+    fn credentials(mechanism: SaslMechanism) -> PasswordLogin {
+        let (user, password) = ("user".to_owned(), Secret("pencil".to_owned()));
+        PasswordLogin { mechanism, user, password, is_delegation_token: false }
+    }
+
+    #[test]
+    fn a_token_that_is_refused_never_completes_a_login() {
+        let extensions = [("pool".to_owned(), "p".to_owned())].into();
+        let credentials = Credentials::Bearer { token: Secret("a.b.c".to_owned()), extensions };
+        let (mut exchange, first) = Exchange::begin(&credentials, [0; 16]);
+        assert_eq!(first, b"n,,\x01auth=Bearer a.b.c\x01pool=p\x01\x01");
+        assert_eq!(exchange.step(b"{}"), Ok(Some(vec![1])));
+        assert!(exchange.step(b"").is_err());
     }
 
     #[test]
     fn plain_says_everything_at_once() {
-        let credentials = credentials(SaslMechanism::Plain);
+        let credentials = Credentials::Password(credentials(SaslMechanism::Plain));
         let (mut exchange, first) = Exchange::begin(&credentials, [0; 16]);
         assert_eq!(first, b"\0user\0pencil");
         assert_eq!(exchange.step(b""), Ok(None));
@@ -215,8 +252,9 @@ mod tests {
 
     #[test]
     fn what_separates_fields_is_escaped_in_names() {
-        let credentials = Credentials { user: "a,b=c".to_owned(), ..credentials(SaslMechanism::ScramSha512) };
-        let (_, first) = Exchange::begin(&credentials, [1; 16]);
+        let credentials =
+            PasswordLogin { user: "a,b=c".to_owned(), ..credentials(SaslMechanism::ScramSha512) };
+        let (_, first) = Exchange::begin(&Credentials::Password(credentials), [1; 16]);
         assert_eq!(first, format!("n,,n=a=2Cb=3Dc,r={}", "01".repeat(16)).into_bytes());
     }
 }

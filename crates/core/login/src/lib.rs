@@ -1,7 +1,7 @@
 //! How a client proves who it is: its side of SASL logins, as pure rules.
 //!
 //! An [`Exchange`] makes the messages of one login and checks what the server answers. [`scram`] has what both sides of
-//! SCRAM calculate; the server's side is in `headwater-security`.
+//! SCRAM calculate, [`jwt`] the form of OAUTHBEARER's tokens; the server's side is in `headwater-security`.
 //!
 //! Invariants
 //! - A login by SCRAM ends well only when the server has shown that it knows the user's secret too.
@@ -11,6 +11,7 @@
 
 pub mod base64;
 mod exchange;
+pub mod jwt;
 pub mod scram;
 
 pub use exchange::{Credentials, Distrust, Exchange};

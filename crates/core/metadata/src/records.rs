@@ -6,7 +6,6 @@ pub use headwater_protocol::metadata::broker_registration_change_record::BrokerR
 pub use headwater_protocol::metadata::clear_elr_record::ClearElrRecord;
 pub use headwater_protocol::metadata::client_quota_record::{ClientQuotaRecord, EntityData};
 pub use headwater_protocol::metadata::config_record::ConfigRecord;
-pub use headwater_protocol::metadata::delegation_token_record::DelegationTokenRecord;
 pub use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 pub use headwater_protocol::metadata::fence_broker_record::FenceBrokerRecord;
 pub use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+pub use headwater_protocol::metadata::delegation_token_record::DelegationTokenRecord;
 use imbl::OrdMap;
 
 use crate::changes::{Changes, changed_keys};
-use crate::records::{DelegationTokenRecord, MetadataRecord, RemoveDelegationTokenRecord};
+use crate::records::{MetadataRecord, RemoveDelegationTokenRecord};
 
 /// All tokens by their ids.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,8 +1,11 @@
 //! The messages of one login, whatever the mechanism (`javax.security.sasl.SaslServer`).
 
+use std::fmt;
+
 use headwater_base::config::node::SaslMechanism;
 use headwater_metadata::scram::ScramCredential;
 
+use crate::bearer::{self, InvalidToken};
 use crate::{plain, scram};
 
 /// Where users and their secrets are kept.
@@ -13,8 +16,38 @@ pub trait Credentials {
     /// What is stored of a SCRAM user.
     fn scram(&self, mechanism: SaslMechanism, user: &str) -> Option<ScramCredential>;
 
+    /// What checks a login with a delegation token that has not expired, and who that is then.
+    fn delegation_token(
+        &self,
+        mechanism: SaslMechanism,
+        id: &str,
+    ) -> Option<(ScramCredential, Authenticated)>;
+
+    /// Whose a token of OAUTHBEARER is.
+    ///
+    /// # Errors
+    /// Why it is not taken.
+    fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken>;
+
     /// A secret that stays the same while the node runs: what is shown of users that do not exist comes from it.
     fn decoy_key(&self) -> [u8; 16];
+}
+
+/// A client that has proved who it is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Authenticated {
+    /// The user's name.
+    pub user: String,
+    /// When what it has shown expires, in milliseconds since 1970.
+    pub expires_ms: Option<i64>,
+    /// Whether that is a delegation token.
+    pub by_delegation_token: bool,
+}
+
+impl Authenticated {
+    pub(crate) fn by_password(user: String) -> Self {
+        Self { user, expires_ms: None, by_delegation_token: false }
+    }
 }
 
 /// What follows a client's message.
@@ -26,13 +59,13 @@ pub enum Step {
     Complete {
         /// The last message of the server.
         answer: Vec<u8>,
-        /// The user's name.
-        user: String,
+        /// Who it is.
+        client: Authenticated,
     },
 }
 
-/// Letters of a user's name that a log shows.
-const MAX_NAME_LOGGED: usize = 64;
+/// Letters of a client's text that a log shows.
+const MAX_LETTERS_LOGGED: usize = 128;
 
 /// Why a login failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,6 +74,19 @@ pub struct Refusal {
     pub told: String,
     /// What the node's log says besides; no secret is in it.
     pub detail: Option<String>,
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.told)?;
+        self.detail.iter().try_for_each(|detail| write!(f, " ({detail})"))
+    }
+}
+
+/// A text that a client has chosen, for the log: cut, and without what could end a line.
+#[must_use]
+pub fn quoted(text: &str) -> String {
+    format!("{:?}", text.chars().take(MAX_LETTERS_LOGGED).collect::<String>())
 }
 
 impl Refusal {
@@ -57,11 +103,10 @@ impl Refusal {
         Self { told, detail: Some(detail.into()) }
     }
 
-    /// With the user's name, as the client wrote it: cut, and without what could end a line.
+    /// With the user's name, as the client wrote it.
     pub(crate) fn of_user(self, user: &str) -> Self {
-        let user: String = user.chars().take(MAX_NAME_LOGGED).collect();
         let detail = self.detail.map_or_else(String::new, |detail| format!("{detail}; "));
-        Self { detail: Some(format!("{detail}user {user:?}")), ..self }
+        Self { detail: Some(format!("{detail}user {}", quoted(user))), ..self }
     }
 }
 
@@ -74,6 +119,8 @@ pub struct Exchange {
 enum State {
     First,
     ScramProof(Box<scram::Challenge>),
+    /// The client has been told that its token is not taken, and has to acknowledge that.
+    Refused(Refusal),
     Over,
 }
 
@@ -90,6 +137,12 @@ impl Exchange {
         self.mechanism
     }
 
+    /// Why the login will fail, where that is known before its last message. Some clients leave without sending that.
+    #[must_use]
+    pub fn refusal(&self) -> Option<&Refusal> {
+        if let State::Refused(refusal) = &self.state { Some(refusal) } else { None }
+    }
+
     /// Takes the client's next message. `random` is fresh each time.
     ///
     /// # Errors
@@ -102,16 +155,32 @@ impl Exchange {
     ) -> Result<Step, Refusal> {
         match (std::mem::replace(&mut self.state, State::Over), self.mechanism) {
             (State::First, SaslMechanism::Plain) => {
-                Ok(Step::Complete { answer: Vec::new(), user: plain::check(message, credentials)? })
+                let client = Authenticated::by_password(plain::check(message, credentials)?);
+                Ok(Step::Complete { answer: Vec::new(), client })
             }
+            (State::First, SaslMechanism::OAuthBearer) => {
+                let message = bearer::Message::parse(message)?;
+                match credentials.bearer(message.token) {
+                    Ok(client) => message
+                        .check_user(&client.user)
+                        .map(|()| Step::Complete { answer: Vec::new(), client }),
+                    Err(invalid) => {
+                        let refusal = Refusal::from(invalid);
+                        let answer = refusal.told.clone().into_bytes();
+                        self.state = State::Refused(refusal);
+                        Ok(Step::Continue(answer))
+                    }
+                }
+            }
+            (State::Refused(refusal), _) => Err(refusal),
             (State::First, mechanism) => {
                 let (challenge, answer) = scram::Challenge::new(mechanism, message, credentials, random)?;
                 self.state = State::ScramProof(Box::new(challenge));
                 Ok(Step::Continue(answer))
             }
             (State::ScramProof(challenge), _) => {
-                let (answer, user) = challenge.check(message)?;
-                Ok(Step::Complete { answer, user })
+                let (answer, client) = challenge.check(message)?;
+                Ok(Step::Complete { answer, client })
             }
             (State::Over, _) => Err(Refusal::told("The login is over".to_owned())),
         }

@@ -1,7 +1,8 @@
 //! Who a client is and what it may do: the server's side of SASL logins, and ACLs, as pure rules.
 //!
 //! [`Exchange`] takes the messages of one login and says what to answer, who it was, or why not. [`scram`] makes and checks
-//! SCRAM credentials. [`acl`] decides by the ACLs of the metadata. [`PrincipalRules`] make users of the names in certificates.
+//! SCRAM credentials, [`delegation`] those of delegation tokens, and [`bearer`] says what a token of OAUTHBEARER must claim.
+//! [`acl`] decides by the ACLs of the metadata. [`PrincipalRules`] make users of the names in certificates.
 //!
 //! Invariants
 //! - Secrets are compared in a time that does not depend on them.
@@ -12,6 +13,8 @@
 //! What it does not know: connections and requests, where credentials are kept, and randomness (nonces are handed in).
 
 pub mod acl;
+pub mod bearer;
+pub mod delegation;
 mod exchange;
 mod plain;
 mod principal_rules;
@@ -19,5 +22,6 @@ pub mod scram;
 
 pub use headwater_login::base64;
 
-pub use exchange::{Credentials, Exchange, Refusal, Step};
+pub use exchange::{Authenticated, Credentials, Exchange, Refusal, Step, quoted};
+pub use plain::is_same_secret;
 pub use principal_rules::{InvalidRule, PrincipalRules};

@@ -20,13 +20,18 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
         }
     }
     let known = credentials.password(user);
-    // Hashes have one length, and a user that does not exist takes as long as one that does.
-    let expected = Sha256::digest(known.unwrap_or_default().as_bytes());
-    let is_right = bool::from(Sha256::digest(password.as_bytes()).ct_eq(&expected));
+    // A user that does not exist takes as long as one that does.
+    let is_right = is_same_secret(password, known.unwrap_or_default());
     if !is_right || known.is_none() {
         let refusal = Refusal::told("Authentication failed: Invalid username or password".to_owned());
         return Err(refusal.of_user(user));
     }
     crate::exchange::check_authorization_id(authorized, user)?;
     Ok(user.to_owned())
+}
+
+/// Compares in a time that tells nothing about the secret: hashes have one length.
+#[must_use]
+pub fn is_same_secret(shown: &str, known: &str) -> bool {
+    Sha256::digest(shown.as_bytes()).ct_eq(&Sha256::digest(known.as_bytes())).into()
 }

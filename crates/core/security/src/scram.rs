@@ -14,10 +14,13 @@ use headwater_login::scram::{hash, hmac};
 use headwater_metadata::scram::ScramCredential;
 use subtle::ConstantTimeEq as _;
 
-use crate::exchange::{Credentials, Refusal, check_authorization_id};
+use crate::exchange::{Authenticated, Credentials, Refusal, check_authorization_id};
 
 /// How often at most (`ScramMechanism.maxIterations`).
 pub const MAX_ITERATIONS: i32 = 16_384;
+
+/// The longest first message. It is kept several times over until the second one comes; clients send about a hundred bytes.
+const MAX_FIRST_BYTES: usize = 4_096;
 
 /// What is stored of a user: enough to check a login, not to make one.
 #[must_use]
@@ -42,7 +45,9 @@ pub(crate) struct Challenge {
     user: String,
     /// What is stored of the user; for one that does not exist, something that nothing proves.
     credential: ScramCredential,
-    exists: bool,
+    /// Who the client is if it proves that; nobody where the user does not exist.
+    client: Option<Authenticated>,
+    by_token: bool,
     nonce: String,
     /// Everything that was said and that the proof covers.
     said: String,
@@ -57,27 +62,36 @@ impl Challenge {
         random: [u8; 16],
     ) -> Result<(Self, Vec<u8>), Refusal> {
         let refuse = |why: &str| Refusal::invalid(mechanism, why);
+        if message.len() > MAX_FIRST_BYTES {
+            return Err(refuse("the client's first message is too long"));
+        }
         let first = std::str::from_utf8(message).ok().and_then(ClientFirst::parse);
         let first = first.ok_or_else(|| refuse("the client's first message is malformed"))?;
         let user = first.user.replace("=2C", ",").replace("=3D", "=");
-        if first.by_token {
-            return Err(refuse("delegation tokens are not served"));
-        }
         check_authorization_id(first.authorized, &user)?;
-        let found = credentials.scram(mechanism, &user);
+        let (found, client) = if first.by_token {
+            credentials.delegation_token(mechanism, &user).unzip()
+        } else {
+            credentials
+                .scram(mechanism, &user)
+                .map(|it| (it, Authenticated::by_password(user.clone())))
+                .unzip()
+        };
         if found.as_ref().is_some_and(|it| it.iterations < MIN_ITERATIONS) {
             return Err(refuse("the stored credential has too few iterations").of_user(&user));
         }
-        let exists = found.is_some();
         let credential = found.unwrap_or_else(|| decoy(mechanism, &user, credentials.decoy_key()));
         let nonce = format!("{}{:032x}", first.nonce, u128::from_be_bytes(random));
         let answer = format!("r={nonce},s={},i={}", base64::encode(&credential.salt), credential.iterations);
         let said = format!("{},{answer}", first.bare);
-        Ok((Self { mechanism, user, credential, exists, nonce, said }, answer.into_bytes()))
+        Ok((
+            Self { mechanism, user, credential, client, by_token: first.by_token, nonce, said },
+            answer.into_bytes(),
+        ))
     }
 
-    /// Checks the client's proof. Gives the server's, and the user's name.
-    pub(crate) fn check(self, message: &[u8]) -> Result<(Vec<u8>, String), Refusal> {
+    /// Checks the client's proof. Gives the server's, and who the client is.
+    pub(crate) fn check(self, message: &[u8]) -> Result<(Vec<u8>, Authenticated), Refusal> {
         let mechanism = self.mechanism;
         let refuse = |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user));
         let text = std::str::from_utf8(message).ok();
@@ -94,11 +108,13 @@ impl Challenge {
         }
         let client_key: Vec<u8> = proof.iter().zip(&signature).map(|(proof, mask)| proof ^ mask).collect();
         let is_right = hash(mechanism, &client_key).ct_eq(&self.credential.stored_key);
-        if !bool::from(is_right) || !self.exists {
-            return refuse("unknown user or wrong password");
-        }
+        let client = match self.client.filter(|_| is_right.into()) {
+            Some(client) => client,
+            None if self.by_token => return refuse("unknown or expired delegation token, or wrong HMAC"),
+            None => return refuse("unknown user or wrong password"),
+        };
         let signature = hmac(mechanism, &self.credential.server_key, said.as_bytes());
-        Ok((format!("v={}", base64::encode(&signature)).into_bytes(), self.user))
+        Ok((format!("v={}", base64::encode(&signature)).into_bytes(), client))
     }
 }
 
@@ -164,7 +180,7 @@ fn printable(text: &str) -> Option<&str> {
 }
 
 /// A user's name, in which `=` only begins `=2C` or `=3D`.
-fn name(text: &str) -> Option<&str> {
+pub(crate) fn name(text: &str) -> Option<&str> {
     let escaped = text.split('=').skip(1).all(|rest| rest.starts_with("2C") || rest.starts_with("3D"));
     (is_value(text) && escaped).then_some(text)
 }

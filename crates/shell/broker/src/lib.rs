@@ -28,6 +28,7 @@ pub mod faults;
 mod inter_broker;
 pub mod live_config;
 pub mod loggers;
+mod logins;
 pub mod machine;
 pub mod metrics;
 pub mod metrics_endpoint;

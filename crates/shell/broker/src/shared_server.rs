@@ -22,6 +22,7 @@ use crate::client_quotas::ClientQuotas;
 use crate::faults::Faults;
 use crate::live_config::LiveConfig;
 use crate::loggers::Loggers;
+use crate::logins::Logins;
 use crate::metrics::Metrics;
 use crate::quorum::QuorumHandle;
 use crate::tls::links::Links;
@@ -86,6 +87,8 @@ pub struct SharedServer {
     pub metrics: Metrics,
     /// What users that do not exist are told at a login comes from this secret.
     pub decoy_key: [u8; 16],
+    /// What checks tokens.
+    pub(crate) logins: Logins,
     takes_operations: AtomicBool,
     memory: MemoryPool,
     memory_reserved: MemoryPool,
@@ -112,6 +115,7 @@ impl SharedServer {
             metrics: Metrics::new(runtime.cores(), names, started),
             runtime,
             node_id: config.file().node_id,
+            logins: Logins::new(config.file()),
             cluster_id,
             config,
             loggers: Loggers::default(),

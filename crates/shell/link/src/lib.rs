@@ -37,7 +37,7 @@ pub use destination::Destination;
 pub use error::{LinkError, LinkErrorKind, Result};
 pub use link::{Answer, CONNECTED, Link, LinkConfig, NOT_CONNECTED};
 pub use outbox::SharedBytes;
-pub use security::{Encryption, Security};
+pub use security::{CredentialSource, Encryption, PendingCredentials, Security};
 pub use transport::{Encrypted, Transport};
 pub use versions::Versions;
 

@@ -15,6 +15,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
+use headwater_login::Credentials;
 use headwater_protocol::{Message, Reader, Request};
 use headwater_runtime::sync::{Notify, oneshot, watch};
 use headwater_runtime::{Runtime, Sleep, Tick};
@@ -24,7 +25,7 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::frames::Frames;
 use crate::machine::{ConnectionMachine, Incoming, Outgoing};
 use crate::outbox::{Chunk, SharedBytes, put};
-use crate::security::Security;
+use crate::security::{PendingCredentials, Security};
 use crate::transport::Transport;
 use crate::versions::Versions;
 
@@ -120,10 +121,7 @@ impl Drop for Guard {
 impl Link {
     /// Begins to connect, after so many `failures` in a row.
     pub fn open(runtime: &Runtime, config: &Rc<LinkConfig>, address: HostPort, failures: u32) -> Link {
-        let mut machine = ConnectionMachine::new(&config.client_id).with_max_in_flight(config.max_in_flight);
-        if let Some(credentials) = &config.security.login {
-            machine = machine.with_login(credentials.clone(), random(runtime));
-        }
+        let machine = ConnectionMachine::new(&config.client_id).with_max_in_flight(config.max_in_flight);
         let inner = Rc::new(Inner {
             machine: RefCell::new(machine),
             outbox: RefCell::default(),
@@ -320,10 +318,10 @@ const MAX_PARTS: usize = 64;
 
 impl Task {
     async fn run(mut self, address: HostPort, failures: u32) {
-        let error = match self.connect(address, failures).await {
-            Ok(transport) => {
+        let error = match self.prepare(address, failures).await {
+            Ok((transport, credentials)) => {
                 tracing::debug!(name: CONNECTED, "connected to {}", self.inner.name);
-                match self.drive(&transport).await {
+                match self.drive(&transport, credentials).await {
                     Ok(()) => LinkError::new(
                         LinkErrorKind::Disconnected,
                         format!("connection to {} closed", self.inner.name),
@@ -341,6 +339,23 @@ impl Task {
         };
         tracing::debug!("{}: {error}", self.inner.name);
         self.inner.close(&error);
+    }
+
+    /// Credentials come first: the other end does not wait long for a login.
+    async fn prepare(
+        &mut self,
+        address: HostPort,
+        failures: u32,
+    ) -> Result<(Transport, Option<Credentials>)> {
+        let credentials = match self.credentials() {
+            Some(pending) => Some(pending.await?),
+            None => None,
+        };
+        Ok((self.connect(address, failures).await?, credentials))
+    }
+
+    fn credentials(&self) -> Option<PendingCredentials> {
+        Some(self.config.security.login.clone()?.credentials(&self.runtime))
     }
 
     async fn connect(&mut self, address: HostPort, failures: u32) -> Result<Transport> {
@@ -375,20 +390,25 @@ impl Task {
     }
 
     /// Moves bytes until the connection ends; `Ok` when this side ends it.
-    async fn drive(&mut self, transport: &Transport) -> Result<()> {
+    async fn drive(&mut self, transport: &Transport, credentials: Option<Credentials>) -> Result<()> {
         if self.config.asks_versions {
+            if let Some(credentials) = credentials {
+                self.inner.machine.borrow_mut().log_in_first(credentials, random(&self.runtime));
+            }
             let outgoing = self.inner.machine.borrow_mut().start(self.own_deadline_ms())?;
             self.inner.put_own(outgoing);
-        } else if self.config.security.login.is_some() {
-            self.log_in()?;
+        } else if let Some(credentials) = credentials {
+            self.log_in(&credentials)?;
         } else {
             self.inner.opened(Versions::default());
         }
         let mut timer: Option<(Tick, Pin<Box<Sleep>>)> = None;
+        // Requests go on while the credentials of the next login are waited for.
+        let mut renewal: Option<PendingCredentials> = None;
         loop {
             if self.log_in_at <= self.runtime.now() {
                 self.log_in_at = Tick::NEVER;
-                self.log_in()?;
+                renewal = self.credentials();
             }
             // The other end may have said why it takes no more.
             let blocked = self.flush(transport).or_else(|error| self.fill(transport).and(Err(error)))?;
@@ -405,15 +425,21 @@ impl Task {
                 timer = Some((due, Box::pin(self.runtime.sleep_until(due))));
             }
             let mut notified = pin!(self.inner.wake.notified());
-            poll_fn(|context| {
+            let renewed = poll_fn(|context| {
+                if let Some(Poll::Ready(credentials)) = renewal.as_mut().map(|it| it.as_mut().poll(context)) {
+                    return Poll::Ready(Some(credentials));
+                }
                 let readable = transport.poll_readable(context).is_ready();
                 let writable = blocked && transport.poll_writable(context).is_ready();
                 let woken = notified.as_mut().poll(context).is_ready();
                 let timeout =
                     timer.as_mut().is_some_and(|(_, sleep)| sleep.as_mut().poll(context).is_ready());
-                if readable || writable || woken || timeout { Poll::Ready(()) } else { Poll::Pending }
-            })
-            .await;
+                if readable || writable || woken || timeout { Poll::Ready(None) } else { Poll::Pending }
+            });
+            if let Some(credentials) = renewed.await {
+                renewal = None;
+                self.log_in(&credentials?)?;
+            }
         }
     }
 
@@ -426,9 +452,9 @@ impl Task {
         (self.runtime.now() + Duration::from_millis(setup_ms.max(*request_timeout_ms))).as_millis()
     }
 
-    fn log_in(&self) -> Result<()> {
+    fn log_in(&self, credentials: &Credentials) -> Result<()> {
         let (random, deadline_ms) = (random(&self.runtime), self.own_deadline_ms());
-        let outgoing = self.inner.machine.borrow_mut().log_in(random, deadline_ms)?;
+        let outgoing = self.inner.machine.borrow_mut().log_in(credentials, random, deadline_ms)?;
         self.inner.put_own(outgoing);
         Ok(())
     }

@@ -34,7 +34,7 @@ impl Login {
     /// Begins one. `random` is fresh each time.
     pub(crate) fn begin(credentials: &Credentials, random: [u8; 16]) -> (Self, SaslHandshakeRequest) {
         let (exchange, first) = Exchange::begin(credentials, random);
-        let mechanism = credentials.mechanism.name();
+        let mechanism = credentials.mechanism().name();
         (Self { mechanism, exchange, first }, SaslHandshakeRequest { mechanism: mechanism.to_owned() })
     }
 

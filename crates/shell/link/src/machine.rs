@@ -74,7 +74,7 @@ pub struct ConnectionMachine {
     /// How often versions may still be asked for.
     asks_left: u32,
     max_in_flight: usize,
-    /// Who logs in, and the random bytes of the next login.
+    /// Who logs in behind the negotiation, and the random bytes of that login.
     credentials: Option<(Credentials, [u8; 16])>,
     /// The login that is under way.
     login: Option<Login>,
@@ -105,10 +105,9 @@ impl ConnectionMachine {
         }
     }
 
-    /// The same, with a login behind the negotiation. `random` is fresh each time.
-    #[must_use]
-    pub fn with_login(self, credentials: Credentials, random: [u8; 16]) -> ConnectionMachine {
-        ConnectionMachine { credentials: Some((credentials, random)), ..self }
+    /// Has a login follow the negotiation. `random` is fresh each time.
+    pub fn log_in_first(&mut self, credentials: Credentials, random: [u8; 16]) {
+        self.credentials = Some((credentials, random));
     }
 
     /// The same, with fewer requests that may wait for their answer.
@@ -144,19 +143,14 @@ impl ConnectionMachine {
     /// The first request of a login that is repeated; where versions are not asked for, also that of the first one.
     ///
     /// # Errors
-    /// When the broker knows no logins, or nobody is to log in.
-    pub fn log_in(&mut self, random: [u8; 16], deadline_ms: u64) -> Result<Outgoing> {
-        if let Some((_, next)) = &mut self.credentials {
-            *next = random;
-        }
-        self.begin_login(deadline_ms)
-    }
-
-    fn begin_login(&mut self, deadline_ms: u64) -> Result<Outgoing> {
-        let Some((credentials, random)) = &self.credentials else {
-            return Err(LinkError::new(LinkErrorKind::Protocol, "nobody is to log in"));
-        };
-        let (login, request) = Login::begin(credentials, *random);
+    /// When the broker knows no logins.
+    pub fn log_in(
+        &mut self,
+        credentials: &Credentials,
+        random: [u8; 16],
+        deadline_ms: u64,
+    ) -> Result<Outgoing> {
+        let (login, request) = Login::begin(credentials, random);
         self.login = Some(login);
         // Before version 1 the messages of a mechanism have no header.
         let version = self.own_version(ApiKey::SaslHandshake, 1)?;
@@ -206,7 +200,8 @@ impl ConnectionMachine {
         request: &R,
         deadline_ms: Option<u64>,
     ) -> Result<Outgoing> {
-        if self.in_flight() >= self.max_in_flight {
+        // The one request of a login takes nobody's place.
+        if self.in_flight() >= self.max_in_flight + usize::from(self.is_logging_in()) {
             return Err(LinkError::new(
                 LinkErrorKind::TooManyInFlight,
                 "too many requests wait for their answer",
@@ -282,8 +277,10 @@ impl ConnectionMachine {
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
                 self.versions = Some(Versions::new(response));
-                match self.credentials {
-                    Some(_) => self.begin_login(request.deadline_ms).map(Incoming::Ask),
+                match self.credentials.take() {
+                    Some((credentials, random)) => {
+                        self.log_in(&credentials, random, request.deadline_ms).map(Incoming::Ask)
+                    }
                     None => Ok(Incoming::Ready),
                 }
             }

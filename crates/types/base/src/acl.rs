@@ -34,6 +34,13 @@ impl Principal {
     pub fn user(name: String) -> Self {
         Self { kind: Cow::Borrowed("User"), name: Cow::Owned(name) }
     }
+
+    /// The principal that is written as `TYPE:NAME`.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        let (kind, name) = text.split_once(':')?;
+        Some(Self { kind: kind.to_owned().into(), name: name.to_owned().into() })
+    }
 }
 
 impl Default for Principal {

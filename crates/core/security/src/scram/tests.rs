@@ -1,6 +1,7 @@
 //! The standard's example, and what a login must not get away with.
 
 use super::*;
+use crate::bearer::InvalidToken;
 use crate::{Exchange, Step};
 
 /// One user of each mechanism.
@@ -14,6 +15,14 @@ impl Credentials for Users {
     fn scram(&self, mechanism: SaslMechanism, user: &str) -> Option<ScramCredential> {
         let found = self.0.iter().find(|(of, name, _)| (*of, *name) == (mechanism, user));
         found.map(|(_, _, credential)| credential.clone())
+    }
+
+    fn delegation_token(&self, _: SaslMechanism, _: &str) -> Option<(ScramCredential, Authenticated)> {
+        None
+    }
+
+    fn bearer(&self, _: &str) -> Result<Authenticated, InvalidToken> {
+        Err("there are none".into())
     }
 
     fn decoy_key(&self) -> [u8; 16] {
@@ -68,14 +77,15 @@ fn the_standards_example_is_accepted() {
         mechanism: SaslMechanism::ScramSha256,
         user: "user".to_owned(),
         credential: credential.clone(),
-        exists: true,
+        client: Some(Authenticated::by_password("user".to_owned())),
+        by_token: false,
         nonce: nonce.to_owned(),
         said: format!("n=user,r=rOprNGfwEbeRWgbNEkqO,r={nonce},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096"),
     };
     let last = format!("c=biws,r={nonce},p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
-    let (answer, user) = challenge.check(last.as_bytes()).expect("the example's proof");
+    let (answer, client) = challenge.check(last.as_bytes()).expect("the example's proof");
     assert_eq!(String::from_utf8_lossy(&answer), "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
-    assert_eq!(user, "user");
+    assert_eq!(client.user, "user");
 }
 
 #[test]
@@ -83,7 +93,7 @@ fn s3_only_the_right_proof_for_this_very_login_is_accepted() {
     for mechanism in [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512] {
         let users = user(mechanism, "a,b=c", "secret");
         let right = log_in(mechanism, &users, "a=2Cb=3Dc", "secret", |last| last);
-        assert!(matches!(right, Ok(Step::Complete { user, .. }) if user == "a,b=c"));
+        assert!(matches!(right, Ok(Step::Complete { client, .. }) if client.user == "a,b=c"));
         let told = |refused: Result<Step, Refusal>| refused.expect_err("refused").told;
         let wrong = told(log_in(mechanism, &users, "a=2Cb=3Dc", "Secret", |last| last));
         assert_eq!(
@@ -137,7 +147,7 @@ fn what_is_no_first_message_is_refused() {
         ("n,,n=a=lice,r=x", malformed),
         ("n,,n=,r=x", malformed),
         ("n,,n=alice,r=x,1=2", malformed),
-        ("n,,n=alice,r=x,tokenauth=true", malformed),
+        (&format!("n,,n=alice,r={}", "x".repeat(MAX_FIRST_BYTES)), malformed),
         ("n,a=bob,n=alice,r=x", other),
     ] {
         let mut exchange = Exchange::new(SaslMechanism::ScramSha256);
@@ -153,7 +163,7 @@ fn plain_compares_user_and_password() {
     let users = Users(Vec::new());
     let answer =
         |message: &str| match Exchange::new(SaslMechanism::Plain).step(message.as_bytes(), &users, [0; 16]) {
-            Ok(Step::Complete { user, .. }) => user,
+            Ok(Step::Complete { client, .. }) => client.user,
             Ok(Step::Continue(_)) => panic!("PLAIN is one message"),
             Err(refusal) => refusal.told,
         };

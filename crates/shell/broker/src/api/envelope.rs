@@ -48,7 +48,8 @@ fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(Ap
     let peer = Peer {
         address: SocketAddr::new(address, 0),
         host: java_host(address).into(),
-        principal,
+        principal: Principal { kind: principal.type_.into(), name: principal.name.into() },
+        by_delegation_token: principal.token_authenticated,
         is_forwarded: true,
         ..Peer::clone(request.peer)
     };
@@ -69,16 +70,14 @@ fn is_forwardable(key: ApiKey) -> bool {
     rows.any(|row| matches!(row.decides, Decides::Controller(_)) && row.serves(Scope::Broker))
 }
 
-fn principal(bytes: &[u8]) -> Result<Principal, ErrorCode> {
+fn principal(bytes: &[u8]) -> Result<DefaultPrincipalData, ErrorCode> {
     let unreadable = ErrorCode::PrincipalDeserializationFailure;
     let (version, data) = bytes.split_first_chunk::<2>().ok_or(unreadable)?;
     let version = i16::from_be_bytes(*version);
     if version != 0 {
         return Err(unreadable);
     }
-    let data = DefaultPrincipalData::decode_message(&mut Reader::new(data), version);
-    let data = data.map_err(|_| unreadable)?;
-    Ok(Principal { kind: data.type_.into(), name: data.name.into() })
+    DefaultPrincipalData::decode_message(&mut Reader::new(data), version).map_err(|_| unreadable)
 }
 
 fn address(bytes: &[u8]) -> Option<IpAddr> {

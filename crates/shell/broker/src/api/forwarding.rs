@@ -91,7 +91,7 @@ fn envelope(
     let principal = DefaultPrincipalData {
         type_: peer.principal.kind.to_string(),
         name: peer.principal.name.to_string(),
-        token_authenticated: false,
+        token_authenticated: peer.by_delegation_token,
     };
     let mut writer = Writer::new();
     principal.encode_message(&mut writer, PRINCIPAL_VERSION)?;
@@ -107,14 +107,20 @@ fn envelope(
 fn framed(answerer: Answerer, data: &[u8]) -> Response {
     let len = u32::try_from(data.len()).unwrap_or(u32::MAX);
     let response = Response::bytes([len.to_be_bytes().as_slice(), data].concat());
-    Response { throttle_time_at: throttle_time_at(answerer), ..response }
+    Response { throttle_time_at: throttle_time_at(answerer, response.len() as usize), ..response }
 }
 
-/// Where an answer of the controller tells its client how long to wait: all but one begin with it.
-pub(super) fn throttle_time_at(Answerer { key, version, .. }: Answerer) -> Option<usize> {
+/// Where an answer of the controller with so many bytes tells its client how long to wait: most begin with it.
+pub(super) fn throttle_time_at(Answerer { key, version, .. }: Answerer, len: usize) -> Option<usize> {
     // The length, the correlation id, and in flexible versions an empty set of tagged fields.
-    let header = if key.response_header_version(version) > 0 { 9 } else { 8 };
-    (key != ApiKey::DescribeQuorum).then_some(header)
+    let tags = usize::from(key.response_header_version(version) > 0);
+    match key {
+        ApiKey::DescribeQuorum => None,
+        ApiKey::CreateDelegationToken | ApiKey::RenewDelegationToken | ApiKey::ExpireDelegationToken => {
+            len.checked_sub(size_of::<i32>() + tags)
+        }
+        _ => Some(8 + tags),
+    }
 }
 
 #[cfg(test)]

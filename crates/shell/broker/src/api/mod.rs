@@ -27,6 +27,7 @@ mod consumer_group_heartbeat;
 mod controller;
 mod controller_registration;
 mod create_acls;
+mod create_delegation_token;
 mod create_partitions;
 mod create_topics;
 mod delete_acls;
@@ -37,6 +38,7 @@ mod describe_acls;
 mod describe_client_quotas;
 mod describe_cluster;
 mod describe_configs;
+mod describe_delegation_token;
 mod describe_groups;
 mod describe_log_dirs;
 mod describe_producers;
@@ -47,6 +49,7 @@ mod describe_user_scram_credentials;
 mod elect_leaders;
 mod end_txn;
 mod envelope;
+mod expire_delegation_token;
 pub mod faults;
 mod fetch;
 mod fetch_metadata;
@@ -69,6 +72,7 @@ mod offset_fetch;
 mod offset_for_leader_epoch;
 mod produce;
 mod raft;
+mod renew_delegation_token;
 mod sasl_authenticate;
 mod sasl_handshake;
 mod sync_group;
@@ -203,6 +207,10 @@ pub const ROWS: &[Row] = &[
     describe_log_dirs::ROW,
     sasl_authenticate::ROW,
     create_partitions::ROW,
+    create_delegation_token::ROW,
+    renew_delegation_token::ROW,
+    expire_delegation_token::ROW,
+    describe_delegation_token::ROW,
     delete_groups::ROW,
     elect_leaders::ROW,
     incremental_alter_configs::ROW,

@@ -7,7 +7,8 @@
 //! | `Exchange` | the mechanism's messages, in SaslAuthenticate or, behind SaslHandshake v0, bare | everything, once it is known who it is |
 //!
 //! Anything else ends the connection. A failed login is answered after `connection.failed.authentication.delay.ms`, and ends
-//! it too. Who has logged in may do so again on the same connection, by the same mechanism and as the same user (KIP-368).
+//! it too. Who has logged in may do so again on the same connection, by the same mechanism and as the same user (KIP-368);
+//! who has shown a token must, before that expires.
 //!
 //! Until it has logged in, a client costs at most [`MAX_LOGIN_BYTES`] of memory for what it sends, one answer, and [`LOGIN_TIME`].
 
@@ -18,13 +19,15 @@ use headwater_base::config::node::{ListenerLogins, SaslMechanism};
 use headwater_base::{ErrorCode, Principal};
 use headwater_metadata::Image;
 use headwater_metadata::scram::ScramCredential;
+use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use headwater_protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
 use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use headwater_protocol::messages::sasl_handshake_response::SaslHandshakeResponse;
 use headwater_protocol::{ApiKey, Message, Reader};
 use headwater_runtime::Tick;
-use headwater_security::{Credentials, Exchange, Refusal, Step};
+use headwater_security::bearer::InvalidToken;
+use headwater_security::{Authenticated, Credentials, Exchange, Refusal, Step};
 
 use super::input::SCRATCH_BYTES;
 use crate::api::{Answerer, Close};
@@ -57,7 +60,7 @@ pub enum Progress {
     /// The login goes on.
     Answer(Response),
     /// The client is who it says.
-    Complete(Response, Session, Principal),
+    Complete(Response, Session, Authenticated),
     /// It is not; the connection ends behind the answer.
     Failed(Response, String),
 }
@@ -65,6 +68,7 @@ pub enum Progress {
 /// A request of a login, and what its answer needs.
 pub struct LoginRequest<'a> {
     pub server: &'a SharedServer,
+    pub listener: &'a str,
     pub now: Tick,
     pub answerer: Answerer,
 }
@@ -94,6 +98,12 @@ impl Login {
         matches!(self.state, State::Exchange { is_bare: true, .. })
     }
 
+    /// Why it fails, where that is known before its last message.
+    #[must_use]
+    pub fn refusal(&self) -> Option<&Refusal> {
+        if let State::Exchange { exchange, .. } = &self.state { exchange.refusal() } else { None }
+    }
+
     /// Takes a request.
     ///
     /// # Errors
@@ -116,6 +126,12 @@ impl Login {
             (State::Exchange { .. }, ApiKey::SaslAuthenticate) => {
                 let message: SaslAuthenticateRequest = decode(request, body)?;
                 Ok(self.message(request, &message.auth_bytes))
+            }
+            (State::Exchange { .. }, ApiKey::ApiVersions) if (min..=max).contains(&version) => {
+                let error_code = ErrorCode::IllegalSaslState.code();
+                let answer =
+                    request.answerer.answer(&ApiVersionsResponse { error_code, ..Default::default() });
+                Ok(failed(request, answer, "ApiVersions during authentication".to_owned()))
             }
             _ => Err(Close(format!("{} before authentication", key.row().name))),
         }
@@ -155,7 +171,8 @@ impl Login {
         let mut random = [0; 16];
         request.server.runtime.random_bytes(&mut random);
         let image = request.server.image();
-        let users = Users { logins: &self.logins, image: &image, decoy_key: request.server.decoy_key };
+        let users =
+            Users { logins: &self.logins, image: &image, server: request.server, listener: request.listener };
         let step = exchange.step(message, &users, random).and_then(|step| self.same_principal(step));
         let answer = |auth_bytes: Vec<u8>, session_lifetime_ms: i64| {
             if is_bare {
@@ -172,23 +189,28 @@ impl Login {
         };
         match step {
             Ok(Step::Continue(bytes)) => Progress::Answer(answer(bytes, 0)),
-            Ok(Step::Complete { answer: bytes, user }) => {
-                let lifetime_ms = self.logins.max_reauth_ms.get(&mechanism).copied();
+            Ok(Step::Complete { answer: bytes, client }) => {
+                let now_ms = request.server.runtime.wall_clock_ms();
+                let left_ms =
+                    client.expires_ms.map(|ms| u64::try_from(ms.saturating_sub(now_ms)).unwrap_or(0));
+                let lifetime_ms =
+                    self.logins.max_reauth_ms.get(&mechanism).copied().into_iter().chain(left_ms).min();
                 let expires = lifetime_ms.map_or(Tick::NEVER, |ms| request.now + Duration::from_millis(ms));
                 let is_renewable = !is_bare && request.answerer.version >= 1;
-                let session = Session { mechanism, is_renewable, since: request.now, expires };
+                let repeated = self.renewed.as_ref().map(|_| request.now);
+                let session = Session { mechanism, is_renewable, repeated, expires };
                 let told = i64::try_from(lifetime_ms.unwrap_or(0)).unwrap_or(i64::MAX);
-                Progress::Complete(answer(bytes, told), session, Principal::user(user))
+                Progress::Complete(answer(bytes, told), session, client)
             }
-            Err(Refusal { told, detail }) => {
-                let why = detail.map_or_else(|| told.clone(), |detail| format!("{told} ({detail})"));
+            Err(refusal) => {
+                let why = refusal.to_string();
                 if is_bare {
                     return failed(request, Response::bytes(Vec::new()), why);
                 }
                 let error_code = ErrorCode::SaslAuthenticationFailed.code();
                 let refused = SaslAuthenticateResponse {
                     error_code,
-                    error_message: Some(told),
+                    error_message: Some(refusal.told),
                     ..SaslAuthenticateResponse::default()
                 };
                 failed(request, request.answerer.answer(&refused), why)
@@ -198,7 +220,9 @@ impl Login {
 
     /// A login that is repeated is that of the same user.
     fn same_principal(&self, step: Step) -> Result<Step, Refusal> {
-        let (Step::Complete { user, .. }, Some((_, before))) = (&step, &self.renewed) else {
+        let (Step::Complete { client: Authenticated { user, .. }, .. }, Some((_, before))) =
+            (&step, &self.renewed)
+        else {
             return Ok(step);
         };
         if *user == before.name {
@@ -228,7 +252,8 @@ fn failed(request: &LoginRequest<'_>, answer: Response, why: String) -> Progress
 struct Users<'a> {
     logins: &'a ListenerLogins,
     image: &'a Image,
-    decoy_key: [u8; 16],
+    server: &'a SharedServer,
+    listener: &'a str,
 }
 
 impl Credentials for Users<'_> {
@@ -241,7 +266,25 @@ impl Credentials for Users<'_> {
         Some(ScramCredential::clone(found))
     }
 
+    fn delegation_token(
+        &self,
+        mechanism: SaslMechanism,
+        id: &str,
+    ) -> Option<(ScramCredential, Authenticated)> {
+        self.server.logins.delegation_tokens.as_ref()?.credential(
+            &self.server.runtime,
+            self.image,
+            mechanism,
+            id,
+        )
+    }
+
+    fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken> {
+        let validator = self.server.logins.validators.get(self.listener).ok_or("the listener takes none")?;
+        validator.check(token, self.server.runtime.wall_clock_ms())
+    }
+
     fn decoy_key(&self) -> [u8; 16] {
-        self.decoy_key
+        self.server.decoy_key
     }
 }

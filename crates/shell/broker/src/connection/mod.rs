@@ -34,6 +34,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
+use headwater_base::Principal;
 use headwater_link::Transport;
 use headwater_protocol::ApiKey;
 use headwater_protocol::header::peek_api_key;
@@ -159,7 +160,10 @@ impl Connection {
 
     /// Serves the peer until one side ends it, or until another core is to.
     pub async fn run(&mut self) -> Ended {
-        std::future::poll_fn(|cx| self.poll(cx)).await
+        let ended = std::future::poll_fn(|cx| self.poll(cx)).await;
+        // Whatever a client does when it is told that its token is not taken, that is why.
+        let refusal = self.login.as_ref().and_then(|(login, _)| login.refusal());
+        refusal.map_or(ended, |refusal| Ended::Refused(refusal.to_string()))
     }
 
     /// Takes note of the end: nobody waits for the answers that are missing.
@@ -412,7 +416,12 @@ impl Connection {
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {
             // The answer needs no header, and the metrics an API.
             let answerer = Answerer { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
-            let request = LoginRequest { server: &self.shared, now: self.clock, answerer };
+            let request = LoginRequest {
+                server: &self.shared,
+                listener: &self.peer.listener,
+                now: self.clock,
+                answerer,
+            };
             let progress = login.message(&request, frame);
             return self.log_in(answerer, frame.len(), progress);
         }
@@ -421,7 +430,12 @@ impl Connection {
         let request = header.answerer;
         self.renew_login(request.key)?;
         if let Some((login, _)) = &mut self.login {
-            let asked = LoginRequest { server: &self.shared, now: self.clock, answerer: request };
+            let asked = LoginRequest {
+                server: &self.shared,
+                listener: &self.peer.listener,
+                now: self.clock,
+                answerer: request,
+            };
             match login.request(&asked, body).map_err(refused)? {
                 Progress::ApiVersions => {}
                 progress => return self.log_in(request, bytes, progress),
@@ -492,9 +506,11 @@ impl Connection {
         let response = match progress {
             Progress::ApiVersions => return Ok(()),
             Progress::Answer(response) => response,
-            Progress::Complete(response, session, principal) => {
+            Progress::Complete(response, session, client) => {
+                let (principal, by_delegation_token) =
+                    (Principal::user(client.user), client.by_delegation_token);
                 let peer = Peer::clone(&self.peer);
-                self.peer = Rc::new(Peer { session: Some(session), principal, ..peer });
+                self.peer = Rc::new(Peer { session: Some(session), principal, by_delegation_token, ..peer });
                 self.login = None;
                 self.has_request = true;
                 response

@@ -26,6 +26,10 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
     let runtime = &broker.runtime;
     let shared = || Arc::clone(broker);
     let limits = runtime.spawn_local("limits of addresses", overrides::follow(shared()));
+    let tokens = broker.image().tokens.iter().count();
+    if tokens > 0 && broker.logins.delegation_tokens.is_none() {
+        tracing::warn!(tokens, "delegation tokens are stored but not used");
+    }
     if !config.roles.broker {
         return vec![limits];
     }

@@ -17,7 +17,7 @@ pub enum NodeError {
     Data(DataError),
     /// An address cannot be listened on.
     Listen(String, io::Error),
-    /// A listener's certificate or key cannot be used.
+    /// A listener's certificate, its key or the keys of its tokens cannot be used.
     Certificate(String),
     /// The metadata cannot be loaded.
     Quorum(QuorumError),

@@ -83,10 +83,6 @@ pub(super) fn tell_what_is_idle(image: &Image, has_authorizer: bool) {
             "ACLs are stored but not enforced: no authorizer is configured"
         );
     }
-    let tokens = image.tokens.iter().count();
-    if tokens > 0 {
-        tracing::warn!(tokens, "delegation tokens are stored but not used");
-    }
 }
 
 fn load_snapshot(

@@ -26,6 +26,8 @@ pub struct Peer {
     pub session: Option<Session>,
     /// Who it is.
     pub principal: Principal,
+    /// It has shown that by a delegation token.
+    pub by_delegation_token: bool,
     /// A broker passes on what it asks, and has looked at that as brokers do.
     pub is_forwarded: bool,
     /// What decides what it may do.
@@ -51,6 +53,7 @@ impl Peer {
             scope,
             session,
             principal,
+            by_delegation_token: false,
             is_forwarded,
             authorizer,
             limits,
@@ -62,6 +65,14 @@ impl Peer {
     #[must_use]
     pub fn is_at_controller(&self) -> bool {
         self.scope == Scope::Controller && !self.is_forwarded
+    }
+
+    /// Whether it may ask about delegation tokens: it has said who it is, and not by one (`KafkaApis.allowTokenRequests`).
+    #[must_use]
+    pub fn may_ask_for_tokens(&self) -> bool {
+        let is_known =
+            self.is_forwarded || self.session.is_some() || self.principal != Principal::anonymous();
+        is_known && !self.by_delegation_token
     }
 
     fn client(&self) -> Client<'_> {

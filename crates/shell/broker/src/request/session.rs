@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_base::config::node::SaslMechanism;
 use headwater_runtime::Tick;
 
-/// How soon a login may be repeated (`KafkaChannel.MIN_REAUTH_INTERVAL_ONE_SECOND_NANOS`).
+/// How soon a login may be repeated once more (`KafkaChannel.MIN_REAUTH_INTERVAL_ONE_SECOND_NANOS`).
 const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
 /// See the module.
@@ -14,7 +14,8 @@ pub struct Session {
     pub(crate) mechanism: SaslMechanism,
     /// Whether the client knows that logins may end.
     pub(crate) is_renewable: bool,
-    pub(crate) since: Tick,
+    /// When the login was repeated last.
+    pub(crate) repeated: Option<Tick>,
     /// When the login must have been repeated.
     pub(crate) expires: Tick,
 }
@@ -23,7 +24,7 @@ impl Session {
     /// Whether a new SaslHandshake begins another login. Otherwise it is a request out of place.
     #[must_use]
     pub fn is_renewable(&self, now: Tick) -> bool {
-        self.is_renewable && now >= self.since + REPEAT_PAUSE
+        self.is_renewable && self.repeated.is_none_or(|last| now >= last + REPEAT_PAUSE)
     }
 
     /// Whether only a new login may be asked for.

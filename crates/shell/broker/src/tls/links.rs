@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use headwater_base::config::node::{LinkEncryption, NodeLink, NodeLinks};
-use headwater_link::{Credentials, Encrypted, Encryption, Security};
+use headwater_link::{CredentialSource, Encrypted, Encryption, Security};
 use headwater_runtime::{Runtime, Stream};
 use headwater_tls::{Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols};
 
 use super::contents;
 
-/// The links of a broker.
+/// The links of a node.
 #[derive(Clone, Debug, Default)]
 pub struct Links {
     /// To the other brokers.
@@ -45,7 +45,7 @@ impl Links {
 #[derive(Clone, Debug, Default)]
 pub struct LinkSecurity {
     encryption: Option<Arc<ArcSwap<Encrypting>>>,
-    login: Option<Credentials>,
+    login: Option<Arc<dyn CredentialSource>>,
 }
 
 #[derive(Debug)]
@@ -70,11 +70,7 @@ impl Encryption for Current {
 impl LinkSecurity {
     fn new(runtime: &Runtime, wanted: &NodeLink) -> Result<Self, String> {
         let encryption = wanted.encryption.as_ref().map(|it| Encrypting::new(runtime, it)).transpose()?;
-        let login = wanted.login.as_ref().map(|login| Credentials {
-            mechanism: login.mechanism,
-            user: login.user.clone(),
-            password: login.password.clone(),
-        });
+        let login = wanted.login.clone().map(headwater_oauth::credential_source);
         Ok(Self { encryption: encryption.map(|it| Arc::new(ArcSwap::from_pointee(it))), login })
     }
 

@@ -59,6 +59,7 @@ impl Loaded {
         let mut unused: Vec<&str> = Vec::new();
         let rows: BTreeMap<&str, &Definition> = rows::of(role).map(|row| (row.name, row)).collect();
         let protocol = given.get("security.protocol").map_or("PLAINTEXT", |text| text.trim());
+        let mechanism = given.get("sasl.mechanism").map_or("", |text| text.trim());
         for row in rows.values() {
             let value = match given.get(row.name) {
                 Some(text) => row.parse(text)?,
@@ -73,12 +74,12 @@ impl Loaded {
             };
             if given.contains_key(row.name) && value != row.default_value() {
                 match row.support {
-                    _ if !has_effect(row.name, protocol) => unused.push(row.name),
+                    _ if !has_effect(row.name, protocol, mechanism) => unused.push(row.name),
                     Support::Used => {}
                     Support::Ignored => unused.push(row.name),
                     Support::Restricts => {
-                        let message =
-                            format!("{}={} is not supported by this client", row.name, given[row.name]);
+                        let text = if row.is_sensitive() { "[hidden]" } else { &given[row.name] };
+                        let message = format!("{}={text} is not supported by this client", row.name);
                         return Err(Error::new(ErrorKind::Config, message));
                     }
                 }
@@ -87,7 +88,7 @@ impl Loaded {
         }
         for key in given.keys().filter(|key| !rows.contains_key(key.as_str())) {
             // What configures transport security must not be dropped in silence.
-            if (key.starts_with("ssl.") || key.starts_with("sasl.")) && has_effect(key, protocol) {
+            if (key.starts_with("ssl.") || key.starts_with("sasl.")) && has_effect(key, protocol, mechanism) {
                 return Err(Error::new(ErrorKind::Config, format!("{key} is not supported by this client")));
             }
             unused.push(key);

@@ -15,7 +15,7 @@ pub(super) fn of(role: Role) -> impl Iterator<Item = &'static Definition> {
         Role::Producer => PRODUCER,
         Role::Consumer => CONSUMER,
     };
-    COMMON.iter().chain(security_rows::ROWS).chain(own)
+    COMMON.iter().chain(security_rows::all()).chain(own)
 }
 
 #[rustfmt::skip]

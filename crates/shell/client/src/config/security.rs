@@ -5,10 +5,11 @@
 
 use std::path::Path;
 
+use headwater_base::config::ConfigError;
+use headwater_base::config::login::Login;
 use headwater_base::config::node::SaslMechanism;
+use headwater_base::config::oauth::Settings;
 use headwater_base::config::stores::{key_store, trust_store};
-use headwater_base::config::{ConfigError, jaas};
-use headwater_login::Credentials;
 use headwater_runtime::read_file;
 use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protocols};
 
@@ -19,7 +20,7 @@ use crate::error::{Error, ErrorKind, Result};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Security {
     pub(crate) encryption: Option<ClientTerms>,
-    pub(crate) login: Option<Credentials>,
+    pub(crate) login: Option<Login>,
 }
 
 impl Security {
@@ -37,35 +38,15 @@ fn refused(message: impl Into<String>) -> Error {
     Error::new(ErrorKind::Config, message)
 }
 
-fn login(loaded: &Loaded) -> Result<Credentials> {
+fn login(loaded: &Loaded) -> Result<Login> {
     let name = loaded.text("sasl.mechanism").unwrap_or_default();
     let mechanism = SaslMechanism::of(name).ok_or_else(|| {
         refused(format!(
-            "sasl.mechanism={name} is not supported by this client, only PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512"
+            "sasl.mechanism={name} is not supported by this client, only PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER"
         ))
     })?;
-    let Some(text) = loaded.text("sasl.jaas.config") else {
-        return Err(refused(format!(
-            "sasl.jaas.config is not set: {} required username=\"NAME\" password=\"PASSWORD\"; says who logs in",
-            mechanism.login_module()
-        )));
-    };
-    let mut module = jaas::parse(text).map_err(|error| refused(format!("sasl.jaas.config: {error}")))?;
-    if module.class != mechanism.login_module() {
-        return Err(refused(format!(
-            "sasl.jaas.config: {} is not supported by this client for {name}, only {}",
-            module.class,
-            mechanism.login_module()
-        )));
-    }
-    if module.options.get("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true")) {
-        return Err(refused("sasl.jaas.config: tokenauth is not supported by this client"));
-    }
-    let mut option = |key: &str| {
-        let value = module.options.remove(key).filter(|value| !value.is_empty());
-        value.ok_or_else(|| refused(format!("sasl.jaas.config has no {key}")))
-    };
-    Ok(Credentials { mechanism, user: option("username")?, password: option("password")? })
+    let settings = Settings::new(mechanism, String::new(), |key| Ok(loaded.value(key).clone()))?;
+    Ok(Login::read(mechanism, &settings)?)
 }
 
 fn encryption(loaded: &Loaded) -> Result<ClientTerms> {

@@ -1,15 +1,16 @@
 //! The keys of encryption and logins (`SslConfigs`, `SaslConfigs`).
 
-use headwater_base::config::Definition;
-use headwater_base::config::definition::{NULL, class, is, list, password, text};
+use headwater_base::config::definition::{NULL, boolean, class, is, list, password, text};
+use headwater_base::config::{Definition, node, oauth};
 
 #[rustfmt::skip]
-pub(super) const ROWS: &[Definition] = &[
+const ROWS: &[Definition] = &[
     text("sasl.mechanism", is("GSSAPI")).used(),
     password("sasl.jaas.config", NULL).used(),
     class("sasl.client.callback.handler.class", NULL).restricts(),
-    class("sasl.login.callback.handler.class", NULL).restricts(),
+    class("sasl.login.callback.handler.class", NULL).used(),
     class("sasl.login.class", NULL).restricts(),
+    boolean("sasl.oauthbearer.header.urlencode", is("false")).used(),
     list("ssl.cipher.suites", is("")).used(),
     list("ssl.enabled.protocols", is("TLSv1.2,TLSv1.3")).used(),
     text("ssl.endpoint.identification.algorithm", is("https")).used(),
@@ -31,24 +32,21 @@ pub(super) const ROWS: &[Definition] = &[
     text("ssl.truststore.type", is("JKS")).used(),
 ];
 
-/// Keys of mechanisms that this client does not have. They say nothing to the others.
-const OTHER_MECHANISMS: [&str; 6] = [
-    "sasl.kerberos.",
-    "sasl.oauthbearer.",
-    "sasl.login.connect.",
-    "sasl.login.read.",
-    "sasl.login.refresh.",
-    "sasl.login.retry.",
-];
+/// All of them. Those of OAUTHBEARER are the same as a node's.
+pub(super) fn all() -> impl Iterator<Item = &'static Definition> {
+    ROWS.iter().chain(node::definitions().filter(|row| oauth::is_own_key(row.name)))
+}
 
-/// Whether a key has an effect with this `security.protocol`.
-pub(super) fn has_effect(key: &str, protocol: &str) -> bool {
+/// Whether a key has an effect with this `security.protocol` and `sasl.mechanism`.
+pub(super) fn has_effect(key: &str, protocol: &str, mechanism: &str) -> bool {
     let protocol = protocol.to_ascii_uppercase();
     if key.starts_with("ssl.") {
         return protocol.ends_with("SSL");
     }
     if key.starts_with("sasl.") {
-        return protocol.starts_with("SASL") && !OTHER_MECHANISMS.iter().any(|other| key.starts_with(other));
+        let is_of_another =
+            key.starts_with("sasl.kerberos.") || (oauth::is_own_key(key) && mechanism != "OAUTHBEARER");
+        return protocol.starts_with("SASL") && !is_of_another;
     }
     true
 }

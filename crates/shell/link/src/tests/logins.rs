@@ -2,10 +2,12 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::ErrorCode;
 use headwater_base::config::host_port::HostPort;
+use headwater_base::config::login::{PasswordLogin, Secret};
 use headwater_base::config::node::SaslMechanism;
 use headwater_login::Credentials;
 use headwater_protocol::messages::api_versions_response::{ApiVersion, ApiVersionsResponse};
@@ -98,8 +100,10 @@ where
 }
 
 fn link(runtime: &Runtime, address: HostPort, mechanism: SaslMechanism, password: &str) -> Link {
-    let login = Credentials { mechanism, user: "alice".to_owned(), password: password.to_owned() };
-    let security = Security { login: Some(login), ..Security::default() };
+    let (user, password) = ("alice".to_owned(), Secret(password.to_owned()));
+    let login =
+        Credentials::Password(PasswordLogin { mechanism, user, password, is_delegation_token: false });
+    let security = Security { login: Some(Arc::new(login)), ..Security::default() };
     Link::open(runtime, &Rc::new(LinkConfig { security, ..config() }), address, 0)
 }
 

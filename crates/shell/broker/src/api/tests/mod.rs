@@ -6,6 +6,7 @@
 #![allow(clippy::needless_update)]
 
 mod acls;
+mod delegation_tokens;
 pub(crate) mod node;
 pub(crate) mod requests;
 
@@ -80,6 +81,10 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         // The lists are empty; the nodes of a cluster are no secret to clients of its brokers.
         ApiKey::ApiVersions | ApiKey::ListGroups | ApiKey::ListTransactions => "",
         ApiKey::DescribeCluster if scope == Scope::Broker => "",
+        ApiKey::CreateDelegationToken
+        | ApiKey::RenewDelegationToken
+        | ApiKey::ExpireDelegationToken
+        | ApiKey::DescribeDelegationToken => "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED",
         // Who has logged in, or need not, is asked for no right.
         ApiKey::SaslHandshake | ApiKey::SaslAuthenticate => "ILLEGAL_SASL_STATE",
         _ => "CLUSTER_AUTHORIZATION_FAILED",
@@ -120,7 +125,11 @@ fn where_answers_of_the_controller_tell_the_time_to_wait() {
             for version in min..=max {
                 let response = ask(&client, row.key, version, named).await;
                 let answerer = Answerer { key: row.key, version, correlation_id: 7 };
-                assert_eq!(response.throttle_time_at, throttle_time_at(answerer), "{answerer:?}");
+                assert_eq!(
+                    response.throttle_time_at,
+                    throttle_time_at(answerer, response.len() as usize),
+                    "{answerer:?}"
+                );
             }
         }
     });
@@ -180,6 +189,11 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
         ApiKey::AddPartitionsToTxn => &["WRITE transactional id", "WRITE topic"],
         ApiKey::AddOffsetsToTxn => &["WRITE transactional id", "READ group"],
         ApiKey::TxnOffsetCommit => &["WRITE transactional id", "READ group", "READ topic"],
+        // This client has not said who it is; `delegation_tokens.rs` has some that have.
+        ApiKey::CreateDelegationToken
+        | ApiKey::RenewDelegationToken
+        | ApiKey::ExpireDelegationToken
+        | ApiKey::DescribeDelegationToken => &[],
         ApiKey::EndTxn => &["WRITE transactional id"],
         ApiKey::DescribeTransactions => &["DESCRIBE transactional id"],
         ApiKey::Produce => &["WRITE topic"],

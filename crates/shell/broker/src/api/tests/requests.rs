@@ -441,6 +441,26 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: Named) -
             let entries = vec![alter_quotas::EntryData { entity, ops }];
             client.answer(version, &message!(alter_quotas::AlterClientQuotasRequest { entries })).await
         }
+        _ => ask_about_tokens(client, key, version).await,
+    }
+}
+
+async fn ask_about_tokens(client: &Client, key: ApiKey, version: i16) -> Response {
+    use headwater_protocol::messages::create_delegation_token_request::CreateDelegationTokenRequest;
+    use headwater_protocol::messages::describe_delegation_token_request::DescribeDelegationTokenRequest;
+    use headwater_protocol::messages::expire_delegation_token_request::ExpireDelegationTokenRequest;
+    use headwater_protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequest;
+    match key {
+        ApiKey::CreateDelegationToken => {
+            client.answer(version, &CreateDelegationTokenRequest::default()).await
+        }
+        ApiKey::RenewDelegationToken => client.answer(version, &RenewDelegationTokenRequest::default()).await,
+        ApiKey::ExpireDelegationToken => {
+            client.answer(version, &ExpireDelegationTokenRequest::default()).await
+        }
+        ApiKey::DescribeDelegationToken => {
+            client.answer(version, &DescribeDelegationTokenRequest::default()).await
+        }
         _ => ask_controller(client, key, version).await,
     }
 }

@@ -16,6 +16,8 @@ use crate::connection::authentication::LOGIN_TIME;
 const USERS: &str =
     "org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=secret user_bob=b;";
 
+const UNSECURED: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
+
 /// A client on a listener with logins.
 struct Client {
     broker: Arc<Broker>,
@@ -25,10 +27,18 @@ struct Client {
 
 /// Runs a test with a client that has not logged in. A login holds for 20 seconds.
 fn with_client<F: Future<Output = ()> + 'static>(test: impl FnOnce(Client) -> F + 'static) {
+    with_client_of("PLAIN", test);
+}
+
+fn with_client_of<F: Future<Output = ()> + 'static>(
+    mechanism: &str,
+    test: impl FnOnce(Client) -> F + 'static,
+) {
     let config = config_with(&[
+        ("listener.name.login.oauthbearer.sasl.server.callback.handler.class", UNSECURED),
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,LOGIN://node:9094"),
         ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT"),
-        ("listener.name.login.sasl.enabled.mechanisms", "PLAIN"),
+        ("listener.name.login.sasl.enabled.mechanisms", mechanism),
         ("listener.name.login.plain.sasl.jaas.config", USERS),
         ("connections.max.reauth.ms", "20000"),
     ]);
@@ -57,6 +67,15 @@ impl Client {
         self.ask(2, &SaslAuthenticateRequest { auth_bytes: message.as_bytes().to_vec() }).await
     }
 
+    /// Logs in with a token that expires in so many milliseconds.
+    async fn show_token(&self, life_ms: i64) -> SaslAuthenticateResponse {
+        self.choose(1, "OAUTHBEARER").await;
+        let expires = (self.broker.runtime.wall_clock_ms() + life_ms) as f64 / 1_000.0;
+        let parts = [r#"{"alg":"none"}"#.to_owned(), format!(r#"{{"sub":"alice","exp":{expires}}}"#)];
+        let [header, claims] = parts.map(|part| headwater_security::base64::encode_url(part.as_bytes()));
+        self.log_in(&format!("n,,\x01auth=Bearer {header}.{claims}.\x01\x01")).await
+    }
+
     async fn metadata(&self) -> MetadataResponse {
         self.ask(1, &MetadataRequest::default()).await
     }
@@ -76,6 +95,16 @@ fn p10_before_a_login_only_versions_are_told() {
         client.ask(0, &ApiVersionsRequest::default()).await;
         client.stream.write_all(&frame(1, &MetadataRequest::default())).await.expect("sent");
         assert_eq!(client.refused().await, "Metadata before authentication");
+    });
+}
+
+#[test]
+fn behind_the_handshake_it_is_too_late_for_versions() {
+    with_client(|client| async move {
+        client.choose(1, "PLAIN").await;
+        let answer = client.ask(0, &ApiVersionsRequest::default()).await;
+        assert_eq!(answer.error_code, ErrorCode::IllegalSaslState.code());
+        assert_eq!(client.refused().await, "ApiVersions during authentication");
     });
 }
 
@@ -186,5 +215,30 @@ fn a_login_is_repeated_by_the_same_user_or_ends() {
         client.broker.runtime.sleep(Duration::from_secs(21)).await;
         client.stream.write_all(&frame(1, &MetadataRequest::default())).await.expect("sent");
         assert_eq!(client.refused().await, "the login has expired and was not repeated");
+    });
+}
+
+#[test]
+fn a_login_ends_with_its_token_and_may_be_repeated_at_once() {
+    with_client_of("OAUTHBEARER", |client| async move {
+        assert_eq!(client.show_token(60_000).await.session_lifetime_ms, 20_000);
+        assert!((4_900..=5_000).contains(&client.show_token(5_000).await.session_lifetime_ms));
+        assert_eq!(client.metadata().await.brokers.len(), 1);
+        client.broker.runtime.sleep(Duration::from_secs(5)).await;
+        client.stream.write_all(&frame(1, &MetadataRequest::default())).await.expect("sent");
+        assert_eq!(client.refused().await, "the login has expired and was not repeated");
+    });
+}
+
+#[test]
+fn who_overlooks_that_his_token_is_refused_is_not_served() {
+    with_client_of("OAUTHBEARER", |client| async move {
+        let answer = client.show_token(-3_000).await;
+        assert_eq!((answer.error_code, &answer.auth_bytes[..]), (0, &br#"{"status":"invalid_token"}"#[..]));
+        client.stream.write_all(&frame(1, &MetadataRequest::default())).await.expect("sent");
+        assert_eq!(
+            client.refused().await,
+            r#"{"status":"invalid_token"} (it expired 3 s ago; user "alice")"#
+        );
     });
 }

@@ -70,8 +70,9 @@ pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeEr
     let acceptors = Acceptors::new(runtime);
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
+    let mut tasks =
+        Tasks(shared.logins.start(runtime, &config, &shared.quorum).await.map_err(NodeError::Certificate)?);
     let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
-    let mut tasks = Tasks::default();
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
     let cold_reads = runtime

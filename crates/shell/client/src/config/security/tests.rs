@@ -38,8 +38,8 @@ fn a_protocol_has_encryption_and_logins_or_not() {
             "{protocol}"
         );
         assert!(!format!("{read:?}").contains("se,cret"), "secrets are not shown");
-        if let Some(login) = read.login {
-            assert_eq!((login.user.as_str(), login.password.as_str()), ("alice", "se,cret"));
+        if let Some(Login::Password(login)) = read.login {
+            assert_eq!((login.user.as_str(), login.password.0.as_str()), ("alice", "se,cret"));
         }
         if let Some(terms) = read.encryption {
             assert!(terms.identity.is_some() && terms.checks_names);
@@ -53,16 +53,24 @@ fn what_is_missing_or_not_supported_is_named() {
     let ssl = ("security.protocol", "SSL");
     let plain = ("sasl.mechanism", "PLAIN");
     let scram = ("sasl.mechanism", "SCRAM-SHA-256");
+    let bearer = ("sasl.mechanism", "OAUTHBEARER");
+    let handler = ("sasl.login.callback.handler.class", "org.example.Own");
     let no_password = PLAIN.replace("password", "passwort");
     let pem = ("ssl.truststore.type", "PEM");
     for (given, named) in [
         (&[sasl][..], "sasl.mechanism=GSSAPI is not supported"),
-        (&[sasl, ("sasl.mechanism", "OAUTHBEARER")], "sasl.mechanism=OAUTHBEARER is not supported"),
+        (&[sasl, bearer], "nothing says where tokens of OAUTHBEARER come from"),
+        (
+            &[sasl, bearer, ("sasl.oauthbearer.assertion.private.key.passphrase", "se,cret")],
+            "is not supported",
+        ),
+        (&[sasl, bearer, handler], "org.example.Own cannot be loaded"),
+        (&[sasl, plain, handler], "org.example.Own cannot be loaded"),
         (&[sasl, plain], "sasl.jaas.config is not set"),
         (&[sasl, plain, ("sasl.jaas.config", "x")], "sasl.jaas.config: Login module control flag"),
         (
             &[sasl, scram, ("sasl.jaas.config", PLAIN)],
-            "PlainLoginModule is not supported by this client for SCRAM",
+            "PlainLoginModule cannot be loaded in this build for SCRAM",
         ),
         (&[sasl, plain, ("sasl.jaas.config", &no_password)], "sasl.jaas.config has no password"),
         (&[ssl, ("ssl.truststore.location", "/x.jks")], "/x.jks: No such file"),

@@ -47,8 +47,7 @@ pub(super) fn read(
 }
 
 fn principal(text: &str) -> Result<Principal, ConfigError> {
-    let (kind, name) = text.split_once(':').ok_or_else(|| {
+    Principal::parse(text).ok_or_else(|| {
         ConfigError(format!("expected a string in format principalType:principalName but got {text}"))
-    })?;
-    Ok(Principal { kind: kind.to_owned().into(), name: name.to_owned().into() })
+    })
 }

@@ -110,7 +110,7 @@ impl NodeConfig {
             Ok(encryptions) => config.encryptions = encryptions,
             Err(error) => passed_over.push(error.to_string()),
         }
-        match links::read(&config.values, &texts, &config.listeners, config.roles) {
+        match links::read(&config.values, &texts, &config.listeners, config.roles, &config.quorum) {
             Ok(links) => config.links = links,
             Err(error) => passed_over.push(error.to_string()),
         }

@@ -253,7 +253,13 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Strin
     let (all, own) =
         if change.of_one { (change.other, change.entries) } else { (change.entries, change.other) };
     texts.extend(all.iter().chain(own).map(|(name, text)| (name.clone(), text.clone())));
+    if let Some(name) = change.entries.keys().find(|name| name.contains(".oauthbearer.")) {
+        return Err(format!(
+            "{name} cannot be set while the node runs: the keys of OAUTHBEARER are read from its file"
+        ));
+    }
     encryption::read(values, &texts, &change.file.listeners).map_err(|error| error.0)?;
-    links::read(values, &texts, &change.file.listeners, change.file.roles).map_err(|error| error.0)?;
+    links::read(values, &texts, &change.file.listeners, change.file.roles, &change.file.quorum)
+        .map_err(|error| error.0)?;
     logins::read(values, &texts, &change.file.listeners).map(drop).map_err(|error| error.0)
 }

@@ -239,15 +239,3 @@ impl Keys<'_> {
         })
     }
 }
-
-/// Controllers cannot encrypt what they say to each other.
-pub(super) fn check_nodes(listeners: &Listeners, has_other_controllers: bool) -> Result<(), ConfigError> {
-    let is_encrypted = |it: &&Listener| listeners.is_controller(&it.name) && it.protocol.is_encrypted();
-    match listeners.bound.iter().find(is_encrypted).filter(|_| has_other_controllers) {
-        None => Ok(()),
-        Some(Listener { name, .. }) => Err(ConfigError(format!(
-            "listener {name} encrypts what controllers say to each other, which they cannot in this build: only a controller \
-             that is alone can have SSL or SASL_SSL there"
-        ))),
-    }
-}

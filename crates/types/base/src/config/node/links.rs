@@ -1,44 +1,26 @@
-//! How a broker connects to other nodes: by the protocol and the keys of the listener at which they listen
+//! How a node connects to other nodes: by the protocol and the keys of the listener at which they listen
 //! (`ChannelBuilders.clientChannelBuilder`, `JaasContext.loadServerContext`).
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use super::encryption::{self, LinkEncryption};
 use super::listeners::{self, Listeners};
-use super::logins::SaslMechanism;
-use super::{Roles, Values};
-use crate::config::jaas;
+use super::logins::{self, SaslMechanism};
+use super::{Quorum, Roles, Values};
+use crate::config::login::Login;
 use crate::config::value::ConfigError;
 
 /// What is asked of connections to the listeners of one name on other nodes.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeLink {
     /// How they are encrypted, if they are.
     pub encryption: Option<LinkEncryption>,
     /// As whom this node logs in, if it has to.
-    pub login: Option<LinkLogin>,
+    pub login: Option<Login>,
 }
 
-/// As whom a node logs in.
-#[derive(Clone, PartialEq, Eq)]
-pub struct LinkLogin {
-    /// By what.
-    pub mechanism: SaslMechanism,
-    /// The user.
-    pub user: String,
-    /// The user's password.
-    pub password: String,
-}
-
-impl fmt::Debug for LinkLogin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} by {} [hidden]", self.user, self.mechanism.name())
-    }
-}
-
-/// Where a broker connects to.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Where a node connects to.
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeLinks {
     /// The other brokers.
     pub brokers: NodeLink,
@@ -46,12 +28,13 @@ pub struct NodeLinks {
     pub controllers: NodeLink,
 }
 
-/// Reads them. A node that is its own controller may be alone, and then it need not be able to log in anywhere.
+/// Reads them. A controller that knows of no other one may be alone, and then it need not be able to log in anywhere.
 pub(super) fn read(
     values: &Values,
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
     roles: Roles,
+    quorum: &Quorum,
 ) -> Result<NodeLinks, ConfigError> {
     let of = |name: &str, mechanism_key: &str| {
         let protocol = listeners::protocol(values, listeners, name)?;
@@ -63,12 +46,13 @@ pub(super) fn read(
         Ok(NodeLink { encryption: encryption.map_err(refused)?, login: login.map_err(refused)? })
     };
     let brokers = of(&listeners.inter_broker, "sasl.mechanism.inter.broker.protocol");
-    if roles.controller {
-        return Ok(NodeLinks { brokers: brokers.unwrap_or_default(), controllers: NodeLink::default() });
-    }
     let controllers = listeners.controller_names.first().map(String::as_str).unwrap_or_default();
-    let controllers = of(controllers, "sasl.mechanism.controller.protocol")?;
-    Ok(NodeLinks { brokers: brokers?, controllers })
+    let controllers = of(controllers, "sasl.mechanism.controller.protocol");
+    let may_be_alone = roles.controller && quorum.voters.len().max(quorum.bootstrap_servers.len()) <= 1;
+    Ok(NodeLinks {
+        controllers: if may_be_alone { controllers.unwrap_or_default() } else { controllers? },
+        brokers: if may_be_alone || !roles.broker { brokers.unwrap_or_default() } else { brokers? },
+    })
 }
 
 fn login(
@@ -76,34 +60,14 @@ fn login(
     texts: &BTreeMap<String, String>,
     name: &str,
     mechanism_key: &str,
-) -> Result<LinkLogin, ConfigError> {
+) -> Result<Login, ConfigError> {
     let by = values.text(mechanism_key);
     let mechanism = SaslMechanism::of(&by).ok_or_else(|| {
         ConfigError(format!(
-            "{mechanism_key} is {by}, by which this build cannot log in: set it to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512"
+            "{mechanism_key} is {by}, by which this build cannot log in: set it to PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
         ))
     })?;
-    let key = format!("listener.name.{}.{}.sasl.jaas.config", name.to_lowercase(), by.to_lowercase());
-    let class = mechanism.login_module();
-    let Some(text) = texts.get(&key) else {
-        return Err(ConfigError(format!(
-            "{key} is not set: {class} required username=\"NAME\" password=\"PASSWORD\"; says as whom this node logs in"
-        )));
-    };
-    let mut module = jaas::parse(text).map_err(|error| ConfigError(format!("{key}: {error}")))?;
-    if module.class != class {
-        return Err(ConfigError(format!(
-            "{key}: {} cannot be loaded in this build, only {class}",
-            module.class
-        )));
-    }
-    let mut option = |option: &str| {
-        let value = module.options.remove(option).filter(|value| !value.is_empty());
-        value.ok_or_else(|| {
-            ConfigError(format!("{key} has no {option}: it says as whom this node logs in at others"))
-        })
-    };
-    Ok(LinkLogin { mechanism, user: option("username")?, password: option("password")? })
+    Login::read(mechanism, &logins::settings(values, texts, name, mechanism)?)
 }
 
 #[cfg(test)]
@@ -139,7 +103,10 @@ mod tests {
         let (node, warnings) = broker(&more).expect("valid");
         assert_eq!(warnings, Vec::<String>::new());
         let NodeLinks { brokers, controllers } = &node.links;
-        let login = |link: &NodeLink| link.login.clone().expect("it logs in");
+        let login = |link: &NodeLink| match link.login.clone() {
+            Some(Login::Password(login)) => login,
+            other => panic!("{other:?}"),
+        };
         assert_eq!(
             (login(brokers).user, login(brokers).mechanism),
             ("broker".into(), SaslMechanism::ScramSha512)

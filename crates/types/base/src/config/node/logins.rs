@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use super::listeners::{Listener, Listeners};
 use super::{Roles, Values, definition};
+use crate::config::java;
+use crate::config::oauth::{self, LOGIN_HANDLER, SERVER_HANDLER, Settings, Validation};
 use crate::config::value::{ConfigError, Value};
-use crate::config::{jaas, java};
 
 /// A way to log in that is implemented.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,10 +20,12 @@ pub enum SaslMechanism {
     ScramSha256,
     /// A proof of the password, with SHA-512.
     ScramSha512,
+    /// A token of an identity provider.
+    OAuthBearer,
 }
 
 impl SaslMechanism {
-    const ALL: [Self; 3] = [Self::Plain, Self::ScramSha256, Self::ScramSha512];
+    const ALL: [Self; 4] = [Self::Plain, Self::ScramSha256, Self::ScramSha512, Self::OAuthBearer];
 
     /// The registered name.
     #[must_use]
@@ -31,6 +34,7 @@ impl SaslMechanism {
             Self::Plain => "PLAIN",
             Self::ScramSha256 => "SCRAM-SHA-256",
             Self::ScramSha512 => "SCRAM-SHA-512",
+            Self::OAuthBearer => "OAUTHBEARER",
         }
     }
 
@@ -44,7 +48,7 @@ impl SaslMechanism {
     #[must_use]
     pub fn scram_type(self) -> Option<i8> {
         match self {
-            Self::Plain => None,
+            Self::Plain | Self::OAuthBearer => None,
             Self::ScramSha256 => Some(1),
             Self::ScramSha512 => Some(2),
         }
@@ -61,6 +65,7 @@ impl SaslMechanism {
     pub fn login_module(self) -> &'static str {
         match self {
             Self::Plain => "org.apache.kafka.common.security.plain.PlainLoginModule",
+            Self::OAuthBearer => "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
             _ => "org.apache.kafka.common.security.scram.ScramLoginModule",
         }
     }
@@ -75,6 +80,8 @@ pub struct ListenerLogins {
     pub max_receive_bytes: i32,
     /// `connections.max.reauth.ms` of each mechanism that has one.
     pub max_reauth_ms: BTreeMap<SaslMechanism, u64>,
+    /// Which tokens are taken, where OAUTHBEARER is enabled.
+    pub bearer: Option<Validation>,
     /// Passwords of PLAIN's users.
     passwords: BTreeMap<String, String>,
 }
@@ -97,7 +104,8 @@ impl ListenerLogins {
 pub(super) type Logins = BTreeMap<String, Arc<ListenerLogins>>;
 
 /// Keys that may stand behind a listener's name.
-const OF_LISTENER: [&str; 2] = ["sasl.enabled.mechanisms", "sasl.server.max.receive.size"];
+const OF_LISTENER: [&str; 3] =
+    ["connections.max.reauth.ms", "sasl.enabled.mechanisms", "sasl.server.max.receive.size"];
 /// Keys that may stand behind a listener's name and a mechanism's.
 const OF_MECHANISM: [&str; 2] = ["sasl.jaas.config", "connections.max.reauth.ms"];
 
@@ -107,7 +115,33 @@ pub(super) fn obeys(key: &str) -> bool {
         let mechanism = key.strip_suffix(*base).and_then(|rest| rest.strip_suffix('.'));
         mechanism.is_some_and(|name| SaslMechanism::of(&name.to_uppercase()).is_some())
     };
-    OF_LISTENER.contains(&key) || OF_MECHANISM.iter().any(of_mechanism)
+    let of_bearers = oauth::is_own_key(key.strip_prefix("oauthbearer.").unwrap_or(key));
+    OF_LISTENER.contains(&key) || OF_MECHANISM.iter().any(of_mechanism) || of_bearers
+}
+
+/// Whether it names a class of OAUTHBEARER. No other mechanism can have one.
+pub(super) fn names_handler(key: &str) -> bool {
+    matches!(key.strip_prefix("oauthbearer."), Some(LOGIN_HANDLER | SERVER_HANDLER))
+}
+
+/// What is set for a mechanism of a listener: behind both names, behind that of the listener, or for all.
+pub(super) fn settings<'a>(
+    values: &'a Values,
+    texts: &'a BTreeMap<String, String>,
+    listener: &str,
+    mechanism: SaslMechanism,
+) -> Result<Settings<'a>, ConfigError> {
+    let of_listener = format!("listener.name.{}.", listener.to_lowercase());
+    let of_mechanism = format!("{of_listener}{}.", mechanism.name().to_lowercase());
+    Settings::new(mechanism, of_mechanism.clone(), move |key| {
+        let own = texts.get(&format!("{of_mechanism}{key}"));
+        match (own.or_else(|| texts.get(&format!("{of_listener}{key}"))), definition(key)) {
+            // A login module is that of one mechanism.
+            _ if key == "sasl.jaas.config" && own.is_none() => Ok(Value::Null),
+            (Some(text), Some(row)) => row.parse(text),
+            _ => Ok(values.value(key)),
+        }
+    })
 }
 
 /// The logins of every listener that asks for them.
@@ -147,68 +181,52 @@ fn of_listener(
             _ => 0,
         },
         max_reauth_ms: BTreeMap::new(),
+        bearer: None,
         passwords: BTreeMap::new(),
     };
     for name in names {
         let mechanism = SaslMechanism::of(name).ok_or_else(|| {
             ConfigError(format!(
                 "listener {} allows logins by {name}, which is not implemented in this build: set \
-                 {prefix}sasl.enabled.mechanisms to some of PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512",
+                 {prefix}sasl.enabled.mechanisms to some of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER",
                 listener.name
             ))
         })?;
-        logins.mechanisms.push(mechanism);
-        let prefix = format!("{prefix}{}.", name.to_lowercase());
-        if mechanism == SaslMechanism::Plain || texts.contains_key(&format!("{prefix}sasl.jaas.config")) {
-            read_module(&mut logins, mechanism, texts, &prefix)?;
-        }
-        let reauth = match texts.get(&format!("{prefix}connections.max.reauth.ms")) {
-            Some(text) => definition("connections.max.reauth.ms").map(|row| row.parse(text)).transpose()?,
-            None => Some(value("connections.max.reauth.ms")?),
-        };
-        if let Some(Value::Integer(ms @ 1..)) = reauth {
-            logins.max_reauth_ms.insert(mechanism, ms.unsigned_abs());
-        }
+        enable(&mut logins, mechanism, &settings(values, texts, &listener.name, mechanism)?)?;
     }
     Ok(logins)
 }
 
-/// Reads the mechanism's login module. That of PLAIN has the users; SCRAM's are in the metadata.
-fn read_module(
+/// Adds a mechanism. The login module of PLAIN has the users; SCRAM's are in the metadata.
+fn enable(
     logins: &mut ListenerLogins,
     mechanism: SaslMechanism,
-    texts: &BTreeMap<String, String>,
-    prefix: &str,
+    settings: &Settings<'_>,
 ) -> Result<(), ConfigError> {
-    let key = format!("{prefix}sasl.jaas.config");
-    let class = mechanism.login_module();
-    let Some(text) = texts.get(&key) else {
-        return Err(ConfigError(format!(
-            "{key} is not set, so nobody could log in by PLAIN: set it to {class} required user_NAME=\"PASSWORD\";"
-        )));
-    };
-    let module = jaas::parse(text).map_err(|error| ConfigError(format!("{key}: {error}")))?;
-    if module.class != class {
-        return Err(ConfigError(format!(
-            "{key}: {} cannot be loaded in this build, only {class}",
-            module.class
-        )));
+    match mechanism {
+        SaslMechanism::Plain if settings.module.is_none() => {
+            let (key, class) = (settings.name("sasl.jaas.config"), mechanism.login_module());
+            return Err(ConfigError(format!(
+                "{key} is not set, so nobody could log in by PLAIN: set it to {class} required user_NAME=\"PASSWORD\";"
+            )));
+        }
+        SaslMechanism::Plain => logins.passwords = settings.options("user_").collect(),
+        SaslMechanism::OAuthBearer => logins.bearer = Some(Validation::read(settings)?),
+        SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512 => {}
     }
-    if mechanism == SaslMechanism::Plain {
-        let user =
-            |(name, password): (String, String)| Some((name.strip_prefix("user_")?.to_owned(), password));
-        logins.passwords = module.options.into_iter().filter_map(user).collect();
+    logins.mechanisms.push(mechanism);
+    if let ms @ 1.. = settings.unsigned("connections.max.reauth.ms")? {
+        logins.max_reauth_ms.insert(mechanism, ms);
     }
     Ok(())
 }
 
-/// The rules about the logins of nodes among each other.
+/// The rules about the logins of brokers among each other.
 pub(super) fn check_nodes(
     values: &Values,
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
     roles: Roles,
-    has_other_controllers: bool,
 ) -> Result<(), ConfigError> {
     let has_logins =
         |name: &str| listeners.bound.iter().any(|it| it.name == name && it.protocol.has_logins());
@@ -226,12 +244,5 @@ pub(super) fn check_nodes(
             ));
         }
     }
-    let asks = |it: &&Listener| listeners.is_controller(&it.name) && it.protocol.has_logins();
-    match listeners.bound.iter().find(asks).filter(|_| has_other_controllers) {
-        None => Ok(()),
-        Some(Listener { name, .. }) => Err(ConfigError(format!(
-            "listener {name} asks other controllers to log in, which they cannot in this build: only a controller that is alone \
-             can have logins there"
-        ))),
-    }
+    Ok(())
 }

@@ -29,7 +29,7 @@ pub use dynamic::{base_name, dynamic_entries, same_keys};
 pub use dynamic_rules::{BrokerChange, check_broker_change};
 pub use encryption::{ClientCertificates, LinkEncryption, ListenerEncryption};
 pub use groups::{BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic};
-pub use links::{LinkLogin, NodeLink, NodeLinks};
+pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
 pub use logins::{ListenerLogins, SaslMechanism};
 pub use replication::{ReplicaFetchValues, ReplicationQuotaValues};
@@ -196,10 +196,8 @@ impl NodeConfig {
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;
         let mut warnings = support::check(texts)?;
-        let has_other_controllers = roles.controller && quorum.voters.len() > 1;
-        encryption::check_nodes(&listeners, has_other_controllers)?;
-        logins::check_nodes(&values, texts, &listeners, roles, has_other_controllers)?;
-        let links = links::read(&values, texts, &listeners, roles)?;
+        logins::check_nodes(&values, texts, &listeners, roles)?;
+        let links = links::read(&values, texts, &listeners, roles, &quorum)?;
         let linked = links.controllers.encryption.as_ref().and(listeners.controller_names.first());
         warnings.extend(encryption::without_effect(texts, &listeners, linked.map(String::as_str)));
         let logins = logins::read(&values, texts, &listeners)?;
@@ -279,6 +277,18 @@ impl NodeConfig {
         self.encryptions.get(listener)
     }
 
+    /// What signs delegation tokens; `None` where there are none.
+    #[must_use]
+    pub fn delegation_token_secret_key(&self) -> Option<String> {
+        self.values.maybe_text("delegation.token.secret.key").filter(|key| !key.is_empty())
+    }
+
+    /// Time between two looks for delegation tokens that have expired.
+    #[must_use]
+    pub fn delegation_token_expiry_check_interval_ms(&self) -> u64 {
+        u64::try_from(self.values.long("delegation.token.expiry.check.interval.ms")).unwrap_or(1)
+    }
+
     /// How long the answer to a failed login is held back.
     #[must_use]
     pub fn connection_failed_authentication_delay_ms(&self) -> u64 {
@@ -344,6 +354,12 @@ impl NodeConfig {
     pub fn quota_windows(&self) -> (u32, u32) {
         let number = |key| u32::try_from(self.values.int(key)).unwrap_or(1);
         (number("quota.window.num"), number("quota.window.size.seconds"))
+    }
+
+    /// What readers of the metrics have to show, if anything.
+    #[must_use]
+    pub fn metrics_token(&self) -> Option<String> {
+        self.values.maybe_text("headwater.metrics.token").filter(|token| !token.is_empty())
     }
 
     /// Topics and partitions that have metrics of their own.

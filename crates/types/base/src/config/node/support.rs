@@ -78,7 +78,11 @@ pub(super) fn behind_prefix(name: &str) -> Option<(&'static Definition, Support)
     let row = definitions().find(|row| {
         rest.strip_suffix(row.name).is_some_and(|prefix| prefix.len() > 1 && prefix.ends_with('.'))
     })?;
-    let limits = row.support == Support::Restricts || row.name.starts_with("max.connection");
+    if rest.split_once('.').is_some_and(|(_, key)| logins::names_handler(key)) {
+        return Some((row, Support::Used));
+    }
+    let limits = row.support == Support::Restricts
+        || ["max.connection", "sasl.oauthbearer."].iter().any(|prefix| row.name.starts_with(prefix));
     if of_listener(name).is_some()
         || rest.split_once('.').is_some_and(|(_, key)| logins::obeys(key) || encryption::obeys(key))
     {

@@ -80,7 +80,6 @@ fn what_restricts_and_is_not_there_is_an_error() {
         "listener.name.plaintext.plain.sasl.server.callback.handler.class=x",
         "listener.name.plaintext.max.connections.per.ip=5",
         "sasl.server.callback.handler.class=X",
-        "delegation.token.secret.key=s",
         "create.topic.policy.class.name=X",
     ] {
         let error = combined(text).expect_err(text);
@@ -195,14 +194,19 @@ fn encryption_that_is_not_there_is_an_error_that_names_the_cause() {
         let error = with_tls(more).expect_err(more);
         assert!(error.0.starts_with(&format!("listener TLS: {why}")), "{more}: {error}");
     }
-    // Controllers can do neither with each other.
-    for (protocol, why) in [("SSL", "encrypts"), ("SASL_PLAINTEXT", "asks other controllers to log in")] {
-        let error = combined(&format!(
-            "{PEM}\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:{protocol}\n\
+}
+
+#[test]
+fn controllers_connect_to_each_other_as_their_listener_asks() {
+    let with = |protocol: &str| {
+        combined(&format!(
+            "ssl.keystore.type=PEM\nssl.keystore.location=/node.pem\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:{protocol}\n\
              controller.quorum.voters=1@a:9093,2@b:9093"
-        ));
-        assert!(error.is_err_and(|error| error.0.starts_with(&format!("listener CONTROLLER {why}"))));
-    }
+        ))
+    };
+    assert!(with("SSL").expect("valid").0.links.controllers.encryption.is_some());
+    let error = with("SASL_PLAINTEXT").expect_err("it could not log in");
+    assert!(error.0.contains("sasl.mechanism.controller.protocol is GSSAPI"), "{error}");
 }
 
 /// A node with a listener of logins, which brokers use too.

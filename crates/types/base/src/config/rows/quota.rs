@@ -34,12 +34,12 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Bytes a second that throttled replicas fetch."),
     long("replica.alter.log.dirs.io.max.bytes.per.second", is("9223372036854775807")).at_least(0.0).dynamic_only().used()
         .doc("Bytes a second that are copied between this node's log directories."),
-    password("delegation.token.secret.key", NULL).restricts()
+    password("delegation.token.secret.key", NULL).used()
         .doc("Secret that signs delegation tokens; the same on every node."),
-    long("delegation.token.max.lifetime.ms", is("604800000")).at_least(1.0).restricts()
+    long("delegation.token.max.lifetime.ms", is("604800000")).at_least(1.0).used()
         .doc("Longest life of a token."),
-    long("delegation.token.expiry.time.ms", is("86400000")).at_least(1.0).restricts()
+    long("delegation.token.expiry.time.ms", is("86400000")).at_least(1.0).used()
         .doc("Life of a token until it must be renewed."),
-    long("delegation.token.expiry.check.interval.ms", is("3600000")).at_least(1.0).low().restricts()
+    long("delegation.token.expiry.check.interval.ms", is("3600000")).at_least(1.0).low().used()
         .doc("Time between two checks for expired tokens."),
 ];

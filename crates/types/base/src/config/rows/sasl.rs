@@ -19,26 +19,26 @@ pub(in crate::config) const ROWS: &[Definition] = &[
     class("sasl.client.callback.handler.class", NULL).restricts()
         .doc("Java class for the client side of a login."),
     class("sasl.server.callback.handler.class", NULL).restricts()
-        .doc("Java class for the server side of a login."),
+        .doc("Java class for the server side of a login; those of Kafka for OAUTHBEARER can be named for a listener."),
     class("sasl.login.callback.handler.class", NULL).restricts()
-        .doc("Java class that supplies credentials."),
+        .doc("Java class that supplies credentials; those of Kafka for OAUTHBEARER can be named for a listener."),
     class("sasl.login.class", NULL).restricts()
         .doc("Java class that logs in."),
-    int("sasl.login.connect.timeout.ms", NULL).low().restricts()
+    int("sasl.login.connect.timeout.ms", NULL).low().used()
         .doc("Wait for a connection to the identity provider."),
-    int("sasl.login.read.timeout.ms", NULL).low().restricts()
+    int("sasl.login.read.timeout.ms", NULL).low().used()
         .doc("Wait for an answer of the identity provider."),
-    long("sasl.login.retry.backoff.ms", is("100")).low().restricts()
+    long("sasl.login.retry.backoff.ms", is("100")).low().used()
         .doc("First pause before a login is tried again."),
-    long("sasl.login.retry.backoff.max.ms", is("10000")).low().restricts()
+    long("sasl.login.retry.backoff.max.ms", is("10000")).low().used()
         .doc("Longest pause before a login is tried again."),
-    double("sasl.login.refresh.window.factor", is("0.8")).per_broker().restricts()
+    double("sasl.login.refresh.window.factor", is("0.8")).per_broker().used()
         .doc("Part of a token's life after which it is renewed."),
-    double("sasl.login.refresh.window.jitter", is("0.05")).per_broker().restricts()
+    double("sasl.login.refresh.window.jitter", is("0.05")).per_broker().used()
         .doc("Random part of that."),
-    short("sasl.login.refresh.min.period.seconds", is("60")).per_broker().restricts()
+    short("sasl.login.refresh.min.period.seconds", is("60")).per_broker().used()
         .doc("Shortest time between two renewals."),
-    short("sasl.login.refresh.buffer.seconds", is("300")).per_broker().restricts()
+    short("sasl.login.refresh.buffer.seconds", is("300")).per_broker().used()
         .doc("Time before expiry that is kept free for a renewal."),
     int("sasl.server.max.receive.size", is("524288")).used()
         .doc("Largest login message; more than 64 KiB are never taken."),
@@ -54,36 +54,36 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Shortest time between two logins."),
     list("sasl.kerberos.principal.to.local.rules", is("DEFAULT")).maybe_empty_list_of(&[]).per_broker().restricts()
         .doc("Rules from Kerberos principals to names."),
-    text("sasl.oauthbearer.scope.claim.name", is("scope")).low().restricts()
+    text("sasl.oauthbearer.scope.claim.name", is("scope")).low().used()
         .doc("Claim that carries the scope."),
-    text("sasl.oauthbearer.sub.claim.name", is("sub")).low().restricts()
+    text("sasl.oauthbearer.sub.claim.name", is("sub")).low().used()
         .doc("Claim that carries the subject."),
-    text("sasl.oauthbearer.token.endpoint.url", NULL).restricts()
+    text("sasl.oauthbearer.token.endpoint.url", NULL).used()
         .doc("Where tokens are fetched."),
-    text("sasl.oauthbearer.jwks.endpoint.url", NULL).restricts()
+    text("sasl.oauthbearer.jwks.endpoint.url", NULL).used()
         .doc("Where keys that verify tokens are fetched."),
-    long("sasl.oauthbearer.jwks.endpoint.refresh.ms", is("3600000")).low().restricts()
+    long("sasl.oauthbearer.jwks.endpoint.refresh.ms", is("3600000")).low().used()
         .doc("Time between two fetches of keys."),
-    long("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", is("100")).low().restricts()
+    long("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", is("100")).low().used()
         .doc("First pause before keys are fetched again."),
-    long("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", is("10000")).low().restricts()
+    long("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", is("10000")).low().used()
         .doc("Longest pause before keys are fetched again."),
-    int("sasl.oauthbearer.clock.skew.seconds", is("30")).low().restricts()
+    int("sasl.oauthbearer.clock.skew.seconds", is("30")).low().used()
         .doc("Difference of clocks that is tolerated."),
-    list("sasl.oauthbearer.expected.audience", is("")).maybe_empty_list_of(&[]).high().restricts()
+    list("sasl.oauthbearer.expected.audience", is("")).maybe_empty_list_of(&[]).high().used()
         .doc("Audiences that a token may name."),
-    text("sasl.oauthbearer.expected.issuer", NULL).high().restricts()
+    text("sasl.oauthbearer.expected.issuer", NULL).high().used()
         .doc("Issuer that a token must name."),
-    text("sasl.oauthbearer.scope", NULL).restricts()
+    text("sasl.oauthbearer.scope", NULL).used()
         .doc("Scope that is asked for."),
-    text("sasl.oauthbearer.client.credentials.client.id", NULL).restricts()
+    text("sasl.oauthbearer.client.credentials.client.id", NULL).used()
         .doc("Client id at the identity provider."),
-    password("sasl.oauthbearer.client.credentials.client.secret", NULL).restricts()
+    password("sasl.oauthbearer.client.credentials.client.secret", NULL).used()
         .doc("Client secret at the identity provider."),
-    class("sasl.oauthbearer.jwt.retriever.class", is("org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever")).restricts()
-        .doc("Java class that fetches tokens."),
-    class("sasl.oauthbearer.jwt.validator.class", is("org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator")).restricts()
-        .doc("Java class that verifies tokens."),
+    class("sasl.oauthbearer.jwt.retriever.class", is("org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever")).used()
+        .doc("Java class that fetches tokens; one of Kafka's own."),
+    class("sasl.oauthbearer.jwt.validator.class", is("org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator")).used()
+        .doc("Java class that verifies tokens; one of Kafka's own."),
     text("sasl.oauthbearer.assertion.algorithm", is("RS256")).check(OneOfAnyCase(&["ES256", "RS256"])).restricts()
         .doc("Algorithm that signs assertions."),
     text("sasl.oauthbearer.assertion.claim.aud", NULL).restricts()
@@ -98,7 +98,7 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("How far an assertion is dated back."),
     text("sasl.oauthbearer.assertion.claim.sub", NULL).restricts()
         .doc("Subject of an assertion."),
-    text("sasl.oauthbearer.assertion.file", NULL).restricts()
+    text("sasl.oauthbearer.assertion.file", NULL).used()
         .doc("File with a ready assertion."),
     text("sasl.oauthbearer.assertion.private.key.file", NULL).restricts()
         .doc("File with the key that signs assertions."),

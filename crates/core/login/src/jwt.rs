@@ -1,0 +1,107 @@
+//! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. Nothing here says that one is to be believed.
+
+use std::collections::BTreeMap;
+
+use headwater_base::config::oauth::Claim;
+use serde_json::{Map, Value};
+
+use crate::base64;
+
+/// A token, taken apart.
+pub struct Jwt<'a> {
+    /// How it is signed.
+    pub header: Map<String, Value>,
+    /// The text that the signature covers.
+    pub signed: &'a str,
+    /// The signature.
+    pub signature: Vec<u8>,
+    claims: &'a str,
+}
+
+/// What a token says. An error is a sentence about a claim of another type than it must have.
+pub struct Claims(Map<String, Value>);
+
+impl<'a> Jwt<'a> {
+    /// `None` for what has not the form.
+    #[must_use]
+    pub fn parse(token: &'a str) -> Option<Self> {
+        let (signed, signature) = token.rsplit_once('.')?;
+        let (header, claims) = signed.split_once('.')?;
+        Some(Self { header: object(header)?, signed, signature: base64::decode_url(signature)?, claims })
+    }
+
+    /// The algorithm that it names.
+    #[must_use]
+    pub fn algorithm(&self) -> &str {
+        self.header.get("alg").and_then(Value::as_str).unwrap_or_default()
+    }
+
+    /// Reads the claims; who checks the signature does that before.
+    #[must_use]
+    pub fn claims(&self) -> Option<Claims> {
+        object(self.claims).map(Claims)
+    }
+}
+
+fn object(part: &str) -> Option<Map<String, Value>> {
+    serde_json::from_slice(&base64::decode_url(part)?).ok()
+}
+
+impl Claims {
+    fn get<'a, T>(&'a self, name: &str, read: impl Fn(&'a Value) -> Option<T>) -> Result<Option<T>, String> {
+        let claim = self.0.get(name).filter(|claim| !claim.is_null());
+        claim.map(|claim| read(claim).ok_or_else(|| format!("its claim {name} has a wrong type"))).transpose()
+    }
+
+    /// A text.
+    ///
+    /// # Errors
+    /// See the type.
+    pub fn text(&self, name: &str) -> Result<Option<&str>, String> {
+        self.get(name, Value::as_str)
+    }
+
+    /// A list of texts, or a single one.
+    ///
+    /// # Errors
+    /// See the type.
+    pub fn texts(&self, name: &str) -> Result<Option<Vec<&str>>, String> {
+        self.get(name, |claim| match claim {
+            Value::Array(items) => items.iter().map(Value::as_str).collect(),
+            one => one.as_str().map(|text| vec![text]),
+        })
+    }
+
+    /// A moment, in milliseconds since 1970.
+    ///
+    /// # Errors
+    /// See the type.
+    pub fn time_ms(&self, name: &str) -> Result<Option<i64>, String> {
+        self.get(name, |claim| claim.as_f64().map(|seconds| (seconds * 1_000.0).round() as i64))
+    }
+}
+
+/// Whether a text can be sent as a token, in this form or another (`b64token` of RFC 6750).
+#[must_use]
+pub fn is_bearer_token(text: &str) -> bool {
+    let text = text.trim_end_matches('=');
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~+/".contains(&byte))
+}
+
+/// A token that nobody has signed.
+#[must_use]
+pub fn unsecured(claims: &BTreeMap<String, Claim>, now_ms: i64, lifetime_s: i64) -> String {
+    let value = |claim: &Claim| match claim.clone() {
+        Claim::Text(text) => Value::from(text),
+        Claim::Number(number) => Value::from(number),
+        Claim::List(texts) => Value::from(texts),
+    };
+    let mut all: Map<_, _> = claims.iter().map(|(name, claim)| (name.clone(), value(claim))).collect();
+    let now_s = now_ms / 1_000;
+    all.extend([
+        ("iat".to_owned(), now_s.into()),
+        ("exp".to_owned(), now_s.saturating_add(lifetime_s).into()),
+    ]);
+    let claims = base64::encode_url(Value::Object(all).to_string().as_bytes());
+    format!("{}.{claims}.", base64::encode_url(br#"{"alg":"none"}"#))
+}

@@ -1,0 +1,104 @@
+//! What a token must claim (`BrokerJwtValidator` with the rules of jose4j, `OAuthBearerValidationUtils`).
+
+use std::collections::BTreeSet;
+
+use headwater_base::config::oauth::{SignedClaims, UnsecuredClaims};
+use headwater_login::jwt::{Claims, Jwt};
+
+use super::InvalidToken;
+use crate::{Authenticated, quoted};
+
+type Result<T> = std::result::Result<T, InvalidToken>;
+
+const UNREADABLE: &str = "its claims cannot be read";
+
+/// Whose a token is whose signature has been checked.
+///
+/// # Errors
+/// Why it is not taken.
+pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -> Result<Authenticated> {
+    let claims = token.claims().ok_or(UNREADABLE)?;
+    let user = subject(&claims, &rules.subject_claim)?.trim();
+    let expires_ms = expiry(&claims, user, wall_clock_ms, rules.clock_skew_ms)?;
+    let issued_ms = claims.time_ms("iat")?.ok_or("it has no claim iat")?;
+    let begins_ms = claims.time_ms("nbf")?.unwrap_or(0);
+    if begins_ms > wall_clock_ms.saturating_add(rules.clock_skew_ms) {
+        return Err("it is not valid yet".into());
+    }
+    if issued_ms < 0 || issued_ms.max(begins_ms) > expires_ms {
+        return Err("its times contradict each other".into());
+    }
+    let issuer = claims.text("iss")?;
+    if rules.issuer.is_some() && issuer != rules.issuer.as_deref() {
+        let issuer = quoted(issuer.unwrap_or_default());
+        return Err(format!("its issuer {issuer} is not sasl.oauthbearer.expected.issuer").into());
+    }
+    check_audience(claims.texts("aud")?, &rules.audiences)?;
+    // A scope of another type is none.
+    let scope = claims.texts(&rules.scope_claim).unwrap_or_default().unwrap_or_default();
+    let distinct: BTreeSet<&str> = scope.iter().map(|item| item.trim()).collect();
+    if distinct.contains("") || distinct.len() < scope.len() {
+        return Err("its scope has something empty, or something twice".into());
+    }
+    Ok(holder(user, expires_ms))
+}
+
+/// A token for somebody is not for a listener that does not say who it is.
+fn check_audience(named: Option<Vec<&str>>, expected: &[String]) -> Result<()> {
+    if named.is_none() && expected.is_empty() {
+        return Ok(());
+    }
+    let named = named.unwrap_or_default();
+    if expected.iter().any(|audience| named.contains(&audience.as_str())) {
+        return Ok(());
+    }
+    Err(format!("its audience {} is not in sasl.oauthbearer.expected.audience", quoted(&named.join(",")))
+        .into())
+}
+
+/// Whose a token says that it is.
+///
+/// # Errors
+/// Why it is not taken.
+pub fn check_unsecured(
+    token: &Jwt<'_>,
+    rules: &UnsecuredClaims,
+    wall_clock_ms: i64,
+) -> Result<Authenticated> {
+    if token.algorithm() != "none" || !token.signature.is_empty() {
+        return Err("it is signed, and this listener has no keys".into());
+    }
+    let claims = token.claims().ok_or(UNREADABLE)?;
+    let user = subject(&claims, &rules.subject_claim)?;
+    let expires_ms = expiry(&claims, user, wall_clock_ms, rules.clock_skew_ms)?;
+    let latest_ms = wall_clock_ms.saturating_add(rules.clock_skew_ms);
+    if claims.time_ms("iat")?.is_some_and(|issued_ms| issued_ms > latest_ms || issued_ms >= expires_ms) {
+        return Err("it is not valid yet".into());
+    }
+    let scope = claims.texts(&rules.scope_claim)?.unwrap_or_default();
+    match rules.required_scope.iter().find(|wanted| !scope.iter().any(|it| it.trim() == *wanted)) {
+        None => Ok(holder(user, expires_ms)),
+        Some(missing) => Err(InvalidToken {
+            why: format!("its scope lacks {missing}"),
+            required_scope: Some(rules.required_scope.join(", ")),
+        }),
+    }
+}
+
+fn subject<'a>(claims: &'a Claims, name: &str) -> Result<&'a str> {
+    let user = claims.text(name)?.filter(|user| !user.trim().is_empty());
+    Ok(user.ok_or_else(|| format!("it has no claim {name}"))?)
+}
+
+fn expiry(claims: &Claims, user: &str, wall_clock_ms: i64, clock_skew_ms: i64) -> Result<i64> {
+    let expires_ms = claims.time_ms("exp")?.ok_or("it has no claim exp")?;
+    let since_ms = wall_clock_ms.saturating_sub(expires_ms);
+    if since_ms >= clock_skew_ms {
+        return Err(format!("it expired {} s ago; user {}", since_ms / 1_000, quoted(user)).into());
+    }
+    Ok(expires_ms)
+}
+
+fn holder(user: &str, expires_ms: i64) -> Authenticated {
+    Authenticated { user: user.to_owned(), expires_ms: Some(expires_ms), by_delegation_token: false }
+}

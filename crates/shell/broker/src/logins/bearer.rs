@@ -1,0 +1,107 @@
+//! Checks the tokens of OAUTHBEARER at one listener, with keys that are kept up to date (`RefreshingHttpsJwks`).
+//!
+//! No login waits for a provider. A token of an unknown key is refused, and has the keys fetched soon.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use arc_swap::ArcSwap;
+use headwater_base::config::oauth::{Endpoint, Validation};
+use headwater_oauth::{Jwt, KeySet, Unverified};
+use headwater_runtime::Runtime;
+use headwater_runtime::sync::{Notify, select2};
+use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
+use headwater_security::{Authenticated, quoted};
+
+/// The least time between two fetches, whatever tokens strangers show. A file, and a provider that failed, is asked so often.
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// See the module.
+pub(crate) struct Validator {
+    listener: String,
+    validation: Validation,
+    keys: ArcSwap<KeySet>,
+    unknown_key: Notify,
+}
+
+impl Validator {
+    pub(super) fn new(listener: String, validation: Validation) -> Self {
+        Self { listener, validation, keys: ArcSwap::default(), unknown_key: Notify::new() }
+    }
+
+    /// Whose a token is.
+    pub(crate) fn check(&self, token: &str, wall_clock_ms: i64) -> Result<Authenticated, InvalidToken> {
+        let token = Jwt::parse(token).ok_or("it is no JWT")?;
+        let claims = match &self.validation {
+            Validation::Unsecured(claims) => return check_unsecured(&token, claims, wall_clock_ms),
+            Validation::Signed { claims, .. } => claims,
+        };
+        let Err(unverified) = self.keys.load().verify(&token) else {
+            return check_signed(&token, claims, wall_clock_ms);
+        };
+        let algorithm = quoted(token.algorithm());
+        let key = quoted(token.header.get("kid").and_then(|id| id.as_str()).unwrap_or_default());
+        Err(InvalidToken::from(match unverified {
+            Unverified::Algorithm => format!("its algorithm {algorithm} is not taken"),
+            Unverified::Extension => "its header has critical extensions".to_owned(),
+            Unverified::Signature => format!("it is not signed by the key {key}"),
+            Unverified::Key => {
+                self.unknown_key.notify_one();
+                format!("no key {key} for {algorithm} is known")
+            }
+        }))
+    }
+
+    /// Fetches the first keys, and tells what is not checked.
+    pub(super) async fn load(&self, runtime: &Runtime) -> Result<(), String> {
+        let listener = &self.listener;
+        let Validation::Signed { keys: endpoint, claims, .. } = &self.validation else {
+            tracing::warn!(listener, "unsigned tokens are taken: everybody can log in under any name");
+            return Ok(());
+        };
+        let refused = |why| format!("sasl.oauthbearer.jwks.endpoint.url: {why}");
+        let keys = KeySet::fetch(runtime, endpoint).await.map_err(|why| refused(why.to_string()))?;
+        if keys.count() == 0 {
+            return Err(refused(format!(
+                "{endpoint} has no key for signatures that can be used: of RSA with 2048 bits and more, on P-256 or P-384, or of \
+                 Ed25519"
+            )));
+        }
+        if claims.issuer.is_none() {
+            tracing::warn!(listener, "tokens of any issuer are taken: set sasl.oauthbearer.expected.issuer");
+        }
+        if claims.audiences.is_empty() {
+            tracing::warn!(
+                listener,
+                "only tokens without an audience are taken: set sasl.oauthbearer.expected.audience"
+            );
+        }
+        self.keys.store(Arc::new(keys));
+        Ok(())
+    }
+
+    /// Fetches them again and again. While that fails the previous ones stay.
+    pub(super) async fn follow(self: Arc<Self>, runtime: Runtime) {
+        let Validation::Signed { keys: endpoint, refresh_ms, .. } = &self.validation else { return };
+        let (listener, mut failure) = (&self.listener, None);
+        loop {
+            runtime.sleep(PAUSE).await;
+            if failure.is_none() && matches!(endpoint, Endpoint::Http(_)) {
+                let due = runtime.sleep(Duration::from_millis(*refresh_ms).saturating_sub(PAUSE));
+                select2(self.unknown_key.notified(), due).await;
+            }
+            let fetched = KeySet::fetch(&runtime, endpoint).await;
+            let told = std::mem::replace(&mut failure, fetched.as_ref().err().cloned());
+            match fetched {
+                Ok(keys) if keys != **self.keys.load() => {
+                    tracing::info!(listener, keys = keys.count(), "keys of tokens renewed");
+                    self.keys.store(Arc::new(keys));
+                }
+                Err(why) if failure != told => {
+                    tracing::warn!(listener, %why, "cannot fetch the keys of tokens; the previous ones stay");
+                }
+                Ok(_) | Err(_) => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! A document from a file or from a provider, which is asked again for a while (`HttpJwtRetriever`, `Retry`).
+
+use std::fmt;
+use std::path::Path;
+use std::time::Duration;
+
+use headwater_base::config::oauth::{Endpoint, HttpEndpoint};
+use headwater_runtime::Runtime;
+use serde_json::Value;
+
+use crate::http::{self, Form, MAX_BYTES};
+
+/// Why there is no token, or no keys.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure {
+    why: String,
+    /// Whether asking again would not help.
+    pub(crate) is_lasting: bool,
+}
+
+impl Failure {
+    pub(crate) fn lasting(source: &dyn fmt::Display, why: impl fmt::Display) -> Self {
+        Self { why: format!("{source}: {why}"), is_lasting: true }
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.why)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+/// The text of a file.
+pub(crate) fn read(runtime: &Runtime, path: &str) -> Result<String, Failure> {
+    let bytes = runtime.read_file(Path::new(path), MAX_BYTES as u64);
+    bytes.map(|bytes| text(&bytes)).map_err(|error| Failure::lasting(&path, error))
+}
+
+/// Without what editors put around it.
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).trim_start_matches('\u{FEFF}').trim().to_owned()
+}
+
+/// The JSON that is there, or that answers a form.
+pub(crate) async fn fetch(
+    runtime: &Runtime,
+    endpoint: &Endpoint,
+    form: Option<&Form>,
+) -> Result<Value, Failure> {
+    let text = match endpoint {
+        Endpoint::File(path) => read(runtime, path)?,
+        Endpoint::Http(provider) => ask(runtime, provider, form)
+            .await
+            .map_err(|failure| Failure { why: format!("{endpoint}: {failure}"), ..failure })?,
+    };
+    serde_json::from_str(&text).map_err(|error| Failure::lasting(endpoint, format!("no JSON: {error}")))
+}
+
+async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) -> Result<String, Failure> {
+    let end = runtime.now() + Duration::from_millis(provider.retry_ms);
+    let mut pause = Duration::from_millis(provider.backoff_ms.max(1));
+    loop {
+        let failure = match http::exchange(runtime, provider, form).await {
+            Ok((200 | 201, body)) => return Ok(text(&body)),
+            Ok((status, body)) => refused(status, &body),
+            Err(error) => Failure {
+                why: error.to_string(),
+                is_lasting: error.kind() == std::io::ErrorKind::InvalidData,
+            },
+        };
+        if failure.is_lasting || runtime.now() + pause > end {
+            return Err(failure);
+        }
+        runtime.sleep(pause).await;
+        pause = pause.saturating_mul(2);
+    }
+}
+
+/// Of the answer only the code of RFC 6749 is told: the rest may repeat what was sent.
+fn refused(status: u16, body: &[u8]) -> Failure {
+    let answer: Value = serde_json::from_slice(body).unwrap_or_default();
+    let code =
+        answer["error"].as_str().filter(|code| code.bytes().all(|it| it.is_ascii_lowercase() || it == b'_'));
+    let why = match code {
+        _ if (300..400).contains(&status) => format!("HTTP status {status}; redirections are not followed"),
+        Some(code) => format!("HTTP status {status}, {code:.64}"),
+        None => format!("HTTP status {status}"),
+    };
+    Failure { why, is_lasting: !matches!(status, 408 | 429 | 500..) }
+}

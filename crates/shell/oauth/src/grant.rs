@@ -1,0 +1,46 @@
+//! The form that asks for a token (`ClientSecretRequestFormatter`, `ClientAssertionRequestFormatter`, `JwtBearerRequestFormatter`).
+
+use headwater_base::config::oauth::Grant;
+use headwater_login::base64;
+use headwater_runtime::Runtime;
+
+use crate::endpoint::{Failure, read};
+use crate::http::Form;
+
+pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Result<Form, Failure> {
+    let (mut fields, mut authorization) = (Vec::new(), None);
+    let mut field = |name: &str, value: &str| fields.push(format!("{name}={}", url_encoded(value)));
+    match grant {
+        Grant::ClientSecret { id, secret, is_url_encoded } => {
+            let pair =
+                [id, &secret.0].map(|text| if *is_url_encoded { url_encoded(text) } else { text.clone() });
+            authorization = Some(format!("Basic {}", base64::encode(pair.join(":").as_bytes())));
+            field("grant_type", "client_credentials");
+        }
+        Grant::ClientAssertion { id, path } => {
+            field("grant_type", "client_credentials");
+            field("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
+            field("client_assertion", &read(runtime, path)?);
+            if let Some(id) = id {
+                field("client_id", id);
+            }
+        }
+        Grant::JwtBearer(path) => {
+            field("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer");
+            field("assertion", &read(runtime, path)?);
+        }
+    }
+    if let Some(scope) = scope {
+        field("scope", scope);
+    }
+    Ok(Form { authorization, body: fields.join("&") })
+}
+
+fn url_encoded(text: &str) -> String {
+    let encoded = |byte: u8| match byte {
+        b' ' => "+".to_owned(),
+        _ if byte.is_ascii_alphanumeric() || b"-_.*".contains(&byte) => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    text.bytes().map(encoded).collect()
+}

@@ -1,0 +1,188 @@
+//! One request of HTTP/1.1 on a connection of its own. `ureq-proto` knows the protocol; this moves its bytes.
+//!
+//! An error of the kind `InvalidData` would be the same the next time.
+
+use std::cell::RefCell;
+use std::future::poll_fn;
+use std::io::{self, ErrorKind, IoSlice};
+use std::path::Path;
+use std::time::Duration;
+
+use headwater_base::config::oauth::HttpEndpoint;
+use headwater_link::{Encryption as _, Transport};
+use headwater_runtime::{Runtime, Stream};
+use headwater_tls::{Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols, Unusable};
+use ureq_proto::BodyMode;
+use ureq_proto::client::state::RecvResponse;
+use ureq_proto::client::{Call, RecvResponseResult, SendRequestResult};
+use ureq_proto::http::{Request, Uri};
+
+/// The longest answer.
+pub(crate) const MAX_BYTES: usize = 1 << 20;
+/// The longest head of a request, and the most that is read at a time.
+const CHUNK_BYTES: usize = 16 << 10;
+
+/// What is posted.
+pub(crate) struct Form {
+    pub(crate) authorization: Option<String>,
+    pub(crate) body: String,
+}
+
+fn invalid(error: impl ToString) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, error.to_string())
+}
+
+/// Gets what is at an address, or posts a form there. Gives the status and the body.
+pub(crate) async fn exchange(
+    runtime: &Runtime,
+    provider: &HttpEndpoint,
+    form: Option<&Form>,
+) -> io::Result<(u16, Vec<u8>)> {
+    let uri: Uri = provider.url.parse().map_err(invalid)?;
+    let (request, call) = request(&uri, form)?;
+    let is_encrypted = uri.scheme_str() == Some("https");
+    let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+    let port = uri.port_u16().unwrap_or(if is_encrypted { 443 } else { 80 });
+    let stream = connect(runtime, host, port, provider.connect_timeout_ms).await?;
+    let transport = if is_encrypted {
+        let connector = Connector::new(runtime, &terms(runtime, provider).map_err(invalid)?);
+        Transport::Encrypted(RefCell::new(connector.connect(host, stream)?))
+    } else {
+        Transport::Plain(stream)
+    };
+    let mut connection = Connection { transport, unread: Vec::new(), received: 0 };
+    within(runtime, provider.read_timeout_ms, async {
+        connection.send(&request).await?;
+        connection.response(call).await
+    })
+    .await
+}
+
+async fn within<T>(runtime: &Runtime, ms: u64, work: impl Future<Output = io::Result<T>>) -> io::Result<T> {
+    let late = |_| io::Error::new(ErrorKind::TimedOut, format!("no answer within {ms} ms"));
+    runtime.timeout(Duration::from_millis(ms), work).await.map_err(late)?
+}
+
+async fn connect(runtime: &Runtime, host: &str, port: u16, timeout_ms: u64) -> io::Result<Stream> {
+    let mut last = io::Error::other("no address");
+    for address in within(runtime, timeout_ms, runtime.resolve(host, port)).await? {
+        match within(runtime, timeout_ms, runtime.connect(address)).await {
+            Ok(stream) => return Ok(stream),
+            Err(error) => last = error,
+        }
+    }
+    Err(last)
+}
+
+/// Stores are read each time, so that new certificates count.
+fn terms(runtime: &Runtime, provider: &HttpEndpoint) -> Result<ClientTerms, Unusable> {
+    let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
+    Ok(ClientTerms {
+        authorities: Authorities::load(provider.trust_store.as_ref(), &read)?,
+        identity: provider.key_store.as_ref().map(|store| Identity::load(store, &read)).transpose()?,
+        protocols: Protocols::new(&["TLSv1.2", "TLSv1.3"].map(str::to_owned), &[])?,
+        checks_names: true,
+    })
+}
+
+/// The bytes of a request, and what reads its answer.
+fn request(uri: &Uri, form: Option<&Form>) -> io::Result<(Vec<u8>, Call<RecvResponse>)> {
+    let mut head = Request::get(uri)
+        .header("Accept", "application/json")
+        .header("Cache-Control", "no-cache")
+        .header("Connection", "close")
+        .header("User-Agent", concat!("headwater/", env!("CARGO_PKG_VERSION")));
+    if let Some(Form { authorization, body }) = form {
+        head = head.method("POST").header("Content-Type", "application/x-www-form-urlencoded");
+        head = head.header("Content-Length", body.len());
+        if let Some(authorization) = authorization {
+            head = head.header("Authorization", authorization);
+        }
+    }
+    let mut call = Call::new(head.body(()).map_err(invalid)?).map_err(invalid)?.proceed();
+    let mut bytes = vec![0; CHUNK_BYTES];
+    let written = call.write(&mut bytes).map_err(invalid)?;
+    bytes.truncate(written);
+    let call = match (call.proceed().map_err(invalid)?, form) {
+        (Some(SendRequestResult::RecvResponse(call)), _) => Some(call),
+        (Some(SendRequestResult::SendBody(mut call)), Some(Form { body, .. })) => {
+            bytes.extend_from_slice(body.as_bytes());
+            call.consume_direct_write(body.len()).map_err(invalid)?;
+            call.proceed()
+        }
+        _ => None,
+    };
+    Ok((bytes, call.ok_or_else(|| invalid("the request is too long"))?))
+}
+
+struct Connection {
+    transport: Transport,
+    unread: Vec<u8>,
+    received: usize,
+}
+
+impl Connection {
+    async fn send(&self, mut bytes: &[u8]) -> io::Result<()> {
+        while !bytes.is_empty() {
+            match self.transport.try_write_vectored(&[IoSlice::new(bytes)], false) {
+                // TLS keeps only so much while keys are agreed on.
+                Ok(0) => return Err(invalid("the request is too long")),
+                Ok(written) => bytes = &bytes[written..],
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                    poll_fn(|context| self.transport.poll_writable(context)).await?;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
+    }
+
+    /// Waits for more bytes; `UnexpectedEof` when none will come.
+    async fn receive(&mut self) -> io::Result<()> {
+        loop {
+            match self.transport.try_read_vec(&mut self.unread, CHUNK_BYTES) {
+                Ok(0) => return Err(io::Error::new(ErrorKind::UnexpectedEof, "the answer is cut short")),
+                Ok(count) if self.received + count > MAX_BYTES => {
+                    return Err(invalid("the answer is too long"));
+                }
+                Ok(count) => {
+                    self.received += count;
+                    return Ok(());
+                }
+                Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                    poll_fn(|context| self.transport.poll_readable(context)).await?;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    async fn response(&mut self, mut call: Call<RecvResponse>) -> io::Result<(u16, Vec<u8>)> {
+        let status = loop {
+            let (used, head) = call.try_response(&self.unread, false).map_err(invalid)?;
+            self.unread.drain(..used);
+            match head {
+                Some(head) if call.can_proceed() => break head.status().as_u16(),
+                _ if used == 0 => self.receive().await?,
+                _ => {}
+            }
+        };
+        let Some(RecvResponseResult::RecvBody(mut call)) = call.proceed() else {
+            return Ok((status, Vec::new()));
+        };
+        let ends_with_connection = matches!(call.body_mode(), BodyMode::CloseDelimited);
+        let (mut body, mut chunk) = (Vec::new(), vec![0; CHUNK_BYTES]);
+        while ends_with_connection || !call.can_proceed() {
+            let (used, made) = call.read(&self.unread, &mut chunk).map_err(invalid)?;
+            self.unread.drain(..used);
+            body.extend_from_slice(&chunk[..made]);
+            if used == 0 {
+                match self.receive().await {
+                    Err(error) if ends_with_connection && error.kind() == ErrorKind::UnexpectedEof => break,
+                    received => received?,
+                }
+            }
+        }
+        Ok((status, body))
+    }
+}

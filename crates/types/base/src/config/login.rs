@@ -1,0 +1,69 @@
+//! As whom a client logs in, or a node at another one: what `sasl.jaas.config` and the keys beside it say.
+
+use std::fmt;
+
+use super::node::SaslMechanism;
+use super::oauth::{BearerLogin, LOGIN_HANDLER, Settings};
+use super::value::ConfigError;
+
+/// A text that `Debug` does not show.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Secret(pub String);
+
+impl fmt::Debug for Secret {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("[hidden]")
+    }
+}
+
+/// See the module.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Login {
+    /// By PLAIN or SCRAM.
+    Password(PasswordLogin),
+    /// By OAUTHBEARER.
+    Bearer(Box<BearerLogin>),
+}
+
+/// A login by PLAIN or SCRAM.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PasswordLogin {
+    /// By what.
+    pub mechanism: SaslMechanism,
+    /// The user.
+    pub user: String,
+    /// The user's password.
+    pub password: Secret,
+    /// `tokenauth`: the two are the id and the HMAC of a delegation token.
+    pub is_delegation_token: bool,
+}
+
+impl Login {
+    /// Reads the login by a mechanism.
+    ///
+    /// # Errors
+    /// What is missing or cannot be done. No secret is in it.
+    pub fn read(mechanism: SaslMechanism, settings: &Settings<'_>) -> Result<Self, ConfigError> {
+        if mechanism == SaslMechanism::OAuthBearer {
+            return Ok(Self::Bearer(Box::new(BearerLogin::read(settings)?)));
+        }
+        settings.class(LOGIN_HANDLER, &[])?;
+        let key = settings.name("sasl.jaas.config");
+        let Some(module) = &settings.module else {
+            let class = mechanism.login_module();
+            return Err(ConfigError(format!(
+                "{key} is not set: {class} required username=\"NAME\" password=\"PASSWORD\"; says who logs in"
+            )));
+        };
+        let option = |option: &str| {
+            let value = module.options.get(option).filter(|value| !value.is_empty());
+            value.cloned().ok_or_else(|| ConfigError(format!("{key} has no {option}")))
+        };
+        Ok(Self::Password(PasswordLogin {
+            mechanism,
+            user: option("username")?,
+            password: Secret(option("password")?),
+            is_delegation_token: option("tokenauth").is_ok_and(|it| it.eq_ignore_ascii_case("true")),
+        }))
+    }
+}

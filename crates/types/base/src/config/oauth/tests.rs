@@ -1,0 +1,82 @@
+//! Files as Kafka's documentation shows them, and those with which a node must not start.
+
+use super::*;
+use crate::config::ConfigError;
+use crate::config::login::Login;
+use crate::config::node::NodeConfig;
+use crate::properties;
+
+const KEYS: &str = "sasl.oauthbearer.jwks.endpoint.url=file:///keys.json";
+
+/// A node whose listener takes tokens. In `more`, `~` is the prefix of that listener and `%` the package of Kafka's classes.
+fn node(more: &str) -> Result<NodeConfig, ConfigError> {
+    let more = more.replace('~', "listener.name.in.oauthbearer.").replace('%', PACKAGE);
+    let texts = properties::parse(&format!(
+        "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@a:9093\ncontroller.listener.names=C\n\
+         listeners=IN://:9092,C://:9093\ninter.broker.listener.name=IN\nsasl.enabled.mechanisms=OAUTHBEARER\n\
+         listener.security.protocol.map=IN:SASL_PLAINTEXT,C:PLAINTEXT\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER\n{more}"
+    ));
+    let (node, warnings) = NodeConfig::parse(&texts.expect("well formed"))?;
+    assert_eq!(warnings, Vec::<String>::new());
+    Ok(node)
+}
+
+fn validation(more: &str) -> Validation {
+    node(more).expect("valid").logins("IN").and_then(|it| it.bearer.clone()).expect("it takes tokens")
+}
+
+#[test]
+fn the_key_with_the_longest_prefix_counts() {
+    let more = format!(
+        "{KEYS}\nsasl.oauthbearer.expected.issuer=all\nlistener.name.in.sasl.oauthbearer.expected.issuer=listener\n\
+         listener.name.in.sasl.oauthbearer.expected.audience=listener\n~sasl.oauthbearer.expected.audience=a,b"
+    );
+    let Validation::Signed { keys, claims, .. } = validation(&more) else { panic!("unsigned") };
+    assert_eq!(keys, Endpoint::File("/keys.json".to_owned()));
+    assert_eq!((claims.issuer.as_deref(), claims.clock_skew_ms), (Some("listener"), 30_000));
+    assert_eq!(claims.audiences, ["a", "b"]);
+}
+
+#[test]
+fn unsigned_tokens_are_taken_only_where_their_handler_is_named() {
+    let module =
+        "~sasl.jaas.config=%OAuthBearerLoginModule required unsecuredLoginStringClaim_sub=\"admin\";";
+    assert!(node(module).is_err_and(|error| error.0.contains("jwks.endpoint.url is not set")));
+    assert!(matches!(validation(&format!("{module}\n{KEYS}")), Validation::Signed { .. }));
+    let named = "~sasl.server.callback.handler.class=%internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
+    assert!(matches!(validation(named), Validation::Unsecured(_)));
+}
+
+#[test]
+fn what_cannot_be_done_is_named() {
+    for (more, why) in [
+        ("~sasl.server.callback.handler.class=org.example.Own", "org.example.Own cannot be loaded"),
+        ("~sasl.login.callback.handler.class=org.example.Own", "org.example.Own cannot be loaded"),
+        ("sasl.oauthbearer.jwt.validator.class=%ClientJwtValidator", "ClientJwtValidator cannot be loaded"),
+        ("~sasl.oauthbearer.assertion.private.key.file=/key", "not implemented"),
+        ("listener.name.in.plain.sasl.oauthbearer.expected.issuer=x", "restricts"),
+        ("~sasl.oauthbearer.jwks.endpoint.url=/keys.json", "must begin with https://"),
+        ("~sasl.oauthbearer.jwks.endpoint.url=file://keys.json", "must begin with https://"),
+        ("~sasl.oauthbearer.jwks.endpoint.url=https://a:b@provider/keys", "cannot have a user"),
+    ] {
+        let error = node(&format!("{KEYS}\n{more}")).expect_err(more);
+        assert!(error.0.contains(why), "{error}");
+    }
+}
+
+#[test]
+fn a_node_asks_the_provider_with_keys_or_with_options() {
+    let node = node(&format!(
+        "{KEYS}\n~sasl.login.callback.handler.class=%OAuthBearerLoginCallbackHandler\n\
+         sasl.oauthbearer.token.endpoint.url=HTTPS://provider/token\nsasl.oauthbearer.client.credentials.client.id=new\n\
+         ~sasl.jaas.config=%OAuthBearerLoginModule required clientId=old clientSecret=\"hush\" extension_pool=\"p\";"
+    ));
+    let Some(Login::Bearer(login)) = node.expect("valid").links.brokers.login else { panic!("no login") };
+    assert!(!format!("{login:?}").contains("hush"));
+    assert_eq!(login.extensions["pool"], "p");
+    let TokenSource::Provider { endpoint, grant: Grant::ClientSecret { id, secret, .. }, .. } = login.source
+    else {
+        panic!("no secret")
+    };
+    assert_eq!([endpoint.to_string(), id, secret.0], ["https://provider/token", "new", "hush"]);
+}
