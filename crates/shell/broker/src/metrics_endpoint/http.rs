@@ -8,6 +8,7 @@
 //! | `/health/ready` | 200 while the node serves, 503 before and after                      |
 //! | `/health`       | as `/health/ready`                                                   |
 //!
+//! With `headwater.metrics.token` the first two are 401 to who does not show it.
 //! Everything else is 404, other methods are 405. One request a connection, which then ends. Limits: [`MAX_CLIENTS`]
 //! connections, a head of [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it and [`ANSWER_TIME`] to take the answer.
 //!
@@ -23,6 +24,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use headwater_runtime::{Listener, Runtime, Stream};
+use headwater_security::is_same_secret;
 
 use super::report::text::Format;
 use super::report::{self, Observed, Sink};
@@ -55,13 +57,14 @@ pub enum Phase {
 /// See the module.
 pub struct Endpoint {
     phase: Mutex<Phase>,
+    token: Option<String>,
 }
 
 impl Endpoint {
     /// The endpoint of a node that starts.
     #[must_use]
-    pub fn new() -> Arc<Self> {
-        Arc::new(Self { phase: Mutex::new(Phase::Starting) })
+    pub fn new(token: Option<String>) -> Arc<Self> {
+        Arc::new(Self { phase: Mutex::new(Phase::Starting), token })
     }
 
     /// The node goes on to another phase.
@@ -117,7 +120,9 @@ impl Endpoint {
             Err(refusal) => return plain(stream, refusal.0, refusal.1, true).await,
         };
         let phase = self.phase();
+        let is_stranger = self.token.as_ref().is_some_and(|token| !is_same_secret(&head.token, token));
         let (status, body) = match (head.path.as_str(), &phase) {
+            ("/metrics" | "/denied", _) if is_stranger => ("401 Unauthorized", "a bearer token is needed\n"),
             ("/metrics", Phase::Serving(observed)) => return metrics(stream, &head, observed).await,
             ("/denied", Phase::Serving(observed)) => {
                 let report = observed.broker.authorizer.report();
@@ -154,9 +159,13 @@ impl Drop for Place {
 }
 
 async fn plain(stream: &Stream, status: &str, body: &str, wants_body: bool) -> io::Result<()> {
-    let allow = if status.starts_with("405") { "Allow: GET, HEAD\r\n" } else { "" };
+    let hint = match &status[..3] {
+        "401" => "WWW-Authenticate: Bearer\r\n",
+        "405" => "Allow: GET, HEAD\r\n",
+        _ => "",
+    };
     let mut text = format!(
-        "HTTP/1.1 {status}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\n{allow}\
+        "HTTP/1.1 {status}\r\nContent-Type: text/plain; charset=utf-8\r\nContent-Length: {}\r\n{hint}\
          Cache-Control: no-store\r\nConnection: close\r\n\r\n",
         body.len()
     );

@@ -34,7 +34,7 @@ impl Drop for Serving {
 /// will do: nobody's second node shall fail for a port that he does not know of.
 pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Serving, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
-    let endpoint = Endpoint::new();
+    let endpoint = Endpoint::new(config.metrics_token());
     let Some(wanted) = &config.metrics_listener else {
         return Ok(Serving { endpoint, address: None, task: None });
     };

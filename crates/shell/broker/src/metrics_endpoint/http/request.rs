@@ -13,6 +13,8 @@ pub struct Head {
     pub path: String,
     /// The values of `Accept`, between commas.
     pub accept: String,
+    /// What `Authorization: Bearer` has; empty without it.
+    pub token: String,
     /// The client understands chunks.
     pub chunks: bool,
     /// False for HEAD.
@@ -82,7 +84,7 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
     if !target.starts_with('/') || !target.bytes().all(visible) {
         return Err(Refusal::MALFORMED);
     }
-    let (mut accept, mut hosts) = (Vec::new(), 0);
+    let (mut accept, mut hosts, mut token) = (Vec::new(), 0, "");
     for line in lines {
         let (name, value) = line.split_once(':').ok_or(Refusal::MALFORMED)?;
         let is_token = |c: u8| c.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&c);
@@ -92,6 +94,11 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
         let value = value.trim();
         match name.to_ascii_lowercase().as_str() {
             "accept" => accept.push(value),
+            "authorization" => {
+                let bearer =
+                    value.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
+                token = bearer.map_or("", |(_, token)| token.trim_start());
+            }
             "host" => hosts += 1,
             "content-length" if value != "0" => return Err(Refusal::BODY),
             "transfer-encoding" => return Err(Refusal::BODY),
@@ -107,7 +114,7 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
         _ => return Err(Refusal::METHOD),
     };
     let path = target.split('?').next().unwrap_or_default().to_owned();
-    Ok(Head { path, accept: accept.join(","), chunks, wants_body })
+    Ok(Head { path, accept: accept.join(","), token: token.to_owned(), chunks, wants_body })
 }
 
 #[cfg(test)]
@@ -121,6 +128,7 @@ mod tests {
         let expected = Head {
             path: "/metrics".to_owned(),
             accept: "a/b,c/d".to_owned(),
+            token: String::new(),
             chunks: true,
             wants_body: true,
         };

@@ -1,7 +1,7 @@
 //! Keys of Headwater's own. All begin with `headwater.`.
 
 use crate::config::definition::Check::OneOf;
-use crate::config::definition::{Definition, int, is, list, long, text};
+use crate::config::definition::{Definition, NULL, int, is, list, long, password, text};
 
 /// The rows for nodes.
 #[rustfmt::skip]
@@ -10,6 +10,8 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
     text("headwater.metrics.listener", is("127.0.0.1:9404")).used()
         .doc("Where the node serves metrics, as host:port, or off. If the port of the default is taken, a free one takes its place."),
+    password("headwater.metrics.token", NULL).used()
+        .doc("What has to be shown as a bearer token in order to read the metrics, and who was refused what."),
     int("headwater.metrics.partitions.max", is("20000")).at_least(0.0).used()
         .doc("Most topics and most partitions that have metrics of their own, the first by name."),
     int("headwater.cores", is("0")).at_least(0.0).used()
