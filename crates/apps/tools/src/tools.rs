@@ -6,9 +6,9 @@ use crate::connection_log::ConnectionLog;
 use crate::console::Console;
 use crate::{
     acls, api_versions, cluster_tool, configs, console_consumer, console_producer, consumer_groups,
-    consumer_perf, delete_records, dump_log, e2e_latency, features, get_offsets, groups, leader_election,
-    log_dirs, metadata_quorum, producer_perf, reassign, topics, transactions, verifiable_consumer,
-    verifiable_producer,
+    consumer_perf, delegation_tokens, delete_records, dump_log, e2e_latency, features, get_offsets, groups,
+    leader_election, log_dirs, metadata_quorum, producer_perf, reassign, topics, transactions,
+    verifiable_consumer, verifiable_producer,
 };
 
 /// One tool.
@@ -54,6 +54,7 @@ pub const TOOLS: &[Tool] = &[
         consumer_groups::main,
     ),
     tool("kafka-consumer-perf-test", "Measure how quickly records are read", consumer_perf::main),
+    tool("kafka-delegation-tokens", "Make, renew, end and show delegation tokens", delegation_tokens::main),
     tool("kafka-delete-records", "Remove the beginning of partitions", delete_records::main),
     tool("kafka-dump-log", "Show what stands in the files of a log directory", dump_log::main),
     tool("kafka-e2e-latency", "Measure the time from writing a record to reading it", e2e_latency::main),

@@ -1,0 +1,122 @@
+//! `kafka-delegation-tokens`: makes, renews, ends and shows delegation tokens (`org.apache.kafka.tools.DelegationTokenCommand`).
+//!
+//! `--describe` without an owner shows what the help promises. The reference asks for the tokens of nobody, and shows none.
+
+mod options;
+mod requests;
+
+use headwater_base::Principal;
+use headwater_client::Admin;
+use headwater_login::base64;
+
+use crate::cluster::{client_properties, with_admin};
+use crate::console::{Console, Stop, Thrown};
+use crate::java::DateFormat;
+use crate::jopt::{OptionSet, parse};
+use options::{EXPIRY_TIME, MAX_LIFE, OWNER, RENEW_TIME, RENEWER};
+use requests::Token;
+
+const DATE: &str = "yyyy-MM-dd'T'HH:mm";
+
+/// Runs the tool.
+pub fn main(arguments: &[String], console: &mut Console) -> i32 {
+    match run(arguments, console) {
+        Ok(()) => 0,
+        Err(Stop::Exit(code)) => code,
+        Err(Stop::Thrown(thrown)) => {
+            // The reference prints the stack trace too, of which this is the first line.
+            console.error_line(format!("{}\n{}\n", thrown.text(), thrown.described()));
+            1
+        }
+    }
+}
+
+fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
+    let options = parse(options::OPTIONS, false, arguments)?;
+    let action = options::check(console, &options, arguments)?;
+    let (file, servers) = (options.value("command-config")?, options.value("bootstrap-server")?);
+    with_admin(&client_properties(file.as_deref(), servers.as_deref())?, async |admin| match action {
+        "create" => create(admin, &options, console).await,
+        "describe" => describe(admin, &options, console).await,
+        _ => change(admin, &options, action, console).await,
+    })
+}
+
+async fn create(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Stop> {
+    let (renewers, lifetime_ms) = (principals(options, RENEWER)?, period_ms(options, MAX_LIFE)?);
+    let named = list(&renewers);
+    console.line(format!(
+        "Calling create token operation with renewers :{named} , max-life-time-period :{lifetime_ms}"
+    ));
+    let token = requests::create(admin, principals(options, OWNER)?.first(), renewers, lifetime_ms).await?;
+    console.line(format!("Created delegation token with tokenId : {}", token.id));
+    show(&[token], console)
+}
+
+/// `--renew` and `--expire`.
+async fn change(
+    admin: &Admin,
+    options: &OptionSet<'_>,
+    action: &str,
+    console: &mut Console,
+) -> Result<(), Stop> {
+    let is_renewal = action == "renew";
+    let text = options.value("hmac")?.unwrap_or_default();
+    let period_ms = period_ms(options, if is_renewal { RENEW_TIME } else { EXPIRY_TIME })?;
+    console.line(format!(
+        "Calling {action} token operation with hmac :{text} , {action}-time-period :{period_ms}"
+    ));
+    // Java does not miss the padding.
+    let padded = format!("{text:=<0$}", text.len().next_multiple_of(4).min(u16::MAX.into()));
+    let hmac = base64::decode(&padded).ok_or_else(|| Thrown::illegal_argument("--hmac is not in base64"))?;
+    let ends_ms = if is_renewal {
+        requests::renew(admin, hmac, period_ms).await?
+    } else {
+        requests::expire(admin, hmac, period_ms).await?
+    };
+    let date = DateFormat::new(DATE)?.format(ends_ms);
+    console.text(format!("Completed {action} operation. New expiry date : {date}"));
+    Ok(())
+}
+
+async fn describe(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Stop> {
+    let owners = principals(options, OWNER)?;
+    let whose =
+        if owners.is_empty() { "current user.".to_owned() } else { format!("owners: {}", list(&owners)) };
+    console.line(format!("Calling describe token operation for {whose}"));
+    let tokens = requests::describe(admin, &owners).await?;
+    console.text(format!("Total number of tokens : {}", tokens.len()));
+    show(&tokens, console)
+}
+
+fn show(tokens: &[Token], console: &mut Console) -> Result<(), Stop> {
+    let date = DateFormat::new(DATE)?;
+    let mut row = |cells: [&str; 8]| {
+        let cells =
+            cells.iter().zip([15, 30, 15, 15, 25, 15, 15, 15]).map(|(cell, width)| format!("{cell:width$}"));
+        console.line(format!("\n{}", cells.collect::<Vec<_>>().join(" ")));
+    };
+    row(["TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"]);
+    for Token { id, hmac, owner, requester, renewers, times_ms } in tokens {
+        let [issued, expires, ends] = times_ms.map(|ms| date.format(ms));
+        let (owner, requester) = (owner.to_string(), requester.to_string());
+        row([id, &base64::encode(hmac), &owner, &requester, &list(renewers), &issued, &expires, &ends]);
+    }
+    Ok(())
+}
+
+fn period_ms(options: &OptionSet<'_>, name: &str) -> Result<i64, Stop> {
+    Ok(options.long(name)?.ok_or_else(|| Thrown::illegal_argument(format!("--{name} needs a number")))?)
+}
+
+fn principals(options: &OptionSet<'_>, name: &str) -> Result<Vec<Principal>, Stop> {
+    let parse = |text: &str| {
+        let message = format!("expected a string in format principalType:principalName but got {text}");
+        Principal::parse(text).ok_or_else(|| Thrown::illegal_argument(message).into())
+    };
+    options.values(name)?.iter().map(|text| parse(text.trim())).collect()
+}
+
+fn list(principals: &[Principal]) -> String {
+    format!("[{}]", principals.iter().map(Principal::to_string).collect::<Vec<_>>().join(", "))
+}
