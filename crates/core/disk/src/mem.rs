@@ -175,6 +175,11 @@ impl MemDisk {
         self.lock().syncs_lie = Some(path.to_owned());
     }
 
+    /// Ends what [`MemDisk::ignore_syncs`] began.
+    pub fn honor_syncs(&self) {
+        self.lock().syncs_lie = None;
+    }
+
     /// What is unsynced in a file counts as synced from now on, and is not: no later sync makes it durable. What a kernel
     /// does that loses the note of a page that was written to while it was on its way to the disk.
     pub fn forget_unsynced(&self, path: &str) {

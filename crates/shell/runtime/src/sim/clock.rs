@@ -21,7 +21,7 @@ impl SimSleep {
         }
         let mut world = self.node.shared.world();
         let node = self.node.node;
-        let deadline = self.deadline.0.saturating_add(world.node(node).started_at);
+        let deadline = world.node(node).moment_of(self.deadline);
         if let Some(key) = self.planned {
             match world.events.get_mut(&key) {
                 Some(Event::Timer { waker, .. }) => {

@@ -73,6 +73,8 @@ impl Sim {
             power: Power::Off,
             started_at: 0,
             wall_offset_ms: 0,
+            drift_ppm: 0,
+            job_delay: Duration::ZERO,
             disks: BTreeMap::new(),
             locks: Vec::new(),
             signals: Vec::new(),
@@ -155,6 +157,7 @@ impl Sim {
         // What dies here may call back into the world, which no longer listens to this life.
         drop((wakers, jobs, signal_wakers));
         drop(self.inner.executor.take_tasks(node.0));
+        self.set_frozen(node, false);
     }
 
     fn lose_power(&self, world: &mut World, node: Node) {
@@ -180,8 +183,14 @@ impl Sim {
 
     /// Cuts the link between two nodes (nothing arrives until it is healed; nothing is lost), or heals it.
     pub fn set_link(&self, a: Node, b: Node, works: bool) {
+        self.set_direction(a, b, works);
+        self.set_direction(b, a, works);
+    }
+
+    /// The same for what `a` sends to `b` alone: a request is carried out, and its answer does not come.
+    pub fn set_direction(&self, a: Node, b: Node, works: bool) {
         let mut world = self.inner.shared.world();
-        let pair = (a.0.min(b.0), a.0.max(b.0));
+        let pair = (a.0, b.0);
         if works {
             world.network.cut.remove(&pair);
         } else {
@@ -202,6 +211,42 @@ impl Sim {
     /// Moves a node's wall clock to so many milliseconds beside the world's.
     pub fn set_wall_clock_offset(&self, node: Node, offset_ms: i64) {
         self.inner.shared.world().node(node.0).wall_offset_ms = offset_ms;
+    }
+
+    /// Lets both clocks of a node run faster than the world's by so many millionths, or slower.
+    ///
+    /// # Panics
+    /// When the node runs: its monotonic clock would jump.
+    pub fn set_clock_drift(&self, node: Node, drift_ppm: i32) {
+        assert!(!self.is_running(node), "the rate of a clock changes between lives");
+        self.inner.shared.world().node(node.0).drift_ppm = drift_ppm;
+    }
+
+    /// Stops the node's process as SIGSTOP does, or lets it go on. Its machine still accepts connections and bytes, and its disks end what
+    /// they were given; timers that fell due meanwhile fire at once afterwards.
+    pub fn set_frozen(&self, node: Node, frozen: bool) {
+        let mut world = self.inner.shared.world();
+        let state = world.node(node.0);
+        self.inner.shared.ready.set_frozen(state.first_lane..=state.first_lane + state.cores, frozen);
+    }
+
+    /// From now on each I/O job of the node takes up to so much longer.
+    pub fn set_disk_delay(&self, node: Node, delay: Duration) {
+        self.inner.shared.world().node(node.0).job_delay = delay;
+    }
+
+    /// Puts an empty disk in the place of one of the node's.
+    pub fn replace_disk(&self, node: Node, root: impl AsRef<Path>) {
+        self.inner.shared.world().node(node.0).disks.insert(root.as_ref().to_owned(), MemDisk::new());
+    }
+
+    /// What tells the virtual time and the name of the node that acted last, for the lines of a log.
+    pub fn witness(&self) -> impl Fn() -> (Duration, String) + Send + Sync + use<> {
+        let shared = Arc::clone(&self.inner.shared);
+        move || {
+            let world = shared.world();
+            (Duration::from_nanos(world.now), world.nodes[world.acting as usize].name.clone())
+        }
     }
 
     /// A disk of a node, made if there is none, for looking into it and for faults. It outlives the node's lives.

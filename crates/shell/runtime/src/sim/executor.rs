@@ -6,7 +6,8 @@ use super::world::{Shared, SimNode};
 use crate::sync::lock;
 use crate::{LocalBoxFuture, Random};
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -25,14 +26,20 @@ pub(crate) struct ReadyQueue {
 
 struct ReadyState {
     lanes: Vec<VecDeque<TaskId>>,
-    /// The lanes that are not empty.
+    /// The lanes that are neither empty nor frozen.
     busy: Vec<usize>,
+    frozen: BTreeSet<usize>,
     random: Random,
 }
 
 impl ReadyQueue {
     pub(crate) fn new(seed: u64) -> ReadyQueue {
-        let state = ReadyState { lanes: Vec::new(), busy: Vec::new(), random: Random::new(seed) };
+        let state = ReadyState {
+            lanes: Vec::new(),
+            busy: Vec::new(),
+            frozen: BTreeSet::new(),
+            random: Random::new(seed),
+        };
         ReadyQueue { state: Mutex::new(state) }
     }
 
@@ -43,9 +50,22 @@ impl ReadyQueue {
         first
     }
 
+    /// Tasks of a frozen lane are woken as ever, and wait there.
+    pub(super) fn set_frozen(&self, lanes: RangeInclusive<usize>, frozen: bool) {
+        let mut state = lock(&self.state);
+        for lane in lanes {
+            if frozen {
+                state.frozen.insert(lane);
+                state.busy.retain(|busy| *busy != lane);
+            } else if state.frozen.remove(&lane) && !state.lanes[lane].is_empty() {
+                state.busy.push(lane);
+            }
+        }
+    }
+
     fn push(&self, lane: usize, task: TaskId) {
         let mut state = lock(&self.state);
-        if state.lanes[lane].is_empty() {
+        if state.lanes[lane].is_empty() && !state.frozen.contains(&lane) {
             state.busy.push(lane);
         }
         state.lanes[lane].push_back(task);

@@ -81,7 +81,9 @@ impl World {
         let (usual, slow, one_in) = (config.job_delay, config.slow_job_delay, config.slow_job_one_in);
         let slow_now = one_in > 0 && self.random.chance(one_in);
         let range = if slow_now { (usual.0, slow.max(usual.0)) } else { usual };
-        let delay = self.delay(range);
+        let longer =
+            self.pools.get(&pool).map_or(Duration::ZERO, |it| self.nodes[it.node as usize].job_delay);
+        let delay = self.delay((range.0, range.1 + longer));
         let time_left = if self.has_steps() { self.random.between(0, delay) } else { 0 };
         self.schedule(self.now + delay - time_left, Event::Job { pool, job, time_left });
     }

@@ -19,7 +19,7 @@ pub(crate) struct Network {
     pub(crate) listeners: BTreeMap<(u32, u16), ListenerState>,
     pub(crate) connections: BTreeMap<u64, Connection>,
     next_connection: u64,
-    /// Pairs of nodes between which nothing arrives, lower one first.
+    /// Pairs of nodes: nothing arrives from the first at the second.
     pub(crate) cut: BTreeSet<(u32, u32)>,
 }
 
@@ -108,8 +108,8 @@ impl World {
         (0..self.nodes.len() as u32).find(|node| node_ip(*node) == ip)
     }
 
-    fn is_cut(&self, a: u32, b: u32) -> bool {
-        self.network.cut.contains(&(a.min(b), a.max(b)))
+    fn is_cut(&self, from: u32, to: u32) -> bool {
+        self.network.cut.contains(&(from, to))
     }
 
     fn network_delay(&mut self, a: u32, b: u32) -> u64 {

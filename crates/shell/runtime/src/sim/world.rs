@@ -18,6 +18,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::Waker;
 use std::time::Duration;
 
+const MILLION: u128 = 1_000_000;
+
 /// A machine of the simulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Node(pub(crate) u32);
@@ -101,6 +103,7 @@ impl Shared {
             config,
             now: 0,
             sequence: 0,
+            acting: 0,
             random,
             events: BTreeMap::new(),
             trace: Trace::new(seed, print),
@@ -168,6 +171,10 @@ pub(crate) struct NodeState {
     /// When the present life began: the zero of its monotonic clock.
     pub(crate) started_at: u64,
     pub(crate) wall_offset_ms: i64,
+    /// Millionths by which its clocks are faster than the world's.
+    pub(crate) drift_ppm: i32,
+    /// Its I/O jobs take up to so much longer than others.
+    pub(crate) job_delay: Duration,
     pub(crate) disks: BTreeMap<PathBuf, MemDisk>,
     /// Folders locked by the present life.
     pub(crate) locks: Vec<PathBuf>,
@@ -176,10 +183,29 @@ pub(crate) struct NodeState {
     pub(crate) next_port: u16,
 }
 
+impl NodeState {
+    /// What its clocks make of a span of the world's time.
+    fn own_span(&self, nanos: u64) -> u64 {
+        (u128::from(nanos) * self.rate() / MILLION) as u64
+    }
+
+    /// The world's time at which its monotonic clock shows `tick`.
+    pub(crate) fn moment_of(&self, tick: Tick) -> u64 {
+        let span = (u128::from(tick.0) * MILLION).div_ceil(self.rate());
+        u64::try_from(span).unwrap_or(u64::MAX).saturating_add(self.started_at)
+    }
+
+    fn rate(&self) -> u128 {
+        MILLION.saturating_add_signed(self.drift_ppm.into())
+    }
+}
+
 pub(crate) struct World {
     pub(crate) config: SimConfig,
     pub(crate) now: u64,
     sequence: u64,
+    /// The node of the last event.
+    pub(crate) acting: u32,
     pub(crate) random: Random,
     pub(crate) events: BTreeMap<EventKey, Event>,
     pub(crate) trace: Trace,
@@ -217,6 +243,7 @@ impl World {
     }
 
     pub(crate) fn record(&mut self, node: u32, kind: Kind, subject: u64, size: u64, detail: u64) {
+        self.acting = node;
         self.trace.record(self.now, node, kind, subject, size, detail);
     }
 
@@ -246,13 +273,14 @@ impl SimNode {
     }
 
     pub(crate) fn now(&self) -> Tick {
-        let mut world = self.shared.world();
-        Tick(world.now - world.node(self.node).started_at)
+        let world = self.shared.world();
+        let node = &world.nodes[self.node as usize];
+        Tick(node.own_span(world.now - node.started_at))
     }
 
     pub(crate) fn wall_clock_ms(&self) -> i64 {
         let mut world = self.shared.world();
-        let since_start = (world.now / 1_000_000) as i64;
+        let since_start = (world.nodes[self.node as usize].own_span(world.now) / 1_000_000) as i64;
         world.config.wall_clock_start_ms + since_start + world.node(self.node).wall_offset_ms
     }
 

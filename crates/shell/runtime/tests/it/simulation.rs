@@ -324,3 +324,40 @@ fn endless_waiting_is_named() {
         }
     });
 }
+
+#[test]
+fn a_frozen_process_accepts_and_answers_later_and_a_cut_has_a_direction() {
+    const SECOND: Duration = Duration::from_secs(1);
+    let sim = Sim::new(1);
+    let (server, client) = (sim.add_node("server", 1), sim.add_node("client", 1));
+    start_server(&sim, server);
+    let runtime = sim.start(client, |_| async {});
+    sim.run_for(SECOND);
+    sim.clone().run_until(async move {
+        let written = || sim.disk(server, ROOT).open("log", OpenMode::Existing).unwrap().len().unwrap();
+        sim.set_frozen(server, true);
+        let stream = runtime.connect(sim.address(server, PORT)).await.unwrap();
+        let mut answer = std::pin::pin!(append(&stream, 7));
+        assert!(runtime.timeout(SECOND, &mut answer).await.is_err());
+        assert_eq!(written(), 0);
+        sim.set_direction(server, client, false);
+        sim.set_frozen(server, false);
+        assert!(runtime.timeout(SECOND, &mut answer).await.is_err());
+        assert_eq!(written(), 8);
+        sim.set_direction(server, client, true);
+        assert_eq!(answer.await.unwrap(), 8);
+    });
+}
+
+#[test]
+fn a_clock_that_drifts_ends_sleeps_by_its_own_time() {
+    let sim = Sim::new(1);
+    let node = sim.add_node("fast", 1);
+    sim.set_clock_drift(node, 10_000);
+    let runtime = sim.start(node, |_| async {});
+    let own = sim.run_until(async move {
+        runtime.sleep(Duration::from_secs(101)).await;
+        runtime.now()
+    });
+    assert_eq!((own.as_millis(), sim.elapsed().as_millis()), (101_000, 100_000));
+}
