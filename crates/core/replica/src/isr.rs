@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, PlantedBug};
 
 use crate::Leader;
 
@@ -64,7 +64,8 @@ impl Leader {
     /// Whether the controller holds a replica for in sync, or may by now.
     pub(crate) fn is_maybe_in_sync(&self, node: NodeId) -> bool {
         let joining = self.pending.as_ref().and_then(|pending| pending.joining);
-        self.registration.isr.contains(&node) || joining == Some(node)
+        self.registration.isr.contains(&node)
+            || (joining == Some(node) && self.planted != PlantedBug::JoiningNotCounted)
     }
 
     /// Whether a replica may join: its broker is neither fenced nor stopping, and it is the same process that fetches.
@@ -76,10 +77,14 @@ impl Leader {
     /// The next change of the ISR, if one is due: a replica joins that has all committed records and the begin of this epoch, or
     /// those leave that have not caught up for `replica.lag.time.max.ms`. Nothing while another one is under way.
     pub fn propose(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Option<Proposal> {
-        if self.pending.is_some() {
+        if self.pending.is_some() && self.planted != PlantedBug::TwoProposals {
             return None;
         }
-        let needed = self.high_watermark.max(self.epoch_start);
+        let needed = match self.planted {
+            PlantedBug::JoinsBeforeEpochStart => self.high_watermark,
+            PlantedBug::JoinsBelowWatermark => self.epoch_start,
+            _ => self.high_watermark.max(self.epoch_start),
+        };
         let joins = |(node, follower): (&NodeId, &crate::leader::Follower)| {
             let has_all = follower.end_offset.is_some_and(|end| end >= needed);
             (has_all && !self.registration.isr.contains(node) && self.is_eligible(*node, brokers))
@@ -96,10 +101,14 @@ impl Leader {
             Some(node) => {
                 isr.insert(node);
             }
+            None if self.planted == PlantedBug::LaggardsStay => {}
             None => isr.retain(|node| !lags(node)),
         }
         if isr == self.registration.isr {
             return None;
+        }
+        if self.planted == PlantedBug::ShrinksAlone {
+            self.registration.isr.retain(|node| isr.contains(node));
         }
         let number = self.next_proposal;
         self.next_proposal += 1;
@@ -117,7 +126,7 @@ impl Leader {
         if self.pending.as_ref().is_none_or(|pending| pending.number != number) {
             return Verdict::Settled;
         }
-        match answer {
+        let verdict = match answer {
             Answer::Done { leader_epoch, partition_epoch, isr } => {
                 let known = &self.registration;
                 if leader_epoch != known.leader_epoch || partition_epoch < known.partition_epoch {
@@ -141,6 +150,12 @@ impl Leader {
                 | ErrorCode::NewLeaderElected,
             ) => Verdict::AwaitMetadata,
             Answer::Refused(_) => Verdict::Retry,
+        };
+        if let (PlantedBug::UnansweredForgotten, Verdict::Retry)
+        | (PlantedBug::OutdatedForgotten, Verdict::AwaitMetadata) = (self.planted, verdict)
+        {
+            self.pending = None;
         }
+        verdict
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
 
 use crate::isr::Pending;
 
@@ -82,6 +82,7 @@ pub struct Leader {
     pub(crate) max_lag_ms: i64,
     /// `min.insync.replicas`.
     pub(crate) min_insync: usize,
+    pub(crate) planted: PlantedBug,
 }
 
 impl Leader {
@@ -107,6 +108,7 @@ impl Leader {
             high_watermark,
             max_lag_ms: 30_000,
             min_insync: 1,
+            planted: PlantedBug::Nothing,
         };
         leader.follow_replicas(now_ms);
         leader
@@ -117,16 +119,25 @@ impl Leader {
         (self.max_lag_ms, self.min_insync) = (max_lag_ms, min_insync);
     }
 
+    /// Breaks a rule, for a simulation that is to find that out.
+    pub fn plant(&mut self, bug: PlantedBug) {
+        self.planted = bug;
+    }
+
     /// The own log ends at `end_offset`, and everything below `held` counts: what is on disk, or in memory where that is promised.
     pub fn appended(&mut self, end_offset: Offset, held: Offset) {
         assert!(held <= end_offset, "held beyond the log's end");
         (self.end_offset, self.held) = (self.end_offset.max(end_offset), self.held.max(held));
     }
 
-    /// A follower has fetched. False for a node that has no replica.
+    /// A follower has fetched. False for a node that has no replica, and for a late fetch of an earlier process of its broker, which may
+    /// have held more.
     pub fn fetched(&mut self, node: NodeId, progress: Progress, now_ms: i64) -> bool {
         let Progress { broker_epoch, log_start_offset, end_offset } = progress;
         let Some(follower) = self.followers.get_mut(&node) else { return false };
+        if (0..follower.broker_epoch).contains(&broker_epoch) {
+            return false;
+        }
         let (fetched_ms, then) = follower.last_fetch;
         if end_offset >= self.end_offset {
             follower.caught_up_ms = follower.caught_up_ms.max(now_ms);
@@ -135,7 +146,8 @@ impl Leader {
             follower.caught_up_ms = follower.caught_up_ms.max(fetched_ms);
         }
         (follower.end_offset, follower.log_start_offset) = (Some(end_offset), log_start_offset);
-        follower.broker_epoch = broker_epoch;
+        follower.broker_epoch =
+            if self.planted == PlantedBug::JoinsWithoutBrokerEpoch { -1 } else { broker_epoch };
         follower.last_fetch = (now_ms, self.end_offset);
         true
     }
@@ -146,7 +158,9 @@ impl Leader {
             registration.leader_epoch, self.registration.leader_epoch,
             "another epoch is another leader"
         );
-        if registration.partition_epoch > self.registration.partition_epoch {
+        if registration.partition_epoch > self.registration.partition_epoch
+            || self.planted == PlantedBug::OlderRegistrationTaken
+        {
             self.registration = registration;
             self.pending = None;
             self.follow_replicas(now_ms);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, Offset};
+use headwater_base::{NodeId, Offset, PlantedBug};
 
 use crate::{Leader, Strength};
 
@@ -25,7 +25,7 @@ impl Leader {
     /// With too few in sync it stands still: a consumer would else read what the next leader may not have. A replica that has caught up
     /// and may join holds it back too; else it could never reach it. `brokers` are those that may be in sync, with their epochs.
     pub fn advance(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> bool {
-        if self.is_under_min_isr() {
+        if self.is_under_min_isr() && self.planted != PlantedBug::CommitsUnderMinIsr {
             return false;
         }
         let counts = |node: NodeId| {
@@ -34,8 +34,15 @@ impl Leader {
                     && self.is_eligible(node, brokers))
         };
         let ends = self.followers.iter().filter(|(node, _)| counts(**node));
-        let slowest = ends.map(|(_, follower)| follower.end_offset.unwrap_or(Offset::ZERO)).min();
-        let reached = slowest.map_or(self.held, |slowest| slowest.min(self.held));
+        let ends = ends.map(|(_, follower)| follower.end_offset.unwrap_or(Offset::NONE));
+        let reached = match self.planted {
+            PlantedBug::CommitsByCount => ends.max().into_iter().fold(self.held, Offset::min),
+            PlantedBug::CommitsUnheld => ends.min().unwrap_or(self.held),
+            PlantedBug::UnheardNotCounted => {
+                ends.filter(|end| *end != Offset::NONE).fold(self.held, Offset::min)
+            }
+            _ => ends.fold(self.held, Offset::min),
+        };
         let moves = reached > self.high_watermark;
         if moves {
             self.high_watermark = reached;

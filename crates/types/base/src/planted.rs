@@ -73,6 +73,54 @@ pub enum PlantedBug {
     MetadataTransactionLeftOpen,
     /// A leader commits records that its followers do not have.
     CommitsAlone,
+    /// A leader commits what `min.insync.replicas` replicas hold, and not all that are in sync.
+    CommitsByCount,
+    /// The high watermark moves while fewer replicas are in sync than `min.insync.replicas`.
+    CommitsUnderMinIsr,
+    /// A leader commits what its followers have on disk, and itself has not.
+    CommitsUnheld,
+    /// A replica counts for the high watermark only when the leader has heard that it is in sync.
+    JoiningNotCounted,
+    /// A replica in sync counts for the high watermark only when it has fetched in this epoch.
+    UnheardNotCounted,
+    /// A replica joins the ISR for what an earlier process of its broker had.
+    JoinsWithoutBrokerEpoch,
+    /// A replica joins the ISR without the records of earlier epochs.
+    JoinsBeforeEpochStart,
+    /// A replica joins the ISR without all that is committed in this epoch.
+    JoinsBelowWatermark,
+    /// A leader takes replicas out of the ISR before the controller has.
+    ShrinksAlone,
+    /// A proposal without an answer counts as refused.
+    UnansweredForgotten,
+    /// A proposal counts as refused when its repetition is.
+    OutdatedForgotten,
+    /// Metadata that are older than the controller's answer replace it.
+    OlderRegistrationTaken,
+    /// A leader makes a proposal while another is under way.
+    TwoProposals,
+    /// A replica that does not fetch stays in sync.
+    LaggardsStay,
+    /// A follower whose log parts from the leader's cuts it at its own high watermark.
+    TruncatesToWatermark,
+    /// A leader's log knows of its epoch only with the first record.
+    EpochStartUnnoted,
+    /// A follower keeps an epoch in which it has led without a record.
+    EmptyEpochStays,
+    /// A log knows the sequences of batches that were cut off.
+    ProducersOutliveTruncation,
+    /// A replica that starts takes all of its log for committed.
+    RestartCommitsAll,
+    /// A new leader takes all of its log for committed.
+    ElectionCommitsAll,
+    /// A follower takes all that it holds for committed.
+    FollowerCommitsAlone,
+    /// A leader that becomes a follower acknowledges what producers wait for.
+    DeposedAcknowledges,
+    /// A replica that is reassigned to another broker leaves its log behind.
+    ReassignedStays,
+    /// In memory mode the sync that `flush.messages` asks for ends the wait for the other replicas.
+    FlushForCommit,
     /// A follower fetches on before what came is on disk.
     FetchesBeforeSync,
     /// A follower does not say of which epoch its last record is, so nobody sees that its log parts from the leader's.

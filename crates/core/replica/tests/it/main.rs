@@ -5,3 +5,4 @@ mod quota;
 mod random;
 mod script;
 mod simulation;
+mod world;
