@@ -92,6 +92,22 @@ impl Checkpoints {
         written.update(disk, &logs)
     }
 
+    /// Writes down up to where these partitions are committed.
+    ///
+    /// # Errors
+    /// What the disk says.
+    pub fn write_high_watermarks<L: CheckpointedLog>(
+        &self,
+        disk: &dyn Disk,
+        partitions: &[Arc<L>],
+    ) -> Result<(), LogError> {
+        let mut written = self.written();
+        let mut wanted = written.high_watermarks.clone();
+        let here = partitions.iter().filter(|it| it.is_in(self));
+        wanted.extend(here.filter_map(|it| Some((it.name().clone(), it.standing()?.high_watermark))));
+        put(Checkpoint::HighWatermark, disk, &mut written.high_watermarks, wanted)
+    }
+
     /// Writes down where these logs stopped.
     ///
     /// # Errors

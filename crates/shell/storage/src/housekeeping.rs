@@ -118,6 +118,27 @@ async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
+/// Writes down up to where the logs are committed, again and again (`replica.high.watermark.checkpoint.interval.ms`). A leader that
+/// starts without its followers serves that much. A node that is alone needs none of it.
+pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
+    let interval =
+        Duration::from_millis(storage.config().replica_high_watermark_checkpoint_interval_ms().max(1));
+    loop {
+        storage.runtime.sleep(interval).await;
+        for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
+            let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+            let write = move || {
+                if let Err(error) =
+                    shared.checkpoints.write_high_watermarks(&*shared.disk, &partitions_in(&storage, &shared))
+                {
+                    shared.checkpoint_failed(&error, "a checkpoint of the high watermarks");
+                }
+            };
+            directory.background.run(write).await;
+        }
+    }
+}
+
 /// Syncs records that have waited for `flush.ms`, again and again (`log.flush.scheduler.interval.ms`).
 async fn flush_old(storage: Arc<Storage>, interval: Duration) {
     loop {

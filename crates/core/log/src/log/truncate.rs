@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_base::Offset;
+use headwater_base::{Offset, PlantedBug};
 
 use super::Log;
 use super::sync::SyncState;
@@ -39,7 +39,9 @@ impl Log {
         if offset >= self.log_end_offset {
             // Whoever has led here without a record has noted an epoch at the end. The next leader does not know it, and would say for
             // ever that the logs part (`UnifiedLog.truncateTo`).
-            self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
+            if self.config.planted != PlantedBug::EmptyEpochStays {
+                self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
+            }
             return Ok(());
         }
         if self.segments.first().is_none_or(|first| first.base() > offset) {
@@ -77,7 +79,9 @@ impl Log {
             file.sync_data().map_err(LogError::io(&self.dir))?;
         }
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        self.producers = self.load_producers(end, now_ms)?;
+        if self.config.planted != PlantedBug::ProducersOutliveTruncation {
+            self.producers = self.load_producers(end, now_ms)?;
+        }
         self.forget_compacted(end)
     }
 

@@ -8,6 +8,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_runtime::TaskHandle;
 use headwater_runtime::sync::select2;
 use headwater_storage::data::DataDirectories;
+use headwater_storage::housekeeping;
 use headwater_storage::log_directory::LogDirectory;
 
 use super::overrides;
@@ -57,7 +58,9 @@ async fn replicate(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     // The error means that the node stops.
     if images.wait_for(|image| image.cluster.brokers().nth(1).is_some()).await.is_ok() {
-        select2(replication::run(Arc::clone(&broker)), replication::isr::run(broker)).await;
+        let checkpoints = housekeeping::checkpoint_high_watermarks(Arc::clone(&broker.storage));
+        let replicas = select2(replication::run(Arc::clone(&broker)), replication::isr::run(broker));
+        select2(replicas, checkpoints).await;
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use headwater_base::Offset;
 use headwater_log::{AppendError, Log, LogError, OpenContext, dir};
+use headwater_replica::{LogEnd, truncation_offset};
 
 use super::{Failure, Move};
 use crate::partition::{Copied, Swapped};
@@ -24,8 +25,8 @@ pub(super) fn align(moving: &Move) -> Result<(), Failure> {
 
 /// Copies some batches; `None` when there are none.
 pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
-    let from = with_log(moving, |log| Ok(log.log_end_offset()))?;
-    let copied = moving.partition.copy_from(from, STEP_BYTES);
+    let (from, last_epoch) = with_log(moving, |log| Ok((log.log_end_offset(), log.latest_epoch())))?;
+    let copied = moving.partition.copy_from(from, last_epoch, STEP_BYTES);
     let copied = copied.map_err(|error| Failure::Source(error.to_string()))?;
     if matches!(copied, Copied::Closed) {
         return Err(Failure::Source("the partition serves nobody any more".to_owned()));
@@ -34,6 +35,10 @@ pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
         Copied::Nothing | Copied::Closed => Ok(None),
         Copied::BeginsAt(start) => log.truncate_fully_and_start_at(start, 0).map(|()| Some(0)),
         Copied::EndsAt(end) => log.truncate_to(end, 0).map(|()| Some(0)),
+        Copied::PartsAt(common) => {
+            let own = log.end_offset_for_epoch(common.epoch).map(|(epoch, offset)| LogEnd { offset, epoch });
+            log.truncate_to(truncation_offset(own, common), 0).map(|()| Some(0))
+        }
         Copied::Batches(bytes) => match log.append_as_follower(&bytes, 0) {
             Ok(_) => Ok(Some(bytes.len() as u64)),
             Err(AppendError::Log(error)) => Err(error),
@@ -52,9 +57,10 @@ pub(super) fn settle(moving: &Move) -> Result<(), Failure> {
 
 /// Copies what is left and puts the copy in the log's place. Nobody appends meanwhile.
 pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
-    while step(moving)?.is_some() {}
     let partition = &moving.partition;
+    // Nor is the log cut.
     let _reshaping = partition.reshaping();
+    while step(moving)?.is_some() {}
     let (start, _) = partition.extent();
     let compacted_to = partition.compacted_to();
     // Held to the end: whoever ends the move meanwhile must not take the folder away that gets its name here.

@@ -11,8 +11,8 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
+use headwater_base::{Offset, PlantedBug};
 use headwater_log::{Append, AppendContext, AppendError, Origin, ProducerError};
 use headwater_records::validate::{self, RecordError, Refusal};
 use headwater_records::{Scratch, TimestampType};
@@ -411,11 +411,13 @@ impl Partition {
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
-        let ticket = if flush && acks != Acks::None && !on_disk {
-            Some(state.waiters.wait_for_flush(end))
-        } else {
-            let waits = acks == Acks::All || (flush && acks != Acks::None);
-            (waits && end > state.high_watermark).then(|| state.waiters.wait_for(end))
+        let ticket = match acks {
+            Acks::All if flush && settings.planted != PlantedBug::FlushForCommit => {
+                Some(state.waiters.wait_for_flush_and_commit(end))
+            }
+            Acks::All | Acks::Leader if flush => Some(state.waiters.wait_for_flush(end)),
+            Acks::All => (end > state.high_watermark).then(|| state.waiters.wait_for(end)),
+            Acks::Leader | Acks::None => None,
         };
         (ticket, wakes)
     }

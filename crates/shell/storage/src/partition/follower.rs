@@ -136,9 +136,16 @@ impl Partition {
             if bytes > 0 && !self.directory().take_room(bytes) {
                 return Err(FollowError::NotNow("the disk has no room".to_owned()));
             }
-            let appended = |piece| state.log.append_as_follower(piece, now_ms).map(drop);
+            let appended = |piece| {
+                state.log.append_as_follower(piece, now_ms).map(|_| state.verifications.replicated(piece))
+            };
             let outcome = pieces.into_iter().try_for_each(appended);
-            state.leader = Some(leader);
+            state.leader = Some(match self.settings.load().planted {
+                PlantedBug::FollowerCommitsAlone => {
+                    LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader }
+                }
+                _ => leader,
+            });
             (outcome, self.start_sync(&mut state, bytes, now_ms))
         };
         wakes.wake();
@@ -173,6 +180,10 @@ impl Partition {
         offset: Offset,
         now_ms: i64,
     ) -> Result<(), FollowError> {
+        let offset = match self.settings.load().planted {
+            PlantedBug::TruncatesToWatermark => self.state().high_watermark,
+            _ => offset,
+        };
         self.cut(epoch, offset, |log| log.truncate_to(offset, now_ms))
     }
 
@@ -201,6 +212,9 @@ impl Partition {
         let mut log = {
             let mut state = self.state();
             state.check_follows(self, epoch)?;
+            if offset > state.log.log_end_offset() {
+                state.verifications.end_all();
+            }
             state.cuts += 1;
             state.log.lend(offset)
         };

@@ -108,13 +108,19 @@ impl State {
 }
 
 impl Partition {
-    /// A replica on `node` has fetched.
+    /// A replica on `node` has fetched in `epoch`. In a later one this log may have other records before that offset.
     ///
     /// # Errors
-    /// NOT_LEADER_OR_FOLLOWER where the partition has no replica there, or is not led here.
-    pub fn fetched_by(&self, node: NodeId, progress: Progress, now_ms: i64) -> Result<Wakes, ErrorCode> {
+    /// NOT_LEADER_OR_FOLLOWER where the partition has no replica there, or is not led here; an epoch that is not ours.
+    pub fn fetched_by(
+        &self,
+        node: NodeId,
+        epoch: LeaderEpoch,
+        progress: Progress,
+        now_ms: i64,
+    ) -> Result<Wakes, ErrorCode> {
         let mut state = self.state();
-        state.check_leads(self)?;
+        state.check_epoch(self, epoch)?;
         let leading = state.leading.as_mut().ok_or(ErrorCode::NotLeaderOrFollower)?;
         leading.now_ms = leading.now_ms.max(now_ms);
         if !leading.rules.fetched(node, progress, now_ms) {
@@ -167,8 +173,9 @@ impl Partition {
         leading.now_ms = leading.now_ms.max(now_ms);
         leading.eligible = Arc::clone(eligible);
         let proposal = leading.rules.propose(eligible, now_ms);
-        // A broker that is gone holds no deletion up.
-        let mut wakes = Wakes::default();
+        // A broker that is gone holds no deletion up, nor, unless it is in sync, the high watermark.
+        let held = leading.held;
+        let mut wakes = state.advance_to(held);
         state.starts_moved(&mut wakes);
         drop(state);
         wakes.wake();

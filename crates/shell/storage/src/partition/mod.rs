@@ -31,7 +31,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use arc_swap::ArcSwap;
-use headwater_base::{LeaderEpoch, Offset, TopicIdPartition, TopicPartition};
+use headwater_base::{LeaderEpoch, Offset, PlantedBug, TopicIdPartition, TopicPartition};
 use headwater_log::Log;
 use headwater_runtime::sync::lock;
 
@@ -124,6 +124,10 @@ impl Partition {
         settings: PartitionSettings,
         high_watermark: Offset,
     ) -> Arc<Self> {
+        let high_watermark = match settings.planted {
+            PlantedBug::RestartCommitsAll => log.log_end_offset(),
+            _ => high_watermark,
+        };
         Self::with_committed(name, id, directory, log, settings, Some(high_watermark))
     }
 

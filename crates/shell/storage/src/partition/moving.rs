@@ -7,11 +7,12 @@
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::{Log, LogError, ReadError, ReadMode};
+use headwater_log::{Log, LogError, ReadError, ReadMode, ReadPlan};
+use headwater_replica::LogEnd;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::lock;
 
-use super::{Partition, Role};
+use super::{Partition, Role, State};
 use crate::committer::SyncState;
 use crate::log_directory::LogDirectory;
 
@@ -19,12 +20,14 @@ use crate::log_directory::LogDirectory;
 pub enum Copied {
     /// Whole batches.
     Batches(Vec<u8>),
-    /// It has everything.
+    /// It has everything, or the log is being cut.
     Nothing,
     /// What it has is not in the log any more: the log begins behind it, here.
     BeginsAt(Offset),
     /// It has what the log has lost, which ends here.
     EndsAt(Offset),
+    /// It has what a follower has cut off. This is the end of the last epoch that both may have.
+    PartsAt(LogEnd),
     /// The partition serves nobody any more.
     Closed,
 }
@@ -38,19 +41,32 @@ pub enum Swapped {
 }
 
 impl Partition {
-    /// Batches from `from` on, up to the log's end.
+    /// Batches from `from` on, up to the log's end, for a copy whose last batch is of `last_epoch`.
     ///
     /// # Errors
     /// The disk's.
-    pub fn copy_from(&self, from: Offset, max_bytes: u64) -> Result<Copied, LogError> {
-        let plan = {
+    pub fn copy_from(
+        &self,
+        from: Offset,
+        last_epoch: Option<LeaderEpoch>,
+        max_bytes: u64,
+    ) -> Result<Copied, LogError> {
+        let (plan, cuts) = {
             let state = self.state();
             if state.check_open(self).is_err() {
                 return Ok(Copied::Closed);
             }
+            if state.is_being_cut() {
+                return Ok(Copied::Nothing);
+            }
+            if let Some(common) =
+                last_epoch.and_then(|epoch| state.parts_from(LogEnd { offset: from, epoch }))
+            {
+                return Ok(Copied::PartsAt(common));
+            }
             let end = state.log.log_end_offset();
             match state.log.plan_read(from, end) {
-                Ok(Some(plan)) => plan,
+                Ok(Some(plan)) => (plan, state.cuts),
                 Ok(None) => return Ok(Copied::Nothing),
                 Err(ReadError::OffsetOutOfRange { log_start_offset, .. }) if from < log_start_offset => {
                     return Ok(Copied::BeginsAt(log_start_offset));
@@ -59,6 +75,11 @@ impl Partition {
                 Err(ReadError::Log(error)) => return Err(error),
             }
         };
+        let copied = self.copy(&plan, max_bytes);
+        if self.state().cuts == cuts { copied } else { Ok(Copied::Nothing) }
+    }
+
+    fn copy(&self, plan: &ReadPlan, max_bytes: u64) -> Result<Copied, LogError> {
         let Some(slice) = plan.resolve(max_bytes, true, ReadMode::MayWait)?.slice else {
             return Ok(Copied::Nothing);
         };
@@ -154,6 +175,17 @@ impl Partition {
         state.unflushed_since_ms = None;
         self.directory.store(Arc::clone(directory));
         Ok(Swapped::Done)
+    }
+}
+
+impl State {
+    /// What a leader would tell a follower that ends as the copy does, if the logs part. Only logs with other replicas are ever cut.
+    fn parts_from(&self, copy: LogEnd) -> Option<LogEnd> {
+        if (self.cuts == 0 && self.decides_alone()) || copy.offset <= self.log.log_start_offset() {
+            return None;
+        }
+        let (epoch, offset) = self.log.end_offset_for_epoch(copy.epoch.min(self.log.latest_epoch()?))?;
+        (epoch < copy.epoch || offset < copy.offset).then_some(LogEnd { offset, epoch })
     }
 }
 

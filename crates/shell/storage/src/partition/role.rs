@@ -11,7 +11,7 @@
 use std::sync::atomic::Ordering;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
 use headwater_metadata::Partition as Registration;
 use headwater_runtime::sync::lock;
 
@@ -72,7 +72,12 @@ impl Partition {
             }
             Role::Offline { .. } => Wakes::default(),
             _ if leads => {
-                state.log.assign_epoch(epoch);
+                if settings.planted != PlantedBug::EpochStartUnnoted {
+                    state.log.assign_epoch(epoch);
+                }
+                if settings.planted == PlantedBug::ElectionCommitsAll {
+                    state.high_watermark = state.log.log_end_offset();
+                }
                 let latest = state.log.epochs().latest();
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
@@ -89,6 +94,9 @@ impl Partition {
                 });
                 let is_alone = registration.replicas.iter().all(|replica| *replica == node);
                 (state.leader, state.leading) = ((!is_alone).then_some(known), None);
+                if settings.planted == PlantedBug::DeposedAcknowledges {
+                    state.waiters.advanced(Offset(i64::MAX)).wake();
+                }
                 state.assume(Role::Follower { epoch, leader: registration.leader })
             }
         }

@@ -168,7 +168,7 @@ impl State {
             self.unflushed_since_ms = None;
         }
         let mut wakes = self.advance_to(durable);
-        self.waiters.flushed(durable, &mut wakes);
+        self.waiters.flushed(durable, self.high_watermark, &mut wakes);
         wakes
     }
 

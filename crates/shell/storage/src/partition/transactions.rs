@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId};
-use headwater_records::BatchHeader;
+use headwater_records::{BatchHeader, batches};
 
 use super::{Partition, State};
 
@@ -62,6 +62,23 @@ impl Verifications {
         let entry = Entry { verification, epoch, epoch_of_its_own, lowest_sequence };
         self.by_producer.insert(batch.producer, entry);
         verification
+    }
+
+    /// These batches of another leader are in the log. They end what was begun while this node led.
+    pub(super) fn replicated(&mut self, appended: &[u8]) {
+        if self.by_producer.is_empty() {
+            return;
+        }
+        for batch in
+            batches(appended).map_while(Result::ok).filter_map(|it| TransactionalBatch::of(it.bytes()))
+        {
+            self.written(batch);
+        }
+    }
+
+    /// The log skips batches, and any of them may have been a marker.
+    pub(super) fn end_all(&mut self) {
+        self.by_producer.clear();
     }
 
     /// A batch or a marker of the producer is in the log.

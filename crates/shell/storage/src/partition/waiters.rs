@@ -26,8 +26,10 @@ pub struct ParkedFetch {
 pub struct Waiters {
     /// In the order of their offsets, because appends come in that order.
     producers: VecDeque<(Offset, oneshot::Sender<Committed>)>,
-    /// Those who wait for a sync where commits need none, in the order of their offsets.
+    /// Those who wait for a sync, in the order of their offsets.
     flushes: VecDeque<(Offset, oneshot::Sender<Committed>)>,
+    /// The same for those who go on to wait for the commit.
+    flushes_before_commits: VecDeque<(Offset, oneshot::Sender<Committed>)>,
     /// Those who wait until all replicas have deleted what lies before an offset.
     deletions: Vec<(Offset, oneshot::Sender<Committed>)>,
     fetches: Vec<Arc<ParkedFetch>>,
@@ -64,10 +66,14 @@ impl Waiters {
     /// Waits until everything below `end` is committed.
     pub fn wait_for(&mut self, end: Offset) -> oneshot::Receiver<Committed> {
         let (sender, receiver) = oneshot::channel();
-        // Only a wait for an older end (a duplicate's) is not the last.
+        self.add_producer(end, sender);
+        receiver
+    }
+
+    fn add_producer(&mut self, end: Offset, sender: oneshot::Sender<Committed>) {
+        // Only a wait for an older end, as that of a duplicate, is not the last.
         let at = self.producers.partition_point(|(other, _)| *other <= end);
         self.producers.insert(at, (end, sender));
-        receiver
     }
 
     /// Waits until everything below `end` is synced.
@@ -77,8 +83,25 @@ impl Waiters {
         receiver
     }
 
+    /// Waits until everything below `end` is synced here and committed; in memory mode neither follows from the other.
+    pub fn wait_for_flush_and_commit(&mut self, end: Offset) -> oneshot::Receiver<Committed> {
+        let (sender, receiver) = oneshot::channel();
+        self.flushes_before_commits.push_back((end, sender));
+        receiver
+    }
+
     /// Adds those whose wait ends with this sync.
-    pub fn flushed(&mut self, durable: Offset, wakes: &mut Wakes) {
+    pub fn flushed(&mut self, durable: Offset, high_watermark: Offset, wakes: &mut Wakes) {
+        let reached = self.flushes_before_commits.partition_point(|(end, _)| *end <= durable);
+        let synced: Vec<_> = self.flushes_before_commits.drain(..reached).collect();
+        for (end, sender) in synced {
+            if end <= high_watermark {
+                wakes.producers.push((sender, Ok(())));
+            } else {
+                self.add_producer(end, sender);
+            }
+        }
+
         let reached = self.flushes.partition_point(|(end, _)| *end <= durable);
         wakes.producers.extend(self.flushes.drain(..reached).map(|(_, sender)| (sender, Ok(()))));
     }
@@ -129,7 +152,12 @@ impl Waiters {
 
     /// Takes everybody out, because the partition cannot serve any more.
     pub fn failed(&mut self, why: ErrorCode) -> Wakes {
-        let waiting = self.producers.drain(..).chain(self.flushes.drain(..)).chain(self.deletions.drain(..));
+        let waiting = self
+            .producers
+            .drain(..)
+            .chain(self.flushes.drain(..))
+            .chain(self.flushes_before_commits.drain(..))
+            .chain(self.deletions.drain(..));
         let producers = waiting.map(|(_, sender)| (sender, Err(why))).collect();
         Wakes { producers, fetches: std::mem::take(&mut self.fetches) }
     }

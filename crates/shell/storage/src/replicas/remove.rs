@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::TopicPartition;
 use headwater_base::error_code::ErrorCode;
+use headwater_base::{PlantedBug, TopicPartition};
 use headwater_metadata::{Image, LocalPartition};
 use headwater_runtime::Runtime;
 
@@ -28,7 +28,9 @@ impl Replicas {
             partition.close(ErrorCode::UnknownTopicOrPartition).wake();
         }
         for gone in removed.iter().filter(|gone| !is_deleted(gone)) {
-            if let Some(partition) = self.0.partitions.take(gone.topic_id, gone.index) {
+            if let Some(partition) = self.0.partitions.take(gone.topic_id, gone.index)
+                && self.0.runtime.planted() != PlantedBug::ReassignedStays
+            {
                 partition.close(ErrorCode::NotLeaderOrFollower).wake();
                 tracing::info!(partition = %partition.name, "the replica was reassigned to another broker; deleting its log");
                 partitions.push(partition);

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use headwater_base::{
-    ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition, Uuid,
+    ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicIdPartition,
+    TopicPartition, Uuid,
 };
 use headwater_log::{AppendContext, Log};
 use headwater_metadata::Partition as Registration;
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_storage::partition::{
-    FollowError, FollowerPosition, Following, LeaderOffsets, Partition, ReadRequest, sample,
+    Acks, FollowError, FollowerPosition, Following, LeaderOffsets, Partition, ProduceTerms, ReadRequest,
+    TransactionalBatch, sample,
 };
 
 use crate::support::{One, fetch, now, records, with_one};
@@ -22,12 +24,12 @@ fn registration(leader: NodeId, epoch: i32) -> Registration {
     Registration { replicas: replicas.into(), isr: replicas.into(), ..sample::registration(leader, epoch) }
 }
 
-fn follow(partition: &Partition, epoch: i32) {
+pub fn follow(partition: &Partition, epoch: i32) {
     partition.follow_registration(sample::NODE, &registration(OTHER, epoch)).wake();
 }
 
 /// Batches of one record each, as a leader has them that wrote one in each of these epochs.
-fn fetched(from: i64, epochs: &[i32]) -> Vec<u8> {
+pub fn fetched(from: i64, epochs: &[i32]) -> Vec<u8> {
     let one = |(offset, epoch): (i64, &i32)| {
         let options = BatchOptions {
             base_offset: Offset(offset),
@@ -41,7 +43,7 @@ fn fetched(from: i64, epochs: &[i32]) -> Vec<u8> {
     (from..).zip(epochs).flat_map(one).collect()
 }
 
-fn said(high_watermark: i64, log_start_offset: i64) -> LeaderOffsets {
+pub fn said(high_watermark: i64, log_start_offset: i64) -> LeaderOffsets {
     LeaderOffsets { high_watermark: Offset(high_watermark), log_start_offset: Offset(log_start_offset) }
 }
 
@@ -209,5 +211,39 @@ fn consumers_read_from_a_follower_what_its_leader_calls_committed() {
             [told(1), told(2), told(3)],
             [ErrorCode::FencedLeaderEpoch, ErrorCode::None, ErrorCode::UnknownLeaderEpoch]
         );
+    });
+}
+
+#[test]
+fn what_another_leader_appends_ends_a_verification_here() {
+    with_one(&[], |one| async move {
+        let batch = |base_sequence| {
+            let mut builder = BatchBuilder::new(BatchOptions {
+                transactional: true,
+                producer_id: ProducerId(5),
+                producer_epoch: ProducerEpoch(0),
+                base_sequence,
+                leader_epoch: LeaderEpoch(2),
+                ..BatchOptions::default()
+            });
+            builder.append(one.runtime.wall_clock_ms(), None, Some(b"value"), &[]);
+            builder.build()
+        };
+        let verify =
+            |batch: &[u8]| one.partition.start_verification(TransactionalBatch::of(batch).unwrap(), false);
+        let old = verify(&batch(0));
+        follow(&one.partition, 2);
+        append(&one, 2, 0, &batch(0), said(0, 0)).expect("appended");
+        // The transaction is not open any more, as after its marker.
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
+        sample::lead(&one.partition, 3);
+        let verification = verify(&batch(1));
+        assert_ne!(verification, old);
+        let terms = ProduceTerms { verification, deferred: None };
+        one.partition
+            .append(&one.runtime, &mut batch(1), Acks::Leader, 9, terms)
+            .made()
+            .await
+            .expect("the old sequence is forgotten");
     });
 }

@@ -33,7 +33,10 @@ fn fetched(one: &One, node: NodeId, offset: i64) {
 /// The follower's log begins at `start`.
 fn fetched_from(one: &One, node: NodeId, start: i64, offset: i64) {
     let now_ms = one.runtime.now().as_millis() as i64;
-    one.partition.fetched_by(node, progress(start, offset), now_ms).expect("it has a replica").wake();
+    one.partition
+        .fetched_by(node, LeaderEpoch(2), progress(start, offset), now_ms)
+        .expect("it has a replica")
+        .wake();
 }
 
 fn progress(start: i64, end: i64) -> Progress {
@@ -62,7 +65,7 @@ fn a_record_is_committed_when_all_in_sync_hold_it() {
         assert_eq!(high_watermark(&one.partition), 1);
         append.committed(&one.runtime, one.runtime.now()).await.expect("committed");
         let now_ms = one.runtime.now().as_millis() as i64;
-        let stranger = one.partition.fetched_by(NodeId(9), progress(0, 2), now_ms);
+        let stranger = one.partition.fetched_by(NodeId(9), LeaderEpoch(2), progress(0, 2), now_ms);
         assert_eq!(stranger.err(), Some(ErrorCode::NotLeaderOrFollower));
     });
 }
@@ -167,5 +170,90 @@ fn records_are_deleted_when_all_replicas_at_work_have_deleted_them() {
         assert_eq!((low, ticket.is_some()), (Offset(0), true));
         fetched_from(&one, OTHERS[1], 2, 3);
         assert!(now(ticket.expect("checked")).await.is_some());
+    });
+}
+
+/// Its read has waited for a cold disk meanwhile.
+#[test]
+fn a_fetch_of_an_earlier_epoch_commits_nothing() {
+    with_one(&[], |one| async move {
+        lead(&one, 1, &[sample::NODE, OTHERS[0]]);
+        one.append(Acks::Leader).made().await.expect("appended");
+        assert!(one.partition.checkpoint().expect("synced"));
+        let late = one.partition.fetched_by(OTHERS[0], LeaderEpoch(1), progress(0, 1), 0);
+        assert_eq!((late.err(), high_watermark(&one.partition)), (Some(ErrorCode::FencedLeaderEpoch), 0));
+    });
+}
+
+#[test]
+fn flush_messages_changes_nothing_about_who_waits_for_followers() {
+    for mode in ["disk", "memory"] {
+        with_one(&[("headwater.acks.all", mode), ("flush.messages", "1")], |one| async move {
+            lead(&one, 1, &[sample::NODE, OTHERS[0]]);
+            let mut all = one.append(Acks::All).made().await.expect("appended").commit.expect("a ticket");
+            let deadline = one.runtime.now() + Duration::from_secs(1);
+            one.append(Acks::Leader).committed(&one.runtime, deadline).await.expect("synced here");
+            assert!(now(&mut all).await.is_none(), "{mode}: the follower does not have it");
+            fetched(&one, OTHERS[0], 1);
+            assert!(matches!(now(all).await, Some(Ok(Ok(())))), "{mode}");
+        });
+    }
+}
+
+#[test]
+fn a_replica_that_was_about_to_join_and_is_gone_holds_nothing_back() {
+    with_one(&[], |one| async move {
+        lead(&one, 1, &[sample::NODE]);
+        assert!(one.partition.propose_isr(&at_work(&OTHERS), 0).is_none());
+        fetched(&one, OTHERS[0], 0);
+        one.append(Acks::Leader).made().await.expect("appended");
+        assert!(one.partition.checkpoint().expect("synced"));
+        assert_eq!(high_watermark(&one.partition), 0);
+        assert!(one.partition.propose_isr(&at_work(&[]), 0).is_none());
+        assert_eq!(high_watermark(&one.partition), 1);
+    });
+}
+
+#[test]
+fn followers_hurry_no_sync_and_no_consumer_waits_for_them_as_for_one() {
+    with_one(&[], |one| async move {
+        lead(&one, 1, &[sample::NODE, OTHERS[0]]);
+        let replica = Arc::new(ParkedFetch { of_replica: true, ..ParkedFetch::default() });
+        one.partition.read(&ReadRequest { bound: FetchBound::LogEnd, ..fetch(0) }, Some(&replica));
+        one.append(Acks::Leader).made().await.expect("appended");
+        // No timer for lazy syncs runs here.
+        one.runtime.sleep(Duration::from_secs(1)).await;
+        assert!(one.partition.read(&fetch(0), None).unsynced, "only a consumer asks for the sync");
+        one.runtime.sleep(Duration::from_secs(1)).await;
+        let read = one.partition.read(&fetch(0), None);
+        assert_eq!((read.unsynced, read.high_watermark), (false, Offset(0)));
+    });
+}
+
+#[test]
+fn a_follower_whose_last_epoch_is_newer_than_all_records_here_is_told_where_the_logs_part() {
+    with_one(&[], |one| async move {
+        one.append(Acks::Leader).made().await.expect("appended");
+        sample::lead(&one.partition, 6);
+        let request =
+            ReadRequest { bound: FetchBound::LogEnd, last_fetched_epoch: LeaderEpoch(5), ..fetch(4) };
+        assert_eq!(one.partition.read(&request, None).diverging, Some((LeaderEpoch(1), Offset(1))));
+    });
+}
+
+#[test]
+fn a_late_fetch_of_an_earlier_process_commits_nothing() {
+    with_one(&[], |one| async move {
+        lead(&one, 1, &[sample::NODE, OTHERS[0]]);
+        one.append(Acks::Leader).made().await.expect("appended");
+        assert!(one.partition.checkpoint().expect("synced"));
+        fetched(&one, OTHERS[0], 0);
+        let late = one.partition.fetched_by(
+            OTHERS[0],
+            LeaderEpoch(2),
+            Progress { broker_epoch: 6, ..progress(0, 1) },
+            0,
+        );
+        assert_eq!((late.err(), high_watermark(&one.partition)), (Some(ErrorCode::NotLeaderOrFollower), 0));
     });
 }

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::NodeId;
+use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_storage::{housekeeping, moves};
 
+use crate::follower::{fetched, follow, said};
 use crate::support::{now, with_node};
 
 #[test]
@@ -87,5 +88,28 @@ fn a_move_ends_with_a_replica_that_is_taken_away() {
         assert!(node.storage.moves.all().is_empty());
         assert_eq!((node.folders("/a"), node.folders("/b")), (Vec::<String>::new(), Vec::new()));
         assert_eq!(node.storage.data.all().map(|it| it.replicas()).sum::<usize>(), 0);
+    });
+}
+
+#[test]
+fn what_a_follower_cuts_off_goes_from_the_copy_too() {
+    with_node(&[], |mut node| async move {
+        let partition = node.create_topic(&[]).await;
+        let epoch = LeaderEpoch(9);
+        follow(&partition, epoch.0);
+        partition
+            .append_as_follower(epoch, Offset(0), &fetched(0, &[5, 6, 8]), said(1, 0), 1)
+            .expect("appended");
+        let target = node.storage.data.all().nth(1).cloned().unwrap();
+        moves::alter(&node.storage, &partition, &target).await.expect("begun");
+        let assignments = node.storage.moves.assignments().await;
+        partition.truncate_as_follower(epoch, Offset(1), 1).expect("cut");
+        partition
+            .append_as_follower(epoch, Offset(1), &fetched(1, &[7, 7, 9]), said(4, 0), 1)
+            .expect("appended");
+        assignments.into_iter().for_each(|assignment| assignment.answer(Ok(())));
+        node.runtime.sleep(Duration::from_secs(5)).await;
+        assert!(Arc::ptr_eq(&partition.directory(), &target));
+        assert_eq!([0, 1, 2, 3].map(|offset| partition.epoch_for_offset(Offset(offset)).0), [5, 7, 7, 9]);
     });
 }

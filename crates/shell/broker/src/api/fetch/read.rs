@@ -137,7 +137,12 @@ impl Fetch {
             if let Some(partition) = &read.of
                 && read.error == ErrorCode::None
                 && read.diverging.is_none()
-                && let Ok(wakes) = partition.fetched_by(node, progress(wanted, broker_epoch), now_ms)
+                && let Ok(wakes) = partition.fetched_by(
+                    node,
+                    LeaderEpoch(wanted.current_leader_epoch),
+                    progress(wanted, broker_epoch),
+                    now_ms,
+                )
             {
                 wakes.wake();
             }

@@ -80,7 +80,7 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
 
 /// The time of the batch that holds an offset, or of the next one.
 fn timestamp_at(partition: &Partition, offset: Offset) -> Option<i64> {
-    let Ok(Copied::Batches(bytes)) = partition.copy_from(offset, 1) else { return None };
+    let Ok(Copied::Batches(bytes)) = partition.copy_from(offset, None, 1) else { return None };
     let batch = batches(&bytes).next()?.ok()?;
     Some(batch.max_timestamp).filter(|timestamp_ms| *timestamp_ms >= 0)
 }

@@ -426,6 +426,12 @@ impl NodeConfig {
         u64::try_from(self.values.int("log.flush.offset.checkpoint.interval.ms")).unwrap_or(0)
     }
 
+    /// Time between two checkpoints of high watermarks.
+    #[must_use]
+    pub fn replica_high_watermark_checkpoint_interval_ms(&self) -> u64 {
+        u64::try_from(self.values.long("replica.high.watermark.checkpoint.interval.ms")).unwrap_or(0)
+    }
+
     /// Time between two checkpoints of log start offsets.
     #[must_use]
     pub fn log_flush_start_offset_checkpoint_interval_ms(&self) -> u64 {

@@ -17,7 +17,7 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Most bytes in a follower's fetch."),
     int("replica.fetch.backoff.ms", is("1000")).at_least(0.0).used()
         .doc("Pause of a follower after an error."),
-    long("replica.high.watermark.checkpoint.interval.ms", is("5000")).high()
+    long("replica.high.watermark.checkpoint.interval.ms", is("5000")).high().used()
         .doc("Time between two writes of the high watermarks."),
     int("replica.socket.receive.buffer.bytes", is("65536")).high()
         .doc("Receive buffer of a follower's socket."),
