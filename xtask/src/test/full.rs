@@ -97,6 +97,16 @@ const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "clusters",
+        what: "seeds of whole clusters in the simulation",
+        build: "cargo build --quiet --release -p headwater-sim",
+        parts: Parts::Counted {
+            total: 2_000,
+            count: 200,
+            run: "cargo run --quiet --release -p headwater-sim -- --clusters --from $from --seeds $count",
+        },
+    },
+    Area {
         name: "mixed",
         what: "a broker under the controllers of Apache Kafka",
         build: RELEASE,

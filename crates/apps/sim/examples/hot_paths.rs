@@ -24,8 +24,8 @@ use headwater_records::{BatchHeader, Codec};
 use headwater_runtime::Stream;
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_sim::client::{Client, Connection};
-use headwater_sim::cluster::{Cluster, Phase, Shape};
 use headwater_sim::history::History;
+use headwater_sim::server::{Phase, Server, Shape};
 use headwater_sim::workload::record::{Draft, Identity, encode};
 use headwater_sim::workload::topics::{NewTopic, create};
 use headwater_sim::workload::{Switch, Topic};
@@ -61,16 +61,16 @@ fn main() {
     let one = |name: &str| (name.to_owned(), "1".to_owned());
     let overrides =
         BTreeMap::from(["offsets.topic.replication.factor", "offsets.topic.num.partitions"].map(one));
-    let cluster = Cluster::new(&sim, &Shape { cores: 1, directories: 1, overrides, transaction_version: 0 });
+    let server = Server::new(&sim, &Shape { cores: 1, directories: 1, overrides, transaction_version: 0 });
     let clients = sim.add_node("clients", 1);
     let runtime = sim.start(clients, |_| async {});
     let history = Rc::new(RefCell::new(History::default()));
-    let client = Client { runtime, address: cluster.address(), history };
+    let client = Client { runtime, address: server.address(), routes: None, history };
     let driver = sim.driver();
     sim.run_until(async move {
-        cluster.start(|_, _| async {});
-        while cluster.phase() != Phase::Serving {
-            assert!(!matches!(cluster.phase(), Phase::Failed(_)), "{:?}", cluster.phase());
+        server.start(|_, _| async {});
+        while server.phase() != Phase::Serving {
+            assert!(!matches!(server.phase(), Phase::Failed(_)), "{:?}", server.phase());
             driver.sleep(Duration::from_millis(1)).await;
         }
         let new = NewTopic { name: "t".to_owned(), partitions: 1, configs: BTreeMap::new() };

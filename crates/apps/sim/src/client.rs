@@ -1,7 +1,10 @@
 //! A client's connection: requests go out at once, answers are awaited in order.
+//!
+//! In a cluster it has a socket for each broker that it needs, and each request goes where [`Routes`] says. It is lost as soon as a
+//! partition or coordinator that it has used has a new leader, as that to a single node is with the node.
 
 use std::cell::RefCell;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -11,10 +14,13 @@ use headwater_protocol::header::{read_response_header, write_request_header};
 use headwater_protocol::{ApiKey, Message, Reader, Writer};
 use headwater_runtime::{Runtime, Stream};
 
-use crate::history::History;
+use crate::history::{History, Place};
+use crate::routes::{Destination, Leader, Routes};
 
 /// How long a client waits for a connection or an answer before it gives the connection up.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// In a cluster failures take longer to be noticed, and clients pause so many times longer.
+const CLUSTER_PACE: u32 = 4;
 /// The longest answer that a client takes.
 const MAX_ANSWER: usize = 64 << 20;
 
@@ -35,6 +41,8 @@ pub struct Client {
     pub runtime: Runtime,
     /// The node.
     pub address: SocketAddr,
+    /// The brokers, where that node is one of several.
+    pub routes: Option<Rc<Routes>>,
     /// What happened.
     pub history: Rc<RefCell<History>>,
 }
@@ -42,16 +50,25 @@ pub struct Client {
 /// See the module.
 pub struct Connection {
     client: Client,
-    stream: Stream,
+    streams: BTreeMap<SocketAddr, Stream>,
+    /// Where the last request went.
+    address: SocketAddr,
+    /// Who led the partitions that it has used.
+    leaders: BTreeMap<Place, Leader>,
     next_correlation_id: i32,
-    under_way: VecDeque<(i32, ApiKey, i16)>,
+    under_way: VecDeque<(SocketAddr, i32, ApiKey, i16)>,
 }
 
 /// Prints a line of the story, with `HEADWATER_STORY=1` in the environment.
 pub fn tell(life: usize, micros: u64, what: fmt::Arguments<'_>) {
-    if std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1") {
+    if tells() {
         eprintln!("{micros:>12} us life {life}: {what}");
     }
+}
+
+/// Whether the story is told.
+pub(crate) fn tells() -> bool {
+    std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1")
 }
 
 fn lost(what: impl fmt::Display) -> Lost {
@@ -64,16 +81,32 @@ impl Client {
     /// # Errors
     /// [`Lost`] when nobody answers.
     pub async fn connect(&self) -> Result<Connection, Lost> {
-        let connecting = self.runtime.timeout(PATIENCE, self.runtime.connect(self.address)).await;
-        let stream = connecting.map_err(|_| Lost("no connection".to_owned()))?.map_err(lost)?;
-        Ok(Connection { client: self.clone(), stream, next_correlation_id: 1, under_way: VecDeque::new() })
+        let mut connection = Connection {
+            client: self.clone(),
+            streams: BTreeMap::new(),
+            address: self.address,
+            leaders: BTreeMap::new(),
+            next_correlation_id: 1,
+            under_way: VecDeque::new(),
+        };
+        match &self.routes {
+            Some(routes) => connection.address = routes.any(self.runtime.random_u64()),
+            None => connection.open().await?,
+        }
+        Ok(connection)
+    }
+
+    /// Who leads a partition of a cluster, as far as clients know.
+    #[must_use]
+    pub fn leader(&self, place: Place) -> Option<Leader> {
+        self.routes.as_ref()?.leader(place)
     }
 
     /// Connects and asks one thing.
     ///
     /// # Errors
     /// [`Lost`] when there is no answer.
-    pub async fn ask<Q: Message, A: Message>(&self, version: i16, request: &Q) -> Result<A, Lost> {
+    pub async fn ask<Q: Message + 'static, A: Message>(&self, version: i16, request: &Q) -> Result<A, Lost> {
         let mut connection = self.connect().await?;
         connection.ask(version, request).await
     }
@@ -85,12 +118,40 @@ impl Client {
 
     /// Sleeps up to so long.
     pub async fn pause(&self, most: Duration) {
+        let most = if self.routes.is_some() { most * CLUSTER_PACE } else { most };
         let nanos = self.runtime.random_u64() % (most.as_nanos() as u64).max(1);
         self.runtime.sleep(Duration::from_nanos(nanos)).await;
     }
 }
 
 impl Connection {
+    async fn open(&mut self) -> Result<(), Lost> {
+        if !self.streams.contains_key(&self.address) {
+            let runtime = &self.client.runtime;
+            let connecting = runtime.timeout(PATIENCE, runtime.connect(self.address)).await;
+            self.streams.insert(self.address, connecting.map_err(|_| lost("no connection"))?.map_err(lost)?);
+        }
+        Ok(())
+    }
+
+    /// Has requests go to this destination, until one names another.
+    ///
+    /// # Errors
+    /// [`Lost`] when nobody answers there, or a leader has changed.
+    pub async fn turn_to(&mut self, destination: Destination<'_>) -> Result<(), Lost> {
+        if let Some(routes) = &self.client.routes {
+            if self.leaders.iter().any(|(place, leader)| routes.leader(*place) != Some(*leader)) {
+                return Err(lost("a new leader"));
+            }
+            if destination != Destination::Any {
+                let (place, leader) = routes.find(destination).ok_or_else(|| lost("no leader"))?;
+                self.leaders.insert(place, leader);
+                self.address = leader.address;
+            }
+        }
+        self.open().await
+    }
+
     /// Requests without an answer yet.
     #[must_use]
     pub fn under_way(&self) -> usize {
@@ -101,7 +162,8 @@ impl Connection {
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.
-    pub async fn send<Q: Message>(&mut self, version: i16, request: &Q) -> Result<(), Lost> {
+    pub async fn send<Q: Message + 'static>(&mut self, version: i16, request: &Q) -> Result<(), Lost> {
+        self.turn_to(Destination::of(request)).await?;
         let frame = self.frame(version, request);
         self.write(&frame).await
     }
@@ -110,7 +172,8 @@ impl Connection {
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.
-    pub async fn send_silent<Q: Message>(&mut self, version: i16, request: &Q) -> Result<(), Lost> {
+    pub async fn send_silent<Q: Message + 'static>(&mut self, version: i16, request: &Q) -> Result<(), Lost> {
+        self.turn_to(Destination::of(request)).await?;
         let frame = self.frame(version, request);
         self.under_way.pop_back();
         self.write(&frame).await
@@ -126,7 +189,7 @@ impl Connection {
         write_request_header(&mut writer, key, version, correlation_id, Some("sim")).expect("fits");
         request.encode_message(&mut writer, version).expect("the scenario uses fields that the version has");
         writer.end_frame(at);
-        self.under_way.push_back((correlation_id, key, version));
+        self.under_way.push_back((self.address, correlation_id, key, version));
         writer.into_bytes()
     }
 
@@ -135,7 +198,8 @@ impl Connection {
     /// # Errors
     /// [`Lost`] when the connection broke.
     pub async fn write(&mut self, bytes: &[u8]) -> Result<(), Lost> {
-        let written = self.client.runtime.timeout(PATIENCE, self.stream.write_all(bytes)).await;
+        let written =
+            self.client.runtime.timeout(PATIENCE, self.streams[&self.address].write_all(bytes)).await;
         written.map_err(|_| Lost("the node does not read".to_owned()))?.map_err(lost)
     }
 
@@ -143,7 +207,11 @@ impl Connection {
     pub async fn write_while_it_goes(&mut self, bytes: &[u8], patience: Duration) -> usize {
         let mut written = 0;
         while written < bytes.len() {
-            let step = self.client.runtime.timeout(patience, self.stream.write(&bytes[written..])).await;
+            let step = self
+                .client
+                .runtime
+                .timeout(patience, self.streams[&self.address].write(&bytes[written..]))
+                .await;
             match step {
                 Ok(Ok(count)) => written += count,
                 _ => break,
@@ -157,10 +225,11 @@ impl Connection {
     /// # Errors
     /// [`Lost`] when none comes in time, or one that cannot be read.
     pub async fn receive<A: Message>(&mut self) -> Result<A, Lost> {
-        let reading = read_frame(&self.stream);
+        let address = self.under_way.front().map_or(self.address, |(address, ..)| *address);
+        let reading = read_frame(&self.streams[&address]);
         let frame = self.client.runtime.timeout(PATIENCE, reading).await;
         let frame = frame.map_err(|_| Lost("no answer in time".to_owned()))??;
-        let (expected, key, version) = self.under_way.pop_front().expect("an answer that was asked for");
+        let (_, expected, key, version) = self.under_way.pop_front().expect("an answer that was asked for");
         let mut reader = Reader::new(&frame);
         let correlation_id = read_response_header(&mut reader, key, version).map_err(lost)?;
         if correlation_id != expected {
@@ -181,7 +250,11 @@ impl Connection {
     ///
     /// # Errors
     /// [`Lost`] when there is no answer.
-    pub async fn ask<Q: Message, A: Message>(&mut self, version: i16, request: &Q) -> Result<A, Lost> {
+    pub async fn ask<Q: Message + 'static, A: Message>(
+        &mut self,
+        version: i16,
+        request: &Q,
+    ) -> Result<A, Lost> {
         self.send(version, request).await?;
         self.receive().await
     }

@@ -9,7 +9,7 @@ use headwater_log::disk::{Fault, FaultKind};
 use headwater_runtime::Random;
 use headwater_runtime::sim::SimConfig;
 
-use crate::cluster::Shape;
+use crate::server::Shape;
 use crate::workload::retention::SEGMENT_BYTES;
 use crate::workload::topics::NewTopic;
 use crate::workload::transactions;

@@ -87,6 +87,8 @@ pub struct GroupView {
 pub struct GroupHistory {
     /// Newest generation that JoinGroup told, by life: what no SyncGroup confirmed may be forgotten with the life.
     pub joined: BTreeMap<usize, i32>,
+    /// Its coordinator may change within a life, and forget that too.
+    pub fails_over: bool,
     /// Newest generation whose assignment somebody was told.
     pub synced: i32,
     /// All generations that were told.
@@ -113,7 +115,7 @@ impl GroupHistory {
     /// The newest generation that members know in a life.
     #[must_use]
     pub fn newest(&self, life: usize) -> i32 {
-        self.joined.get(&life).copied().unwrap_or(0).max(self.synced)
+        self.joined.get(&life).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
     }
 
     /// Where the count of generations stands. Whoever joins in the consumer protocol replaces a classic group without

@@ -232,6 +232,12 @@ pub struct Counts {
     pub retained: u64,
     /// Moves between directories that were taken.
     pub moves: u64,
+    /// Faults of any kind that a cluster has suffered.
+    pub faults: u64,
+    /// Times that another broker began to lead a partition.
+    pub failovers: u64,
+    /// Reassignments that were taken.
+    pub reassignments: u64,
     /// What I/O jobs met in the middle.
     pub meetings: Meetings,
 }
@@ -253,6 +259,9 @@ impl Counts {
         self.deletions += other.deletions;
         self.retained += other.retained;
         self.moves += other.moves;
+        self.faults += other.faults;
+        self.failovers += other.failovers;
+        self.reassignments += other.reassignments;
         self.meetings.jobs_met += other.meetings.jobs_met;
         self.meetings.writes_in_syncs += other.meetings.writes_in_syncs;
         self.meetings.syncs_in_syncs += other.meetings.syncs_in_syncs;
@@ -288,6 +297,8 @@ pub struct History {
     pub hoarded: Vec<String>,
     /// Files that help were damaged, among them those that say where logs begin.
     pub damaged: bool,
+    /// There are several brokers, and all of it is one life. Any failover may take what is not committed.
+    pub replicated: bool,
     /// Numbers.
     pub counts: Counts,
 }
@@ -306,13 +317,15 @@ impl History {
 
     /// The history of a group.
     pub fn group(&mut self, id: &str) -> &mut crate::group_history::GroupHistory {
-        self.groups.entry(id.to_owned()).or_default()
+        let group = self.groups.entry(id.to_owned()).or_default();
+        group.fails_over = self.replicated;
+        group
     }
 
-    /// Whether a power loss took what was not synced, in `life` or later.
+    /// Whether a power loss or a failover took what was not committed, in `life` or later.
     #[must_use]
     pub fn forgot_since(&self, life: usize) -> bool {
-        self.lives.iter().skip(life).any(|end| *end == End::PowerLoss)
+        self.replicated || self.lives.iter().skip(life).any(|end| *end == End::PowerLoss)
     }
 
     /// Whether what was acknowledged must still be there.

@@ -12,7 +12,9 @@
 //! Invariants of the simulator itself: a seed determines everything ([`Report::trace_hash`]); a bug that is planted
 //! ([`Planted`]) is found.
 //!
-//! What it does not know: the broker's inside. It speaks the protocol, and reaches around it only to break things.
+//! [`cluster`] plays the same clients against several nodes.
+//!
+//! Clients speak the protocol. The simulator reaches around it only to break things, and to hold replicas against each other.
 
 pub mod client;
 pub mod cluster;
@@ -22,8 +24,11 @@ pub mod group_history;
 pub mod history;
 pub mod invariants;
 mod life;
+pub mod routes;
 pub mod scenario;
 pub mod seeds;
+pub mod server;
+mod story;
 pub mod transaction_history;
 pub mod workload;
 

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use headwater_runtime::Runtime;
 
-use crate::cluster::Phase;
 use crate::faults::{self, Death};
 use crate::history::End;
 use crate::scenario::World;
+use crate::server::Phase;
 use crate::workload::audit;
 
 /// Virtual time that a clean stop may take.
@@ -22,7 +22,7 @@ pub(crate) fn begin(world: &mut World, with_faults: bool) {
     let slow = with_faults && world.swarm.slow_appends;
     let seed = world.random.next_u64();
     let (sim, client, history) = (world.sim.clone(), world.client.clone(), world.history.clone());
-    world.cluster.start(move |runtime, broker| async move {
+    world.server.start(move |runtime, broker| async move {
         history.borrow_mut().counts.starts += 1;
         let auditing = async move {
             // Whoever gets no answer asks in the next life.
@@ -54,28 +54,28 @@ pub(crate) async fn one_life(world: &mut World) {
     let lasts = world.swarm.lasts(&mut world.random);
     if world.swarm.clock_jumps {
         let offset_ms = world.random.below(3_600_000) as i64 - 1_800_000;
-        world.sim.set_wall_clock_offset(world.cluster.node(), offset_ms);
+        world.sim.set_wall_clock_offset(world.server.node(), offset_ms);
     }
     begin(world, true);
     world.tell(format_args!("begins, lasts {lasts:?}, then {death:?}"));
     let trouble = suffer(world, lasts).await;
-    if let (Phase::Failed(why), false) = (world.cluster.phase(), trouble) {
+    if let (Phase::Failed(why), false) = (world.server.phase(), trouble) {
         let what = format!("life {}: the node gave up: {why}", world.history.borrow().life());
         world.history.borrow_mut().unexplained.push(what);
     }
     die(world, death, trouble).await;
-    for disk in world.cluster.disks() {
+    for disk in world.server.disks() {
         disk.heal();
         disk.set_capacity(u64::MAX);
     }
     if world.swarm.damage && world.random.chance(2) {
-        for disk in world.cluster.disks() {
+        for disk in world.server.disks() {
             let harmed = crate::damage::damage(&disk, &mut world.random);
             world.tell(format_args!("{harmed} helping files are damaged"));
             world.history.borrow_mut().damaged = true;
         }
     }
-    world.sim.set_link(world.cluster.node(), world.clients, true);
+    world.sim.set_link(world.server.node(), world.clients, true);
     // The machine is off for a while.
     let off = Duration::from_micros(world.random.below(20_000));
     world.sim.driver().sleep(off).await;
@@ -87,29 +87,29 @@ async fn suffer(world: &mut World, lasts: Duration) -> bool {
     let end = driver.now() + lasts;
     let mut trouble = false;
     while driver.now() < end {
-        if matches!(world.cluster.phase(), Phase::Failed(_)) {
+        if matches!(world.server.phase(), Phase::Failed(_)) {
             break;
         }
         driver.sleep(LOOK).await;
         let swarm = world.swarm.clone();
         let random = &mut world.random;
         if swarm.resets && random.chance(10) {
-            world.sim.reset_connections(world.cluster.node(), world.clients);
+            world.sim.reset_connections(world.server.node(), world.clients);
         }
         if swarm.cuts && random.chance(20) {
             let works = random.chance(2);
-            world.sim.set_link(world.cluster.node(), world.clients, works);
+            world.sim.set_link(world.server.node(), world.clients, works);
         }
         if swarm.disk_errors && random.chance(20) {
             let fault = faults::disk_error(random);
             world.tell(format_args!("{fault:?}"));
-            let disks = world.cluster.disks();
+            let disks = world.server.disks();
             disks[world.random.below(disks.len() as u64) as usize].inject(fault);
             world.history.borrow_mut().counts.disk_faults += 1;
             trouble = true;
         }
         if swarm.full_disk && world.random.chance(20) {
-            for disk in world.cluster.disks() {
+            for disk in world.server.disks() {
                 let room =
                     if world.random.chance(2) { world.random.below(LITTLE_ROOM) } else { u64::MAX / 2 };
                 disk.set_capacity(disk.used() + room);
@@ -128,18 +128,18 @@ async fn die(world: &mut World, death: Death, broken: bool) {
         Death::Kill => kill(world),
         Death::PowerLoss => power_loss(world),
         Death::PowerLossAfterChanges(changes) => {
-            for disk in world.cluster.disks() {
+            for disk in world.server.disks() {
                 disk.fail_after_changes(changes);
             }
             driver.sleep(Duration::from_micros(world.random.below(20_000))).await;
             power_loss(world);
         }
         Death::Stop { interrupted, then_dark } => {
-            world.cluster.stop();
+            world.server.stop();
             match interrupted {
                 Some((after, dark)) => {
                     driver.sleep(after).await;
-                    if world.cluster.phase() == Phase::Stopped && !broken {
+                    if world.server.phase() == Phase::Stopped && !broken {
                         stopped(world, then_dark);
                     } else if dark {
                         power_loss(world);
@@ -159,7 +159,7 @@ async fn die(world: &mut World, death: Death, broken: bool) {
 async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
     let waiting = async {
         loop {
-            match world.cluster.phase() {
+            match world.server.phase() {
                 Phase::Stopped => return true,
                 Phase::Failed(_) => return false,
                 _ => driver.sleep(LOOK).await,
@@ -180,18 +180,18 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
 /// # Errors
 /// When it does not succeed.
 pub(crate) async fn stop(world: &mut World) -> Result<(), String> {
-    world.cluster.stop();
+    world.server.stop();
     if wait_for_stop(&world.sim.driver(), world).await {
         let then_dark = world.random.chance(2);
         stopped(world, then_dark);
         Ok(())
     } else {
-        Err(format!("the node does not stop in order: {:?}", world.cluster.phase()))
+        Err(format!("the node does not stop in order: {:?}", world.server.phase()))
     }
 }
 
 fn ended(world: &World, end: End) {
-    world.tell(format_args!("{:?} ends by {end:?}", world.cluster.phase()));
+    world.tell(format_args!("{:?} ends by {end:?}", world.server.phase()));
     let mut history = world.history.borrow_mut();
     if let Some(last) = history.lives.last_mut() {
         *last = end;
@@ -206,18 +206,18 @@ fn ended(world: &World, end: End) {
 
 fn kill(world: &World) {
     ended(world, End::Kill);
-    world.cluster.kill();
+    world.server.kill();
 }
 
 fn power_loss(world: &World) {
     ended(world, End::PowerLoss);
-    world.cluster.power_loss();
+    world.server.power_loss();
 }
 
 fn stopped(world: &World, then_dark: bool) {
     ended(world, End::CleanStop);
-    world.cluster.kill();
+    world.server.kill();
     if then_dark {
-        world.cluster.power_loss();
+        world.server.power_loss();
     }
 }

@@ -14,11 +14,11 @@ use headwater_runtime::sim::{Node, Sim, SimConfig};
 use headwater_runtime::{Random, TaskHandle};
 
 use crate::client::Client;
-use crate::cluster::{Cluster, Phase};
 use crate::faults::{self, Swarm};
 use crate::history::{Counts, History, Retention};
 use crate::invariants::{self, Violation};
 use crate::life;
+use crate::server::{Phase, Server};
 use crate::workload::churn::churn;
 use crate::workload::delete_records::delete_records;
 use crate::workload::groups;
@@ -84,7 +84,7 @@ pub struct Report {
 /// The world of one seed.
 pub(crate) struct World {
     pub(crate) sim: Sim,
-    pub(crate) cluster: Cluster,
+    pub(crate) server: Server,
     pub(crate) clients: Node,
     pub(crate) client: Client,
     pub(crate) history: Rc<RefCell<History>>,
@@ -165,15 +165,15 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     if let Some(plan) = &transactions {
         faults::transact(plan, &mut transacting, &mut shape);
     }
-    let cluster = Cluster::new(&sim, &shape);
-    plant_in_disks(planted, &cluster);
+    let server = Server::new(&sim, &shape);
+    plant_in_disks(planted, &server);
     let clients = sim.add_node("clients", 1);
     let runtime = sim.start(clients, |_| async {});
     let history = Rc::new(RefCell::new(History::default()));
-    let client = Client { runtime, address: cluster.address(), history: history.clone() };
+    let client = Client { runtime, address: server.address(), routes: None, history: history.clone() };
     let world = World {
         sim: sim.clone(),
-        cluster,
+        server,
         clients,
         client,
         history: history.clone(),
@@ -186,7 +186,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     };
     let trace = sim.run_until(async move {
         let sim = world.sim.clone();
-        let (node, clients) = (world.cluster.node(), world.clients);
+        let (node, clients) = (world.server.node(), world.clients);
         play(world).await;
         let trace = (sim.trace_hash(), sim.trace_events());
         // Their tasks hold the world, which holds them.
@@ -207,14 +207,14 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     }
 }
 
-fn plant_in_disks(planted: Planted, cluster: &Cluster) {
+fn plant_in_disks(planted: Planted, server: &Server) {
     match planted {
-        Planted::SyncsLie => cluster.disks().iter().for_each(|disk| disk.ignore_syncs("steady")),
+        Planted::SyncsLie => server.disks().iter().for_each(|disk| disk.ignore_syncs("steady")),
         Planted::OffsetsSyncsLie => {
-            cluster.disks().iter().for_each(|disk| disk.ignore_syncs("__consumer_offsets"));
+            server.disks().iter().for_each(|disk| disk.ignore_syncs("__consumer_offsets"));
         }
         Planted::StartsSyncsLie => {
-            cluster.disks().iter().for_each(|disk| disk.ignore_syncs("log-start-offset-checkpoint"));
+            server.disks().iter().for_each(|disk| disk.ignore_syncs("log-start-offset-checkpoint"));
         }
         _ => {}
     }
@@ -259,7 +259,7 @@ async fn rest(
         }
     };
     let ended = runtime.timeout(REST, ending).await;
-    ended.map_err(|_| format!("clients do not come to an end; the node: {:?}", world.cluster.phase()))?;
+    ended.map_err(|_| format!("clients do not come to an end; the node: {:?}", world.server.phase()))?;
     let topics = kept.borrow().clone();
     read(world, &topics).await?;
     life::stop(world).await?;
@@ -285,7 +285,7 @@ async fn serving(world: &World) -> Result<(), String> {
     let runtime = world.sim.driver();
     let waiting = async {
         loop {
-            match world.cluster.phase() {
+            match world.server.phase() {
                 Phase::Serving => return Ok(()),
                 Phase::Failed(why) => return Err(format!("the node does not start: {why}")),
                 _ => runtime.sleep(LOOK).await,
@@ -378,7 +378,7 @@ struct Reshapers {
 }
 
 fn reshapers(world: &mut World) -> Reshapers {
-    let directories = if world.swarm.moves { world.cluster.directories() } else { Vec::new() };
+    let directories = if world.swarm.moves { world.server.directories() } else { Vec::new() };
     let deletes_records = match world.planted {
         // What clients delete would hide what retention does.
         Planted::KeepsTooLittle | Planted::KeepsTooShortly => false,
@@ -463,7 +463,7 @@ fn producer_plan(world: &mut World, number: u32) -> producer::Plan {
     }
 }
 
-fn consumer_plan(random: &mut Random) -> consumer::Plan {
+pub(crate) fn consumer_plan(random: &mut Random) -> consumer::Plan {
     consumer::Plan {
         version: random.between(10, 17) as i16,
         session: random.chance(2),

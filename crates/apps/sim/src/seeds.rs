@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use crate::history::Counts;
 use crate::invariants::Violation;
-use crate::scenario::{Planted, Report, run};
+use crate::scenario::Report;
 
 /// How often a seed is played twice to compare the traces.
 const TWICE_ONE_IN: u64 = 10;
@@ -36,8 +36,15 @@ impl Sums {
     #[must_use]
     pub fn line(&self) -> String {
         let counts = &self.counts;
+        let of_clusters = match counts.faults {
+            0 => String::new(),
+            all => format!(
+                ", {all} faults in all, {} failovers, {} reassignments",
+                counts.failovers, counts.reassignments
+            ),
+        };
         format!(
-            "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, {} disk faults; {} \
+            "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, {} disk faults{of_clusters}; {} \
              records acknowledged, {} read, {} lost that nobody promised to keep; {} assignments, {} offsets committed, {} transactions; in I/O jobs: {} times another job, {} writes to a file being synced, {} deaths, {} taken locks; {:.1} s, {:.0} seeds a minute",
             self.seeds,
             self.twice,
@@ -65,8 +72,8 @@ impl Sums {
 
 /// Plays a seed; a panic is a violation.
 #[must_use]
-pub fn run_caught(seed: u64, planted: Planted) -> Report {
-    match catch_unwind(AssertUnwindSafe(|| run(seed, planted))) {
+pub fn run_caught(seed: u64, play: impl Fn(u64) -> Report) -> Report {
+    match catch_unwind(AssertUnwindSafe(|| play(seed))) {
         Ok(report) => report,
         Err(panic) => {
             let text = panic.downcast_ref::<String>().cloned();
@@ -85,11 +92,11 @@ pub fn run_caught(seed: u64, planted: Planted) -> Report {
 
 /// Plays a seed, every tenth twice: a difference between the traces is a violation.
 #[must_use]
-pub fn run_checked(seed: u64) -> (Report, bool) {
-    let mut report = run_caught(seed, Planted::Nothing);
+pub fn run_checked(seed: u64, play: impl Fn(u64) -> Report) -> (Report, bool) {
+    let mut report = run_caught(seed, &play);
     let twice = seed.is_multiple_of(TWICE_ONE_IN);
     if twice {
-        let again = run_caught(seed, Planted::Nothing);
+        let again = run_caught(seed, &play);
         if again != report {
             report.violations.push(Violation {
                 invariant: "same_seed_same_trace",
@@ -104,11 +111,16 @@ pub fn run_checked(seed: u64) -> (Report, bool) {
 }
 
 /// Plays `count` seeds from `first` on and tells of each that fails.
-pub fn run_many(first: u64, count: u64, mut failed: impl FnMut(&Report)) -> Sums {
+pub fn run_many(
+    first: u64,
+    count: u64,
+    play: impl Fn(u64) -> Report,
+    mut failed: impl FnMut(&Report),
+) -> Sums {
     let began = Instant::now();
     let mut sums = Sums::default();
     for seed in first..first + count {
-        let (report, twice) = run_checked(seed);
+        let (report, twice) = run_checked(seed, &play);
         sums.seeds += 1;
         sums.twice += u64::from(twice);
         sums.counts.add(&report.counts);

@@ -5,8 +5,9 @@ use crate::history::{History, LastRead, PartitionHistory, Place, Retention};
 
 pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // The checkpoint that says where logs begin is the only place where it is written.
-    for (place, partition) in kept(history).filter(|_| !history.damaged) {
+    // The checkpoint that says where logs begin is the only place where it is written. As in the reference, a follower says that it has
+    // deleted before it writes its own.
+    for (place, partition) in kept(history).filter(|_| !history.damaged && !history.replicated) {
         let told = partition.deletions.told;
         let back = partition.last_reads.iter().find(|read| read.start < told);
         violations.extend(back.map(|read| {
@@ -46,6 +47,8 @@ fn too_early(
             (whole && read.bytes < limit)
                 .then(|| format!("{} bytes are left where {limit} are to be kept", read.bytes))
         }
+        // The clocks of a cluster drift.
+        Retention::Time(_) if history.replicated => None,
         Retention::Time(limit_ms) => {
             let gone = partition.sent.values().filter(|sent| {
                 let offset = sent.acknowledged.filter(|it| history.must_survive(it)).and_then(|it| it.offset);
@@ -68,7 +71,9 @@ pub(super) fn old_records_go(history: &History) -> Vec<String> {
 
 pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    for (place, partition) in kept(history).filter(|(_, partition)| !partition.last_reads.is_empty()) {
+    for (place, partition) in
+        kept(history).filter(|(_, partition)| !partition.last_reads.is_empty() && !history.replicated)
+    {
         if partition.lies.len() != 1 {
             violations.push(format!("{place} lies in {:?}", partition.lies));
             continue;

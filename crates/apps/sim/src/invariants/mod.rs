@@ -117,6 +117,15 @@ impl fmt::Display for Violation {
     }
 }
 
+/// A violation of `invariant` unless it `holds`.
+pub(crate) fn require(
+    invariant: &'static str,
+    holds: bool,
+    what: impl FnOnce() -> String,
+) -> Result<(), Violation> {
+    if holds { Ok(()) } else { Err(Violation { invariant, what: what() }) }
+}
+
 /// Holds all invariants against a history.
 #[must_use]
 pub fn check_all(history: &History) -> Vec<Violation> {

@@ -73,18 +73,19 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let [before, after] = partition.last_reads.as_slice() else { continue };
-        // Retention goes on between the two.
-        let moves_on = history.retention(*place) != Retention::All && after.start > before.start;
+        // Retention goes on between the two, and each replica has its own.
+        let moves_on =
+            history.retention(*place) != Retention::All && (after.start > before.start || history.replicated);
         let contents = |records: &[Seen]| -> Vec<(i64, u32)> {
-            let left = records.iter().filter(|seen| seen.offset >= after.start);
+            let left = records.iter().filter(|seen| seen.offset >= after.start.max(before.start));
             left.map(|seen| (seen.offset, seen.checksum)).collect()
         };
         let (was, is) = (contents(&before.records), contents(&after.records));
         let same = (before.start == after.start || moves_on)
             && before.end == after.end
             && match history.is_compacted(*place) {
-                // It goes on between the two.
-                true => is.iter().all(|record| was.contains(record)),
+                // It goes on between the two, and another replica may not be as far.
+                true => history.replicated || is.iter().all(|record| was.contains(record)),
                 false => was == is,
             };
         if !same {

@@ -12,11 +12,14 @@ use super::topics::{NewTopic, create, delete, grow};
 use super::{Stage, Switch, Topic};
 use crate::client::Client;
 
+/// Names after which it has done enough.
+const ROUNDS: u32 = 6;
+
 /// Goes on until the switch says otherwise; topics that stay are added to `kept`.
 pub async fn churn(client: Client, switch: Switch, first_producer: u32, kept: Rc<RefCell<Vec<Topic>>>) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut producer = first_producer;
-    for round in 0.. {
+    for round in 0..ROUNDS {
         if switch.stage() != Stage::Running {
             return;
         }

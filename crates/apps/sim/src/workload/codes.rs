@@ -21,5 +21,6 @@ pub fn is_passing(code: ErrorCode) -> bool {
             | ErrorCode::FencedLeaderEpoch
             | ErrorCode::UnknownLeaderEpoch
             | ErrorCode::OffsetNotAvailable
+            | ErrorCode::NotEnoughReplicas
     )
 }

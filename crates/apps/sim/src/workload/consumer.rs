@@ -79,6 +79,13 @@ impl Consumer {
         Self { client, plan, switch, random, partitions, fetch_session }
     }
 
+    /// The same of one partition of each topic: in a cluster the others have other leaders.
+    #[must_use]
+    pub fn only(mut self, partition: i32) -> Self {
+        self.partitions.retain(|(_, place, _)| place.partition == partition);
+        self
+    }
+
     /// Consumes until the switch says otherwise.
     pub async fn run(mut self) {
         while self.switch.stage() == Stage::Running {
@@ -126,6 +133,7 @@ impl Consumer {
             let partition = FetchPartition {
                 partition: place.partition,
                 fetch_offset: *position,
+                current_leader_epoch: self.client.leader(*place).map_or(-1, |leader| leader.epoch),
                 partition_max_bytes: self.plan.max_bytes / 2 + 1,
                 ..FetchPartition::default()
             };

@@ -11,6 +11,7 @@ pub mod last_read;
 pub mod moves;
 pub mod producer;
 pub mod queue;
+pub mod reassign;
 pub mod record;
 pub mod retention;
 pub mod topics;

@@ -148,6 +148,8 @@ impl Producer {
         let start = self.random.below(self.queues.len() as u64) as usize;
         let mut topics: Vec<TopicProduceData> = Vec::new();
         let mut parts = Vec::new();
+        let leader = |queue: &Queue| self.client.leader(queue.place).map(|leader| leader.address);
+        let mut broker = None;
         for step in 0..self.queues.len() {
             let index = (start + step) % self.queues.len();
             let queue = &mut self.queues[index];
@@ -155,7 +157,11 @@ impl Producer {
             if parts.len() == most || (!self.plan.idempotent && queue.sent > 0) {
                 continue;
             }
+            if !parts.is_empty() && leader(queue) != broker {
+                continue;
+            }
             let Some((first, bytes)) = queue.take(identity) else { continue };
+            broker = leader(queue);
             parts.push((index, first));
             add(&mut topics, queue, bytes);
         }

@@ -83,7 +83,8 @@ impl Queue {
     pub fn acknowledged(&mut self, first: u64) -> Option<Batch> {
         let at = self.batches.iter().position(|batch| batch.first == first)?;
         self.sent = self.sent.saturating_sub(1);
-        self.known = true;
+        // Nor may more than the log remembers overtake a batch that is to be sent again.
+        self.known = at == 0;
         self.batches.remove(at)
     }
 

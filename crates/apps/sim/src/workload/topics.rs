@@ -96,7 +96,7 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
         topics: vec![CreatableTopic {
             name: new.name.clone(),
             num_partitions: new.partitions,
-            replication_factor: 1,
+            replication_factor: -1,
             assignments: Vec::new(),
             configs: configs
                 .map(|(name, value)| CreatableTopicConfig { name: name.clone(), value: Some(value.clone()) })
@@ -131,7 +131,9 @@ async fn id_of(client: &Client, name: &str) -> Result<Option<Uuid>, Lost> {
         ..MetadataRequest::default()
     };
     let answer: MetadataResponse = client.ask(12, &request).await?;
-    Ok(answer.topics.first().filter(|topic| topic.error_code == 0).map(|topic| topic.topic_id))
+    let id = answer.topics.first().filter(|topic| topic.error_code == 0).map(|topic| topic.topic_id);
+    // A broker that lags knows the topic that had the name before.
+    Ok(id.filter(|id| client.history.borrow().topics.get(id).is_none_or(|topic| !topic.deleted)))
 }
 
 /// Gives a topic more partitions, however often it takes; false when the switch says that all is over.

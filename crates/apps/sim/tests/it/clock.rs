@@ -54,7 +54,7 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
         let topic = bench.topic("t").await;
         let mut times = Vec::new();
         for offset_ms in [0, -HOUR_MS, 2 * HOUR_MS, HOUR_MS] {
-            bench.sim.set_wall_clock_offset(bench.cluster.node(), offset_ms);
+            bench.sim.set_wall_clock_offset(bench.server.node(), offset_ms);
             for _ in 0..10 {
                 times.push(append(&bench, &topic).await);
                 bench.sim.driver().sleep(std::time::Duration::from_millis(7)).await;

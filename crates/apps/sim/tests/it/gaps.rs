@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_sim::cluster::Phase;
+use headwater_sim::server::Phase;
 
 use crate::support::Bench;
 
@@ -20,10 +20,10 @@ fn no_records_stay_behind_lost_ones_after_a_start_that_was_cut_short() {
                 bench.write(&topic, "key").await;
                 bench.client.runtime.sleep(Duration::from_millis(6)).await;
             }
-            bench.cluster.power_loss();
-            bench.cluster.start(|_, _| async {});
+            bench.server.power_loss();
+            bench.server.start(|_, _| async {});
             bench.sim.driver().sleep(Duration::from_millis(1)).await;
-            assert_eq!(bench.cluster.phase(), Phase::Starting);
+            assert_eq!(bench.server.phase(), Phase::Starting);
             bench.power_cycle().await;
             let offsets = bench.offsets(&topic).await;
             assert!(offsets.iter().copied().eq(0..offsets.len() as i64), "seed {seed}: {offsets:?}");

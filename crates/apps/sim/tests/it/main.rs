@@ -11,7 +11,6 @@ mod native;
 mod native_calls;
 mod planted;
 mod planted_transactions;
-mod replicas;
 mod seeds;
 mod sequences;
 mod support;

@@ -14,8 +14,8 @@ use headwater_client::consumer::{Offsets, RebalanceListener};
 use headwater_client::{Admin, Consumer, Producer, Record};
 use headwater_runtime::sim::{Node, Sim};
 use headwater_runtime::{Random, Runtime};
-use headwater_sim::cluster::{Cluster, Phase};
 use headwater_sim::faults;
+use headwater_sim::server::{Phase, Server};
 
 const TOPIC: &str = "t";
 const PARTITIONS: i32 = 3;
@@ -53,7 +53,7 @@ type Shared = Rc<RefCell<Story>>;
 
 struct World {
     sim: Sim,
-    cluster: Cluster,
+    server: Server,
     clients: Node,
     runtime: Runtime,
     story: Shared,
@@ -65,7 +65,7 @@ impl World {
     fn new(seed: u64) -> World {
         let mut random = Random::new(seed ^ 0x00C1_1E17);
         let sim = Sim::with_config(seed, faults::sim_config(&mut random));
-        let cluster = Cluster::new(&sim, &faults::shape(&mut random));
+        let server = Server::new(&sim, &faults::shape(&mut random));
         let clients = sim.add_node("clients", 1);
         let runtime = sim.start(clients, |_| async {});
         let assignors = ["range", "roundrobin", "sticky", "cooperative-sticky"];
@@ -80,11 +80,11 @@ impl World {
         };
         let partitions = (0..PARTITIONS).map(|_| Known::default()).collect();
         let story = Rc::new(RefCell::new(Story { partitions, ..Story::default() }));
-        World { sim, cluster, clients, runtime, story, random, member }
+        World { sim, server, clients, runtime, story, random, member }
     }
 
     fn with(&self, pairs: &[(&str, &str)]) -> Properties {
-        let address = self.cluster.address().to_string();
+        let address = self.server.address().to_string();
         let mut all = properties([
             ("bootstrap.servers", address.as_str()),
             ("request.timeout.ms", "1500"),
@@ -237,32 +237,32 @@ async fn break_things(world: &mut World) {
         while driver.now() < end {
             driver.sleep(Duration::from_millis(5)).await;
             if world.random.chance(30) {
-                world.sim.reset_connections(world.cluster.node(), world.clients);
+                world.sim.reset_connections(world.server.node(), world.clients);
             }
             if world.random.chance(40) {
                 let works = world.random.chance(2);
-                world.sim.set_link(world.cluster.node(), world.clients, works);
+                world.sim.set_link(world.server.node(), world.clients, works);
             }
         }
         match world.random.below(3) {
-            0 => world.cluster.kill(),
-            1 => world.cluster.power_loss(),
+            0 => world.server.kill(),
+            1 => world.server.power_loss(),
             _ => {
-                world.cluster.stop();
+                world.server.stop();
                 driver.sleep(Duration::from_millis(world.random.below(400))).await;
-                world.cluster.kill();
+                world.server.kill();
             }
         }
-        world.sim.set_link(world.cluster.node(), world.clients, true);
+        world.sim.set_link(world.server.node(), world.clients, true);
         driver.sleep(Duration::from_millis(world.random.below(300))).await;
-        world.cluster.start(|_, _| async {});
+        world.server.start(|_, _| async {});
     }
 }
 
 async fn serving(world: &World) {
     let driver = world.sim.driver();
-    while world.cluster.phase() != Phase::Serving {
-        if let Phase::Failed(why) = world.cluster.phase() {
+    while world.server.phase() != Phase::Serving {
+        if let Phase::Failed(why) = world.server.phase() {
             panic!("{why}");
         }
         driver.sleep(Duration::from_millis(2)).await;
@@ -333,12 +333,12 @@ struct Played {
 fn play(seed: u64, planted: Planted) -> Played {
     let mut world = World::new(seed);
     if planted == Planted::SyncsLie {
-        world.cluster.disks().iter().for_each(|disk| disk.ignore_syncs("t-"));
+        world.server.disks().iter().for_each(|disk| disk.ignore_syncs("t-"));
     }
     let sim = world.sim.clone();
     sim.clone().run_until(async move {
         let driver = world.sim.driver();
-        world.cluster.start(|_, _| async {});
+        world.server.start(|_, _| async {});
         serving(&world).await;
         let admin = Admin::from_properties(&world.runtime, &world.with(&[])).expect("a configuration");
         let new =
@@ -390,7 +390,7 @@ fn play(seed: u64, planted: Planted) -> Played {
         story.wrong.extend(failed.into_iter().filter(|failed| !failed.starts_with("poll: ")));
         let trace = world.sim.trace_hash();
         world.sim.kill(world.clients);
-        world.sim.kill(world.cluster.node());
+        world.sim.kill(world.server.node());
         let wrong = std::mem::take(&mut story.wrong);
         Played { wrong, rebalances: story.rebalances, commits: story.commits, trace }
     })

@@ -18,8 +18,8 @@ use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Consumer, Error, Producer, Record, Target};
 use headwater_runtime::Runtime;
 use headwater_runtime::sim::{Node, Sim, SimConfig};
-use headwater_sim::cluster::{Cluster, Phase};
 use headwater_sim::faults;
+use headwater_sim::server::{Phase, Server};
 
 const TOPIC: &str = "t";
 /// What a call may take with all its attempts, in milliseconds.
@@ -189,20 +189,20 @@ const KNOWN: &[&str] = &["api_versions", "partitions_for"];
 
 struct World {
     sim: Sim,
-    cluster: Cluster,
+    server: Server,
     machine: Node,
     runtime: Runtime,
 }
 
 impl World {
     async fn serving(&self) {
-        while self.cluster.phase() != Phase::Serving {
+        while self.server.phase() != Phase::Serving {
             self.sim.driver().sleep(Duration::from_millis(2)).await;
         }
     }
 
     fn clients(&self) -> Rc<Clients> {
-        Clients::new(&self.runtime, &self.cluster.address().to_string())
+        Clients::new(&self.runtime, &self.server.address().to_string())
     }
 
     /// Runs a task on the clients' machine.
@@ -222,12 +222,12 @@ fn play<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(Rc<Wo
     let sim =
         Sim::with_config(seed, SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() });
     let shape = faults::shape(&mut headwater_runtime::Random::new(seed));
-    let cluster = Cluster::new(&sim, &shape);
+    let server = Server::new(&sim, &shape);
     let machine = sim.add_node("clients", 1);
     let runtime = sim.start(machine, |_| async {});
-    let world = Rc::new(World { sim: sim.clone(), cluster, machine, runtime });
+    let world = Rc::new(World { sim: sim.clone(), server, machine, runtime });
     sim.run_until(async move {
-        world.cluster.start(|_, _| async {});
+        world.server.start(|_, _| async {});
         world.serving().await;
         let clients = world.clients();
         let new = NewTopic { partitions: Some(2), replication_factor: Some(1), ..NewTopic::new(TOPIC) };
@@ -239,7 +239,7 @@ fn play<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(Rc<Wo
         drop(clients);
         scenario(world.clone()).await;
         world.sim.kill(world.machine);
-        world.cluster.kill();
+        world.server.kill();
     });
 }
 
@@ -302,15 +302,15 @@ fn a_call_outlives_its_node() {
                 driver.sleep(Duration::from_micros(world.sim.random_u64() % 4_000)).await;
                 let silent = world.sim.random_u64().is_multiple_of(2);
                 if silent {
-                    world.sim.set_link(world.cluster.node(), world.machine, false);
+                    world.sim.set_link(world.server.node(), world.machine, false);
                 } else {
-                    world.cluster.kill();
+                    world.server.kill();
                 }
                 driver.sleep(Duration::from_millis(world.sim.random_u64() % 2_500)).await;
                 if silent {
-                    world.sim.set_link(world.cluster.node(), world.machine, true);
+                    world.sim.set_link(world.server.node(), world.machine, true);
                 } else {
-                    world.cluster.start(|_, _| async {});
+                    world.server.start(|_, _| async {});
                 }
                 let (outcome, _) = running.await;
                 assert_eq!(outcome, Ok(()), "seed {seed}: {}, silent: {silent}", call.0);
@@ -336,9 +336,9 @@ fn without_a_node_a_call_ends_in_time() {
                         assert_eq!(outcome, Ok(()), "{}", call.0);
                     }
                     if silent {
-                        world.sim.set_link(world.cluster.node(), world.machine, false);
+                        world.sim.set_link(world.server.node(), world.machine, false);
                     } else {
-                        world.cluster.kill();
+                        world.server.kill();
                     }
                     let (outcome, took) = world.begin(&clients, *call).await;
                     let error = outcome.expect_err(call.0);
@@ -347,9 +347,9 @@ fn without_a_node_a_call_ends_in_time() {
                     let late = Duration::from_millis(ALLOWED_MS + 500);
                     assert!(took < late, "{} took {took:?}: {error:#}", call.0);
                     if silent {
-                        world.sim.set_link(world.cluster.node(), world.machine, true);
+                        world.sim.set_link(world.server.node(), world.machine, true);
                     } else {
-                        world.cluster.start(|_, _| async {});
+                        world.server.start(|_, _| async {});
                     }
                     world.serving().await;
                 }
@@ -435,13 +435,13 @@ fn what_nobody_acknowledges_has_its_bounds_and_leaves_before_the_close() {
         let producer = Producer::from_properties(&clients.runtime, &clients.with(&pairs)).unwrap();
         let record = || Record { partition: Some(0), ..Record::new(TOPIC, vec![7; 1_000]) };
         producer.send(record()).await.unwrap();
-        world.sim.set_link(world.cluster.node(), world.machine, false);
+        world.sim.set_link(world.server.node(), world.machine, false);
         let mut taken = 2;
         while producer.enqueue(record()).await.is_ok() {
             taken += 1;
             assert!(taken < 1_000, "the node takes nothing, and memory has no end");
         }
-        world.sim.set_link(world.cluster.node(), world.machine, true);
+        world.sim.set_link(world.server.node(), world.machine, true);
         producer.close().await;
         let until = clients.runtime.now() + Duration::from_secs(1);
         while count(&clients, 0).await < taken && clients.runtime.now() < until {}

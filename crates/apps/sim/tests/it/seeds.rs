@@ -13,17 +13,22 @@ pub fn from_environment(name: &str) -> Option<u64> {
 #[test]
 fn all_invariants_hold_for_all_seeds() {
     if let Some(seed) = from_environment("HEADWATER_SEED") {
-        let (report, _) = run_checked(seed);
+        let (report, _) = run_checked(seed, |seed| run(seed, Planted::Nothing));
         assert!(report.violations.is_empty(), "seed {seed}: {:#?}", report.violations);
         return;
     }
     let count = from_environment("HEADWATER_SEEDS").unwrap_or(USUALLY);
-    let sums = run_many(1, count, |report| {
-        for violation in &report.violations {
-            println!("seed {}: {violation}", report.seed);
-        }
-        println!("replay: HEADWATER_SEED={} cargo test -p headwater-sim all_invariants", report.seed);
-    });
+    let sums = run_many(
+        1,
+        count,
+        |seed| run(seed, Planted::Nothing),
+        |report| {
+            for violation in &report.violations {
+                println!("seed {}: {violation}", report.seed);
+            }
+            println!("replay: HEADWATER_SEED={} cargo test -p headwater-sim all_invariants", report.seed);
+        },
+    );
     println!("{}", sums.line());
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
     // A run in which little happens proves little.

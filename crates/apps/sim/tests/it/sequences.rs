@@ -94,7 +94,7 @@ fn d1_a_kill_does_not_take_the_high_watermark_back() {
             for batch in 0..5 {
                 assert_eq!(send(&bench, &topic, Identity::NONE, -1, 2).await, (ErrorCode::None, batch * 2));
             }
-            bench.cluster.kill();
+            bench.server.kill();
             bench.start().await;
             let partition =
                 FetchPartition { partition: 0, partition_max_bytes: 1_000, ..FetchPartition::default() };

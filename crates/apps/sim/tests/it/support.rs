@@ -12,8 +12,8 @@ use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_sim::client::Client;
-use headwater_sim::cluster::{Cluster, Phase, Shape};
 use headwater_sim::history::{History, Place};
+use headwater_sim::server::{Phase, Server, Shape};
 use headwater_sim::workload::last_read::read_all;
 use headwater_sim::workload::record::{Draft, Identity, encode};
 use headwater_sim::workload::topics::{NewTopic, create};
@@ -22,7 +22,7 @@ use headwater_sim::workload::{Switch, Topic, moves};
 /// A node that is off, and a client.
 pub struct Bench {
     pub sim: Sim,
-    pub cluster: Cluster,
+    pub server: Server,
     pub client: Client,
 }
 
@@ -49,12 +49,12 @@ impl Bench {
     fn on(sim: Sim, directories: usize, overrides: &[(&str, &str)]) -> Self {
         let overrides = overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let shape = Shape { cores: 2, directories, overrides: overrides.collect(), transaction_version: 0 };
-        let cluster = Cluster::new(&sim, &shape);
+        let server = Server::new(&sim, &shape);
         let clients = sim.add_node("clients", 1);
         let runtime = sim.start(clients, |_| async {});
         let history = Rc::new(RefCell::new(History::default()));
-        let client = Client { runtime, address: cluster.address(), history };
-        Self { sim, cluster, client }
+        let client = Client { runtime, address: server.address(), routes: None, history };
+        Self { sim, server, client }
     }
 
     /// Starts the node and waits until it serves.
@@ -64,9 +64,9 @@ impl Bench {
 
     /// The same, and hands over what the node's requests share.
     pub async fn start_and(&self, see: impl FnOnce(Arc<Broker>) + 'static) {
-        self.cluster.start(|_, broker| async move { see(broker) });
+        self.server.start(|_, broker| async move { see(broker) });
         for _ in 0..10_000 {
-            match self.cluster.phase() {
+            match self.server.phase() {
                 Phase::Serving => return,
                 Phase::Failed(why) => panic!("{why}"),
                 _ => self.sim.driver().sleep(Duration::from_millis(1)).await,
@@ -77,7 +77,7 @@ impl Bench {
 
     /// Cuts the power and starts again.
     pub async fn power_cycle(&self) {
-        self.cluster.power_loss();
+        self.server.power_loss();
         self.start().await;
     }
 

@@ -12,6 +12,7 @@ use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 use crate::client::{Client, Connection, Lost};
 use crate::group_history::{FetchedOffset, GroupView};
 use crate::history::Place;
+use crate::routes::Destination;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 const MAX_TRIES: usize = 300;
@@ -29,8 +30,9 @@ pub async fn view_all(client: &Client) -> Result<(), Lost> {
         return Ok(());
     }
     let mut connection = client.connect().await?;
-    let states = list(client, &mut connection).await?;
     for id in ids {
+        connection.turn_to(Destination::Group(&id)).await?;
+        let states = list(client, &mut connection).await?;
         let offsets = offsets(client, &mut connection, &id).await?;
         note_offsets(client, &id, &offsets);
         let view = GroupView { state: states.get(&id).cloned(), offsets };

@@ -102,10 +102,12 @@ pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: R
         let reading = reader::follow(client.clone(), switch.clone(), topic.clone(), isolation_level);
         tasks.push(client.runtime.spawn_local("transactional reader", reading));
     }
-    let ids: Vec<u32> = (0..plan.ids).collect();
+    let mut ids: Vec<u32> = (0..plan.ids).collect();
     while switch.stage() == Stage::Running {
         // Whoever gets no answer asks again.
         let _ = requests::fetch_offsets(&client, &topic, &ids).await;
+        // In a cluster the coordinator of the first one is asked.
+        ids.rotate_left(1);
         client.pause(Duration::from_millis(60)).await;
     }
     for task in tasks {

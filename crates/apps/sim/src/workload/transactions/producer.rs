@@ -187,7 +187,7 @@ impl Producer {
     }
 
     /// Asks once. A connection that is lost is replaced at the next request.
-    async fn try_ask<Q: Message, A: Message>(&mut self, version: i16, request: &Q) -> Option<A> {
+    async fn try_ask<Q: Message + 'static, A: Message>(&mut self, version: i16, request: &Q) -> Option<A> {
         let connected = match self.connection.take() {
             Some(connection) => Ok(connection),
             None => self.client.connect().await,
@@ -203,7 +203,7 @@ impl Producer {
     }
 
     /// Asks until there is an answer.
-    async fn ask<Q: Message, A: Message>(&mut self, version: i16, request: &Q) -> Result<A, Ended> {
+    async fn ask<Q: Message + 'static, A: Message>(&mut self, version: i16, request: &Q) -> Result<A, Ended> {
         while self.switch.stage() != Stage::Over {
             if let Some(answer) = self.try_ask(version, request).await {
                 return Ok(answer);
@@ -297,8 +297,8 @@ impl Producer {
         let code = ErrorCode::from_code(code);
         match code {
             ErrorCode::None => return Verdict::Done,
-            // The markers of the transaction before are on their way, or the coordinator cannot be asked.
-            ErrorCode::ConcurrentTransactions | ErrorCode::NotEnoughReplicas => return Verdict::Again,
+            // The markers of the transaction before are on their way.
+            ErrorCode::ConcurrentTransactions => return Verdict::Again,
             code if is_passing(code) => return Verdict::Again,
             _ => {}
         }

@@ -75,6 +75,7 @@ pub(super) async fn fetch(
     let partition = FetchPartition {
         partition: place.partition,
         fetch_offset: from,
+        current_leader_epoch: client.leader(place).map_or(-1, |leader| leader.epoch),
         partition_max_bytes: asked.max_bytes,
         ..FetchPartition::default()
     };

@@ -1,13 +1,14 @@
-//! A node under test: its machine, its disks, its configuration, its lives. The first of a cluster is controller and broker, the others
-//! are brokers.
+//! A node under test: its machine, its disks, its configuration, its lives.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use headwater_base::config::node::NodeConfig;
 use headwater_base::{NodeId, Uuid};
+use headwater_broker::broker::Broker;
 use headwater_broker::node;
 use headwater_controller::Bootstrap;
 use headwater_log::disk::{Disk, MemDisk, OpenMode};
@@ -21,8 +22,32 @@ use headwater_runtime::{Runtime, Signal};
 const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
 const CLIENT_PORT: u16 = 9092;
 const CONTROLLER_PORT: u16 = 9093;
-/// The one node that votes.
-const CONTROLLER: i32 = 1;
+
+/// Which nodes a cluster has, by their ids.
+#[derive(Clone, Debug)]
+pub struct Roles {
+    /// The controllers.
+    pub voters: Vec<i32>,
+    /// The brokers; a node may be both.
+    pub brokers: Vec<i32>,
+    /// The configuration names the voters (`kraft.version` 0), and not the metadata log.
+    pub static_voters: bool,
+    /// Levels of features beside those of groups and transactions.
+    pub features: BTreeMap<String, i16>,
+}
+
+impl Roles {
+    /// The key by which nodes find the quorum, with its value.
+    fn quorum(&self) -> (&'static str, String) {
+        let listed = |entry: fn(&i32) -> String| self.voters.iter().map(entry).collect::<Vec<_>>().join(",");
+        match self.static_voters {
+            true => ("controller.quorum.voters", listed(|id| format!("{id}@node{id}:{CONTROLLER_PORT}"))),
+            false => {
+                ("controller.quorum.bootstrap.servers", listed(|id| format!("node{id}:{CONTROLLER_PORT}")))
+            }
+        }
+    }
+}
 
 /// Where the present life of the node stands.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,33 +81,68 @@ pub struct Shape {
 
 /// See the module.
 #[derive(Clone)]
-pub struct Cluster {
+pub struct Server {
     sim: Sim,
     node: Node,
     config: NodeConfig,
     roots: Vec<String>,
     phase: Rc<RefCell<Phase>>,
+    broker: Rc<RefCell<Option<Arc<Broker>>>>,
 }
 
-impl Cluster {
+impl Server {
     /// A machine with formatted disks, switched off.
     #[must_use]
     pub fn new(sim: &Sim, shape: &Shape) -> Self {
-        Self::member(sim, shape, 1)
+        let alone =
+            Roles { voters: vec![1], brokers: vec![1], static_voters: false, features: BTreeMap::new() };
+        Self::member(sim, shape, &alone, 1)
     }
 
     /// The same for the node with this id.
     #[must_use]
-    pub fn member(sim: &Sim, shape: &Shape, id: i32) -> Self {
+    pub fn member(sim: &Sim, shape: &Shape, roles: &Roles, id: i32) -> Self {
         let node = sim.add_node(&format!("node{id}"), shape.cores);
         let roots: Vec<String> = (0..shape.directories.max(1)).map(|index| format!("/data{index}")).collect();
-        let config = config(id, &roots, &shape.overrides);
-        let cluster =
-            Self { sim: sim.clone(), node, config, roots, phase: Rc::new(RefCell::new(Phase::Off)) };
-        for (index, disk) in cluster.disks().iter().enumerate() {
-            format_disk(disk, id, index as u64, shape.transaction_version);
+        let config = config(id, roles, &roots, &shape.overrides);
+        let server = Self {
+            sim: sim.clone(),
+            node,
+            config,
+            roots,
+            phase: Rc::new(RefCell::new(Phase::Off)),
+            broker: Rc::default(),
+        };
+        for (index, disk) in server.disks().iter().enumerate() {
+            format_disk(disk, roles, id, index as u64, shape.transaction_version);
         }
-        cluster
+        server
+    }
+
+    /// Gives a broker that is off empty disks, freshly formatted. Their directories have ids that no other `number` has.
+    pub fn replace_disks(&self, roles: &Roles, number: u64) {
+        for (index, root) in self.roots.iter().enumerate() {
+            self.sim.replace_disk(self.node, root);
+            format_disk(
+                &self.sim.disk(self.node, root),
+                roles,
+                self.id().0,
+                (number + 1) << 8 | index as u64,
+                0,
+            );
+        }
+    }
+
+    /// `node.id`.
+    #[must_use]
+    pub fn id(&self) -> NodeId {
+        self.config.node_id
+    }
+
+    /// What the requests of its process share, once that serves.
+    #[must_use]
+    pub fn broker(&self) -> Option<Arc<Broker>> {
+        self.broker.borrow().clone()
     }
 
     /// Where clients connect.
@@ -116,14 +176,17 @@ impl Cluster {
     }
 
     /// Starts a process. `disturb` runs beside it, with the node's own shared state in hand, once it serves.
-    pub fn start<F>(
-        &self,
-        disturb: impl FnOnce(Runtime, std::sync::Arc<headwater_broker::broker::Broker>) -> F + 'static,
-    ) where
+    pub fn start<F>(&self, disturb: impl FnOnce(Runtime, Arc<Broker>) -> F + 'static)
+    where
         F: Future<Output = ()> + 'static,
     {
         let (phase, config) = (self.phase.clone(), self.config.clone());
         *phase.borrow_mut() = Phase::Starting;
+        let shared = self.broker.clone();
+        let disturb = move |runtime, broker: Arc<Broker>| {
+            shared.replace(Some(broker.clone()));
+            disturb(runtime, broker)
+        };
         self.sim.start(self.node, move |runtime| async move {
             let ended = live(&runtime, config, &phase, disturb).await;
             *phase.borrow_mut() = ended;
@@ -138,12 +201,14 @@ impl Cluster {
     /// Ends the process, if there is one; what it wrote stays in the page cache.
     pub fn kill(&self) {
         self.sim.kill(self.node);
+        self.broker.take();
         *self.phase.borrow_mut() = Phase::Off;
     }
 
     /// Cuts the power.
     pub fn power_loss(&self) {
         self.sim.power_loss(self.node);
+        self.broker.take();
         *self.phase.borrow_mut() = Phase::Off;
     }
 }
@@ -153,7 +218,7 @@ async fn live<F>(
     runtime: &Runtime,
     config: NodeConfig,
     phase: &RefCell<Phase>,
-    disturb: impl FnOnce(Runtime, std::sync::Arc<headwater_broker::broker::Broker>) -> F,
+    disturb: impl FnOnce(Runtime, Arc<Broker>) -> F,
 ) -> Phase
 where
     F: Future<Output = ()> + 'static,
@@ -177,17 +242,22 @@ where
     }
 }
 
-fn config(id: i32, roots: &[String], overrides: &BTreeMap<String, String>) -> NodeConfig {
-    let (roles, listeners) = match id {
-        CONTROLLER => ("broker,controller", format!(",CONTROLLER://node{id}:{CONTROLLER_PORT}")),
-        _ => ("broker", String::new()),
-    };
+fn config(id: i32, roles: &Roles, roots: &[String], overrides: &BTreeMap<String, String>) -> NodeConfig {
+    let parts = [
+        ("broker", "PLAINTEXT", CLIENT_PORT, &roles.brokers),
+        ("controller", "CONTROLLER", CONTROLLER_PORT, &roles.voters),
+    ];
+    let (own, listeners): (Vec<_>, Vec<_>) = parts
+        .into_iter()
+        .filter(|(.., nodes)| nodes.contains(&id))
+        .map(|(role, listener, port, _)| (role, format!("{listener}://node{id}:{port}")))
+        .unzip();
     let mut texts: BTreeMap<String, String> = [
         ("node.id", id.to_string()),
-        ("process.roles", roles.to_owned()),
-        ("listeners", format!("PLAINTEXT://node{id}:{CLIENT_PORT}{listeners}")),
+        ("process.roles", own.join(",")),
+        ("listeners", listeners.join(",")),
         ("controller.listener.names", "CONTROLLER".to_owned()),
-        ("controller.quorum.bootstrap.servers", format!("node{CONTROLLER}:{CONTROLLER_PORT}")),
+        roles.quorum(),
         ("log.dirs", roots.join(",")),
         ("headwater.metrics.listener", "off".to_owned()),
     ]
@@ -203,20 +273,21 @@ fn directory_id(node: i32, index: u64) -> Uuid {
     Uuid::from_random(0x5851_F42D_4C95_7F2D ^ place, 0x1405_7B7E_F767_814F)
 }
 
-/// Writes what `storage format --standalone` would, or for a broker without that word, durably.
-fn format_disk(disk: &MemDisk, node: i32, index: u64, transaction_version: i16) {
-    let voter = VoterNode {
-        key: ReplicaKey::new(NodeId(CONTROLLER), directory_id(CONTROLLER, 0)),
+/// Writes what `storage format` would, durably.
+fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction_version: i16) {
+    let voter = |id: &i32| VoterNode {
+        key: ReplicaKey::new(NodeId(*id), directory_id(*id, 0)),
         endpoints: vec![Endpoint {
             name: "CONTROLLER".to_owned(),
-            host: format!("node{CONTROLLER}"),
+            host: format!("node{id}"),
             port: CONTROLLER_PORT,
         }],
         min_kraft_version: 0,
         max_kraft_version: 1,
     };
-    let voters = VoterSet::new([voter]);
-    let mut features = BTreeMap::from([("group.version".to_owned(), 1)]);
+    let voters = VoterSet::new(roles.voters.iter().map(voter));
+    let mut features = roles.features.clone();
+    features.insert("group.version".to_owned(), 1);
     if transaction_version > 0 {
         features.insert("transaction.version".to_owned(), transaction_version);
     }
@@ -232,7 +303,7 @@ fn format_disk(disk: &MemDisk, node: i32, index: u64, transaction_version: i16) 
         initial_voters: Some(&voters),
         now_ms: 1_700_000_000_000,
     };
-    let holds_metadata = index == 0 && node == CONTROLLER;
+    let holds_metadata = index == 0 && roles.voters.contains(&node) && !roles.static_voters;
     if holds_metadata {
         disk.create_dir(METADATA_DIR).expect("an empty disk");
     }

@@ -1,0 +1,214 @@
+//! The clients of a cluster.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use headwater_protocol::messages::metadata_request::MetadataRequest;
+use headwater_runtime::{Random, TaskHandle};
+
+use super::plan::{Plan, keep_tombstones};
+use crate::client::{Client, Lost};
+use crate::faults;
+use crate::routes::Routes;
+use crate::scenario::consumer_plan;
+use crate::server::Server;
+use crate::workload::churn::churn;
+use crate::workload::consumer::Consumer;
+use crate::workload::delete_records::delete_records;
+use crate::workload::last_read::read_all;
+use crate::workload::producer::{self, Producer};
+use crate::workload::reassign::reassign;
+use crate::workload::topics::{NewTopic, create};
+use crate::workload::{Stage, Switch, Topic, audit, groups, moves, transactions};
+
+/// Longest time between two questions for the metadata to one broker.
+const REFRESH: Duration = Duration::from_millis(400);
+/// Numbers of the producers of passing topics begin here.
+const PASSING_PRODUCERS: u32 = 1_000;
+/// A group's timeouts are so much longer than on a single node.
+const LEEWAY_MS: i32 = 500;
+
+type Tasks = Vec<(&'static str, TaskHandle<()>)>;
+
+/// See the module. Clones are the same clients.
+#[derive(Clone)]
+pub(super) struct Clients {
+    client: Client,
+    switch: Switch,
+    reassigning: Switch,
+    kept: Rc<RefCell<Vec<Topic>>>,
+    transactional: Rc<RefCell<Option<Topic>>>,
+    tasks: Rc<RefCell<Tasks>>,
+}
+
+impl Clients {
+    pub(super) fn start(client: &Client, plan: &Plan, servers: &[Server], random: &mut Random) -> Self {
+        let all = Self {
+            client: client.clone(),
+            switch: Switch::default(),
+            reassigning: Switch::default(),
+            kept: Rc::default(),
+            transactional: Rc::default(),
+            tasks: Rc::default(),
+        };
+        for server in servers.iter().filter(|server| plan.roles.brokers.contains(&server.id().0)) {
+            let routes = client.routes.clone().expect("clients of a cluster");
+            client.runtime.spawn_detached(
+                "metadata",
+                refresh(Client { address: server.address(), routes: None, ..client.clone() }, routes),
+            );
+        }
+        for topic in &plan.topics {
+            all.spawn(
+                "the maker of a topic",
+                all.clone().steady(topic.clone(), plan.deletions, servers[0].directories()),
+            );
+        }
+        let mut offsets = random.chance(2).then(|| faults::offsets_topic(random));
+        if let Some(topic) = &mut offsets {
+            keep_tombstones(&mut topic.configs);
+        }
+        for number in 0..plan.groups {
+            let mut plan = groups::Plan::roll(random, number);
+            plan.session_timeout_ms += LEEWAY_MS;
+            plan.rebalance_timeout_ms += LEEWAY_MS;
+            plan.think = plan.think.max(Duration::from_millis(15));
+            all.spawn(
+                "a group",
+                groups::group(client.clone(), all.switch.clone(), plan, offsets.clone(), all.kept.clone()),
+            );
+        }
+        if let Some(mut plan) = plan.transactions.clone() {
+            plan.internal_topics.extend(offsets);
+            all.spawn(
+                "a transaction",
+                transactions::transactions(
+                    client.clone(),
+                    all.switch.clone(),
+                    plan,
+                    all.transactional.clone(),
+                ),
+            );
+        }
+        if plan.churn {
+            all.spawn(
+                "a passing topic",
+                churn(client.clone(), all.switch.clone(), PASSING_PRODUCERS, all.kept.clone()),
+            );
+        }
+        if plan.reassignments {
+            all.spawn(
+                "a reassignment",
+                reassign(client.clone(), all.reassigning.clone(), plan.roles.brokers.clone()),
+            );
+        }
+        all
+    }
+
+    fn spawn(&self, name: &'static str, work: impl Future<Output = ()> + 'static) {
+        self.tasks.borrow_mut().push((name, self.client.runtime.spawn_local(name, work)));
+    }
+
+    /// A topic that lasts, with its producers and consumers.
+    async fn steady(self, new: NewTopic, deletions: bool, directories: Vec<String>) {
+        let Self { client, switch, .. } = &self;
+        let mut random = Random::new(client.runtime.random_u64());
+        let Some(mut topic) = create(client, switch, &new).await else { return };
+        // The plan has memory mode only among faults in which it keeps as much as disk mode.
+        topic.on_disk = true;
+        client.history.borrow_mut().topics.entry(topic.id).and_modify(|it| it.on_disk = true);
+        self.kept.borrow_mut().push(topic.clone());
+        let topics = std::slice::from_ref(&topic);
+        // The one with acks=1 lets logs part.
+        for (number, idempotent) in [(0, true), (1, true), (2, false)] {
+            let plan = producer::Plan {
+                number,
+                idempotent,
+                without_sequences: false,
+                version: random.between(3, 13) as i16,
+                max_under_way: random.between(1, 5) as usize,
+                max_records: random.between(1, 4),
+                think: Duration::from_millis(random.between(15, 50)),
+                max_batches: 400,
+            };
+            self.spawn("a producer", Producer::new(client.clone(), plan, switch.clone(), topics).run());
+        }
+        for partition in 0..topic.partitions {
+            let mut plan = consumer_plan(&mut random);
+            (plan.think, plan.rewind_one_in) = (Duration::from_millis(50), 100);
+            self.spawn(
+                "a consumer",
+                Consumer::new(client.clone(), plan, switch.clone(), topics).only(partition).run(),
+            );
+        }
+        if deletions && new.configs.get("cleanup.policy").is_none_or(|policy| policy != "compact") {
+            self.spawn(
+                "a deletion of records",
+                delete_records(client.clone(), switch.clone(), topic.clone()),
+            );
+        }
+        if directories.len() > 1 && random.chance(2) {
+            self.spawn(
+                "a move",
+                moves::move_about(client.clone(), self.reassigning.clone(), topic, directories, false),
+            );
+        }
+    }
+
+    pub(super) fn stop_reassigning(&self) {
+        self.reassigning.set(Stage::Over);
+    }
+
+    /// Has all end what they began.
+    pub(super) fn finish(&self) {
+        self.switch.set(Stage::Finishing);
+    }
+
+    /// Who has not.
+    pub(super) fn unfinished(&self) -> Option<String> {
+        self.tasks
+            .borrow()
+            .iter()
+            .find(|(_, task)| !task.is_finished())
+            .map(|(name, _)| format!("{name} does not come to an end"))
+    }
+
+    /// Reads records, groups and transactions; anew when a leader changes meanwhile.
+    pub(super) fn read_all(&self) -> impl Future<Output = ()> + use<> {
+        let all = self.clone();
+        async move {
+            loop {
+                all.client.runtime.sleep(REFRESH).await;
+                match all.try_read().await {
+                    Ok(()) => return,
+                    Err(lost) => all.client.tell(format_args!("the final reader: {lost}")),
+                }
+            }
+        }
+    }
+
+    async fn try_read(&self) -> Result<(), Lost> {
+        let (topics, transactional) = (self.kept.borrow().clone(), self.transactional.borrow().clone());
+        read_all(&self.client, &topics).await?;
+        groups::view::view_all(&self.client).await?;
+        if let Some(topic) = transactional {
+            transactions::last_committed(&self.client, &topic).await?;
+        }
+        audit::audit(&self.client).await
+    }
+}
+
+/// Asks one broker for the metadata, again and again.
+async fn refresh(client: Client, routes: Rc<Routes>) {
+    let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
+    loop {
+        if let Ok(mut connection) = client.connect().await {
+            while let Ok(answer) = connection.ask(12, &request).await {
+                routes.learn(&answer);
+                client.pause(REFRESH).await;
+            }
+        }
+        client.pause(REFRESH).await;
+    }
+}

@@ -1,0 +1,112 @@
+//! One seed of a whole cluster: controllers, brokers, the clients of [`workload`](crate::workload), and faults.
+//!
+//! ```text
+//! safety     faults fall on any nodes, several at once       the ledger and the replicas are looked at all the time
+//! liveness   all is mended, and the cluster must be whole    in half of the seeds one node then fails again;
+//!            clients must end what they began                the majority has to do without it
+//! the end    read all │ clean stop, start │ read all         the invariants of a single node, over what clients were told
+//! ```
+//!
+//! | file | |
+//! |---|---|
+//! | `plan.rs` | what a seed draws: nodes, roles, configuration, kinds of faults, clients |
+//! | `nemesis.rs` | the faults, and their ends |
+//! | `clients.rs` | starts the workloads, and keeps their routes up to date |
+//! | `ledger.rs` | what anybody has called committed |
+//! | `replicas.rs`, `quorum.rs` | the invariants of partitions, and of the metadata log |
+//! | `whole.rs` | what a cluster comes to when it is left alone |
+
+mod clients;
+mod ledger;
+mod nemesis;
+mod plan;
+mod quorum;
+mod replicas;
+mod whole;
+mod world;
+
+use std::time::Duration;
+
+use headwater_runtime::Random;
+
+use crate::invariants::{self, Violation};
+use crate::scenario::Report;
+use crate::server::Phase;
+use crate::story;
+use clients::Clients;
+use world::World;
+
+pub use nemesis::Fault;
+pub use plan::Plan;
+
+/// Time for clients to make their topics before the first fault, and to work after the last.
+const WORK: Duration = Duration::from_millis(400);
+
+/// Plays a seed.
+#[must_use]
+pub fn run(seed: u64) -> Report {
+    run_with(seed, |_| {})
+}
+
+/// Plays a seed with a plan that differs from its own.
+#[must_use]
+pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
+    let mut random = Random::new(seed ^ 0xC1_0575_5EED);
+    let mut plan = Plan::roll(&mut random);
+    change(&mut plan);
+    let mut world = World::new(seed, plan, random);
+    let sim = world.sim.clone();
+    let _logs = story::with_logs(&sim);
+    sim.run_until(async move {
+        let outcome = play(&mut world).await;
+        let (trace_hash, trace_events) = (world.sim.trace_hash(), world.sim.trace_events());
+        world.end();
+        let mut history = world.client.history.borrow_mut();
+        history.counts.meetings = world.sim.meetings();
+        history.counts.lost_rightly = invariants::lost::lost_rightly(&history);
+        let violations = outcome.map_or_else(|first| vec![first], |()| invariants::check_all(&history));
+        Report { seed, trace_hash, trace_events, counts: history.counts, violations }
+    })
+}
+
+/// Ends at the first moment at which an invariant of the cluster does not hold.
+async fn play(world: &mut World) -> Result<(), Violation> {
+    world.client.tell(format_args!("{:?}", world.plan));
+    world.become_whole().await?;
+    let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
+    world.pass(WORK).await?;
+    nemesis::rage(world).await?;
+    clients.stop_reassigning();
+    world.become_whole().await?;
+    let outage = if world.random.chance(2) { nemesis::take_minority(world) } else { None };
+    world.pass(WORK).await?;
+    clients.finish();
+    world.until(|_| clients.unfinished()).await?;
+    if let Some(outage) = outage {
+        outage.mend(world);
+    }
+    read(world, &clients).await?;
+    stop(world).await?;
+    read(world, &clients).await
+}
+
+async fn read(world: &mut World, clients: &Clients) -> Result<(), Violation> {
+    world.become_whole().await?;
+    let reading = world.client.runtime.spawn_local("final reader", clients.read_all());
+    world
+        .until(|_| (!reading.is_finished()).then(|| "the final reader does not come to an end".to_owned()))
+        .await?;
+    world.until(|world| whole::differences(&world.servers)).await
+}
+
+/// Stops the nodes that are only brokers, then the controllers.
+async fn stop(world: &mut World) -> Result<(), Violation> {
+    for voters in [false, true] {
+        let mut servers = world.servers.clone();
+        servers.retain(|server| world.plan.roles.voters.contains(&server.id().0) == voters);
+        servers.iter().for_each(|server| server.stop());
+        let running = || servers.iter().find(|server| server.phase() != Phase::Off);
+        world.until(|_| running().map(|server| format!("node {} does not stop", server.id()))).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,236 @@
+//! What goes wrong in a cluster, and how it is mended.
+
+use std::time::Duration;
+
+use headwater_log::disk::FaultKind;
+use headwater_runtime::sim::Node;
+
+use super::world::World;
+use crate::faults::disk_error;
+use crate::invariants::Violation;
+use crate::server::{Phase, Server};
+
+/// A fault lasts up to one of these times: too short to be noticed, about a timeout, or several.
+const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
+
+/// The segments of one partition.
+const LIED_ABOUT: &str = "steady0-0/0";
+
+/// A kind of fault. It falls on one node, unless it says otherwise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// The process is killed.
+    Kill,
+    /// It is told to stop.
+    Stop,
+    /// It stands still, and goes on later.
+    Freeze,
+    /// The power goes.
+    PowerLoss,
+    /// The power of all nodes goes.
+    Blackout,
+    /// It reaches no other node, but its clients.
+    Isolation,
+    /// Some directions of its links carry nothing, also of that to the clients.
+    OneWayCuts,
+    /// Its connections break.
+    Resets,
+    /// Its disks take up to two seconds.
+    SlowDisk,
+    /// Writes or syncs of a disk fail until the node is restarted.
+    DiskErrors,
+    /// Its wall clock jumps by up to half an hour.
+    ClockJump,
+    /// In a cluster that is whole the power of one node goes. Memory mode has to bear that.
+    LonePowerLoss,
+    /// The same after its disks have lied for a while about the syncs of one log's end.
+    LyingDisk,
+    /// The same, and a node that does not vote comes back with empty disks.
+    LostDisk,
+}
+
+impl Fault {
+    pub(super) const ALL: [Self; 14] = [
+        Self::Kill,
+        Self::Stop,
+        Self::Freeze,
+        Self::PowerLoss,
+        Self::Blackout,
+        Self::Isolation,
+        Self::OneWayCuts,
+        Self::Resets,
+        Self::SlowDisk,
+        Self::DiskErrors,
+        Self::ClockJump,
+        Self::LonePowerLoss,
+        Self::LyingDisk,
+        Self::LostDisk,
+    ];
+
+    /// Whether the last replica in sync may lose what it has not synced.
+    pub(super) fn loses_memory(self) -> bool {
+        matches!(self, Self::PowerLoss | Self::Blackout | Self::DiskErrors)
+    }
+
+    /// Whether only the other replicas can make up for it.
+    fn comes_alone(self) -> bool {
+        matches!(self, Self::LonePowerLoss | Self::LyingDisk | Self::LostDisk)
+    }
+}
+
+/// A fault that lasts.
+pub(super) struct Outage {
+    fault: Fault,
+    server: Server,
+}
+
+/// Brings the plan's faults about, and mends all of them.
+pub(super) async fn rage(world: &mut World) -> Result<(), Violation> {
+    let mut outages = Vec::new();
+    for _ in 0..world.plan.count {
+        let (fault, server) = (world.random.pick(&world.plan.faults), world.random.pick(&world.servers));
+        let longest = world.random.pick(&LASTS_MS);
+        let lasts = Duration::from_millis(world.random.below(longest));
+        if fault.comes_alone() {
+            mend_until(world, &mut outages, Duration::MAX).await?;
+            alone(world, Outage { fault, server }, lasts).await?;
+            continue;
+        }
+        let now = world.sim.elapsed();
+        outages.push((now + lasts, Outage { fault, server }.begin(world)));
+        let next = now + Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
+        mend_until(world, &mut outages, next).await?;
+        world.pass(next.saturating_sub(world.sim.elapsed())).await?;
+    }
+    mend_until(world, &mut outages, Duration::MAX).await
+}
+
+/// Mends those that end before `limit`, each at its time.
+async fn mend_until(
+    world: &mut World,
+    outages: &mut Vec<(Duration, Outage)>,
+    limit: Duration,
+) -> Result<(), Violation> {
+    outages.sort_by_key(|(ends, _)| std::cmp::Reverse(*ends));
+    while let Some((ends, outage)) = outages.pop_if(|(ends, _)| *ends < limit) {
+        world.pass(ends.saturating_sub(world.sim.elapsed())).await?;
+        outage.mend(world);
+    }
+    Ok(())
+}
+
+async fn alone(world: &mut World, outage: Outage, lasts: Duration) -> Result<(), Violation> {
+    world.become_whole().await?;
+    let disks = outage.server.disks();
+    if outage.fault == Fault::LyingDisk {
+        disks.iter().for_each(|disk| disk.ignore_syncs(LIED_ABOUT));
+        world.pass(lasts).await?;
+        world.become_whole().await?;
+    }
+    let outage = outage.begin(world);
+    disks.iter().for_each(|disk| disk.honor_syncs());
+    world.pass(lasts).await?;
+    outage.mend(world);
+    world.become_whole().await
+}
+
+/// Takes a node out that the others can do without, if there is one.
+pub(super) fn take_minority(world: &mut World) -> Option<Outage> {
+    let server = world.random.pick(&world.servers);
+    let fault = world.random.pick(&[Fault::Kill, Fault::Freeze, Fault::LonePowerLoss, Fault::Isolation]);
+    (world.plan.roles.voters != [server.id().0]).then(|| Outage { fault, server }.begin(world))
+}
+
+impl Outage {
+    fn begin(self, world: &mut World) -> Self {
+        let (server, node, peers) = (&self.server, self.server.node(), self.peers(world));
+        world.client.tell(format_args!("{:?} of node {} begins", self.fault, server.id()));
+        let World { sim, random, client, .. } = world;
+        let counts = &mut client.history.borrow_mut().counts;
+        counts.faults += 1;
+        match self.fault {
+            Fault::Kill => {
+                counts.kills += 1;
+                server.kill();
+            }
+            Fault::Stop if server.phase() == Phase::Serving => server.stop(),
+            Fault::Stop => server.kill(),
+            Fault::Freeze => sim.set_frozen(node, true),
+            Fault::LostDisk if !world.plan.roles.voters.contains(&server.id().0) => {
+                server.power_loss();
+                server.replace_disks(&world.plan.roles, counts.faults);
+            }
+            Fault::PowerLoss | Fault::LonePowerLoss | Fault::LyingDisk | Fault::LostDisk => {
+                counts.power_losses += 1;
+                server.power_loss();
+            }
+            Fault::Blackout => {
+                counts.power_losses += world.servers.len() as u64;
+                world.servers.iter().for_each(Server::power_loss);
+            }
+            Fault::Isolation => {
+                peers.iter().for_each(|peer| sim.set_link(node, *peer, *peer == world.clients))
+            }
+            Fault::OneWayCuts => {
+                for peer in peers {
+                    sim.set_direction(node, peer, !random.chance(3));
+                    sim.set_direction(peer, node, !random.chance(3));
+                }
+            }
+            Fault::Resets => peers.iter().for_each(|peer| sim.reset_connections(node, *peer)),
+            Fault::SlowDisk => {
+                sim.set_disk_delay(node, Duration::from_millis(random.pick(&[100, 500, 2_000])))
+            }
+            Fault::DiskErrors if server.phase() == Phase::Off => {}
+            Fault::DiskErrors => {
+                counts.disk_faults += 1;
+                world.ailing.insert(server.id());
+                let mut error = disk_error(random);
+                // Whoever watches reads too.
+                if error.kind == FaultKind::Read {
+                    error.kind = FaultKind::Write;
+                }
+                random.pick(&server.disks()).inject(error);
+            }
+            Fault::ClockJump => sim.set_wall_clock_offset(node, random.below(3_600_000) as i64 - 1_800_000),
+        }
+        self
+    }
+
+    pub(super) fn mend(self, world: &mut World) {
+        let (server, node) = (&self.server, self.server.node());
+        world.client.tell(format_args!("{:?} of node {} ends", self.fault, server.id()));
+        match self.fault {
+            Fault::Kill
+            | Fault::Stop
+            | Fault::PowerLoss
+            | Fault::LonePowerLoss
+            | Fault::LyingDisk
+            | Fault::LostDisk => {
+                world.wanted.insert(server.id());
+            }
+            Fault::DiskErrors => {
+                server.power_loss();
+                world.wanted.insert(server.id());
+            }
+            Fault::Blackout => world.wanted.extend(world.servers.iter().map(Server::id)),
+            Fault::Freeze => world.sim.set_frozen(node, false),
+            Fault::Isolation | Fault::OneWayCuts => {
+                self.peers(world).into_iter().for_each(|peer| world.sim.set_link(node, peer, true))
+            }
+            Fault::SlowDisk => world.sim.set_disk_delay(node, Duration::ZERO),
+            Fault::Resets | Fault::ClockJump => {}
+        }
+    }
+
+    /// All other machines.
+    fn peers(&self, world: &World) -> Vec<Node> {
+        world
+            .servers
+            .iter()
+            .map(Server::node)
+            .chain([world.clients])
+            .filter(|peer| *peer != self.server.node())
+            .collect()
+    }
+}

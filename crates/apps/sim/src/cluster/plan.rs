@@ -1,0 +1,167 @@
+//! What a seed draws. Each turns a random part of the faults and clients on, so that none hides behind the others.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_controller::features;
+use headwater_runtime::Random;
+use headwater_runtime::sim::SimConfig;
+
+use super::nemesis::Fault;
+use crate::faults::{self, Swarm};
+use crate::server::{Roles, Shape};
+use crate::workload::topics::NewTopic;
+use crate::workload::transactions;
+
+/// Numbers of voters, as often as they are to be drawn.
+const VOTERS: &[i32] = &[1, 3, 3];
+const ELIGIBLE_LEADERS: &str = "eligible.leader.replicas.version";
+
+/// A cluster, its clients and its faults.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// The chances of the world, and the bug that is planted.
+    pub ground: SimConfig,
+    /// The nodes.
+    pub roles: Roles,
+    /// What each of them is like.
+    pub shape: Shape,
+    /// The kinds of faults that happen.
+    pub faults: Vec<Fault>,
+    /// How many happen.
+    pub count: u64,
+    /// Longest time between two of them.
+    pub gap: Duration,
+    /// Topics with producers and consumers.
+    pub topics: Vec<NewTopic>,
+    /// Consumer groups.
+    pub groups: u64,
+    /// Transactions.
+    pub transactions: Option<transactions::Plan>,
+    /// Topics come and go.
+    pub churn: bool,
+    /// Replicas are moved between brokers, and preferred leaders are elected.
+    pub reassignments: bool,
+    /// Clients delete records.
+    pub deletions: bool,
+}
+
+impl Plan {
+    pub(super) fn roll(random: &mut Random) -> Self {
+        let mut faults: Vec<Fault> = Fault::ALL.into_iter().filter(|_| random.chance(3)).collect();
+        faults.push(random.pick(&[Fault::Kill, Fault::Freeze, Fault::Isolation]));
+        let swarm = Swarm {
+            cuts: true,
+            clock_jumps: faults.contains(&Fault::ClockJump),
+            shrinks: random.chance(4),
+            ..Swarm::none(0)
+        };
+        let mut shape = faults::shape(random);
+        faults::reshape(&swarm, random, &mut shape);
+        let transactions = random.chance(2).then(|| transactions::Plan::roll(random, &swarm));
+        if let Some(plan) = &transactions {
+            faults::transact(plan, random, &mut shape);
+        }
+        shape.overrides.extend(settings(random));
+        let loses_memory = faults.iter().any(|fault| fault.loses_memory());
+        let mut topics: Vec<_> =
+            (0..random.pick(&[1, 1, 2])).map(|index| topic(random, index, &swarm, loses_memory)).collect();
+        if faults.contains(&Fault::LyingDisk) {
+            // Nothing repairs a log before its recovery point, or tells a loss from what compaction took (D12 in docs/failures.md).
+            shape
+                .overrides
+                .insert("log.flush.offset.checkpoint.interval.ms".to_owned(), i32::MAX.to_string());
+            topics[0].configs.remove("cleanup.policy");
+        }
+        let step_one_in = if random.chance(8) { 2 + random.below(8) } else { 0 };
+        let mut ground = SimConfig { step_one_in, ..faults::sim_config(random) };
+        // Healthy disks have to keep within the short timeouts.
+        ground.slow_job_delay = ground.slow_job_delay.min(Duration::from_millis(40));
+        ground.network_delay.1 = ground.network_delay.1.min(Duration::from_millis(5));
+        Self {
+            ground,
+            roles: roles(random),
+            shape,
+            faults,
+            count: random.between(4, 14),
+            gap: Duration::from_millis(random.between(300, 1_500)),
+            topics,
+            groups: random.pick(&[0, 0, 1, 2]),
+            transactions,
+            churn: random.chance(4),
+            reassignments: random.chance(2),
+            deletions: swarm.shrinks && random.chance(2),
+        }
+    }
+}
+
+fn roles(random: &mut Random) -> Roles {
+    let voters = random.pick(VOTERS);
+    // All voters are brokers too, one is, or none is.
+    let first = random.pick(&[1, 1, voters, voters + 1]);
+    let features = features::stated().filter(|(name, range)| *name == ELIGIBLE_LEADERS && range.max > 0);
+    let features =
+        features.filter(|_| !random.chance(3)).map(|(name, range)| (name.to_owned(), range.max)).collect();
+    Roles {
+        voters: (1..=voters).collect(),
+        brokers: (first..first + random.pick(&[3, 3, 4])).collect(),
+        static_voters: random.chance(3),
+        features,
+    }
+}
+
+/// Three replicas, and timeouts so short that a few seconds hold many failovers.
+fn settings(random: &mut Random) -> BTreeMap<String, String> {
+    let numbers = [
+        ("default.replication.factor", 3),
+        ("offsets.topic.replication.factor", 3),
+        ("transaction.state.log.replication.factor", 3),
+        ("transaction.state.log.min.isr", 2),
+        ("broker.session.timeout.ms", random.between(600, 1_000)),
+        ("broker.heartbeat.interval.ms", 150),
+        ("request.timeout.ms", 1_000),
+        ("controller.quorum.fetch.timeout.ms", random.between(700, 1_000)),
+        ("controller.quorum.election.timeout.ms", 300),
+        ("controller.quorum.election.backoff.max.ms", 300),
+        ("controller.quorum.request.timeout.ms", 1_000),
+        ("controller.quorum.fetch.snapshot.max.bytes", random.pick(&[700, 1 << 20])),
+        ("metadata.log.segment.ms", random.pick(&[300, 1 << 30])),
+        ("metadata.max.retention.bytes", random.pick(&[1, 1 << 30])),
+        ("replica.lag.time.max.ms", random.between(400, 1_500)),
+        ("replica.socket.timeout.ms", 1_500),
+        ("replica.fetch.wait.max.ms", 200),
+        ("replica.fetch.backoff.ms", random.between(20, 200)),
+        ("replica.fetch.max.bytes", random.pick(&[8_000, 1 << 20])),
+        ("replica.high.watermark.checkpoint.interval.ms", random.pick(&[300, 5_000])),
+        ("num.replica.fetchers", random.pick(&[1, 1, 2])),
+        ("leader.imbalance.check.interval.seconds", random.pick(&[2, 300])),
+        ("group.consumer.session.timeout.ms", random.between(600, 1_000)),
+        ("log.cleaner.backoff.ms", random.between(50, 300)),
+        ("log.retention.check.interval.ms", random.between(50, 300)),
+        ("log.flush.offset.checkpoint.interval.ms", random.pick(&[200, 1_000, 60_000])),
+        ("log.flush.start.offset.checkpoint.interval.ms", random.pick(&[200, 60_000])),
+    ];
+    numbers.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
+}
+
+fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> NewTopic {
+    let mut configs = faults::topic_configs(random);
+    if swarm.shrinks {
+        faults::keep_less(swarm, random, &mut configs);
+    }
+    keep_tombstones(&mut configs);
+    configs.entry("segment.ms".to_owned()).and_modify(|ms| *ms = random.between(100, 1_000).to_string());
+    configs.insert("min.insync.replicas".to_owned(), random.pick(&["1", "2", "2"]).to_owned());
+    // Memory mode keeps all that it acknowledges as long as nodes forget one at a time.
+    let mode = if loses_memory { "disk" } else { random.pick(&["disk", "memory"]) };
+    configs.insert("headwater.acks.all".to_owned(), mode.to_owned());
+    if random.chance(5) {
+        configs.insert("flush.messages".to_owned(), random.between(1, 20).to_string());
+    }
+    NewTopic { name: format!("steady{index}"), partitions: random.between(1, 3) as i32, configs }
+}
+
+/// As in the reference, a replica that is away for longer than tombstones and markers are kept never hears of them.
+pub(super) fn keep_tombstones(configs: &mut BTreeMap<String, String>) {
+    configs.remove("delete.retention.ms");
+}

@@ -1,0 +1,83 @@
+//! The invariants of the metadata log, held against all nodes that serve.
+//!
+//! | invariant | |
+//! |---|---|
+//! | `metadata_committed_stays` | all nodes have the same batches up to the offsets of their images, at all times |
+//! | `images_agree` | images of one offset are equal, whether they come of the log or of a snapshot |
+//! | `image_never_goes_back` | in the life of a node its image only moves on |
+//! | `one_controller_an_epoch` | all nodes that know the leader of an epoch know the same |
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Weak};
+
+use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_broker::broker::Broker;
+use headwater_log::disk::{Disk, MemDisk, read_whole};
+use headwater_metadata::Image;
+use headwater_raft::METADATA_DIR;
+use headwater_records::batches;
+
+use super::ledger::Ledger;
+use crate::invariants::{Violation, require};
+use crate::server::Server;
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct QuorumWatch {
+    leaders: BTreeMap<LeaderEpoch, NodeId>,
+    ledger: Ledger,
+    images: BTreeMap<Offset, Arc<Image>>,
+    /// The last image of each process.
+    compared: BTreeMap<NodeId, (Weak<Broker>, Offset)>,
+}
+
+impl QuorumWatch {
+    pub(super) fn look(&mut self, servers: &[Server]) -> Result<(), Violation> {
+        let statuses = servers.iter().filter_map(Server::broker).map(|broker| broker.quorum.status());
+        for (epoch, leader) in statuses.filter_map(|status| Some((status.epoch, status.leader_id?))) {
+            let first = *self.leaders.entry(epoch).or_insert(leader);
+            require("one_controller_an_epoch", first == leader, || {
+                format!("nodes {first} and {leader} in epoch {epoch}")
+            })?;
+        }
+        servers.iter().try_for_each(|server| self.look_at(server))
+    }
+
+    fn look_at(&mut self, server: &Server) -> Result<(), Violation> {
+        let Some(broker) = server.broker() else { return Ok(()) };
+        let (node, image, same) = (server.id(), broker.image(), Arc::downgrade(&broker));
+        let last = image.provenance.offset;
+        let before = self
+            .compared
+            .insert(node, (same.clone(), last))
+            .filter(|(known, _)| known.ptr_eq(&same))
+            .map_or(Offset::NONE, |(_, last)| last);
+        if last == before {
+            return Ok(());
+        }
+        require("image_never_goes_back", last > before, || format!("node {node}: from {before} to {last}"))?;
+        // A disk that fails shows nothing.
+        for segment in segments(&server.disks()[0]).unwrap_or_default() {
+            for batch in batches(&segment)
+                .map_while(Result::ok)
+                .filter(|it| it.base_offset > before && it.base_offset <= last)
+            {
+                self.ledger
+                    .enter(node, batch.header(), false)
+                    .map_err(|what| Violation { invariant: "metadata_committed_stays", what })?;
+            }
+        }
+        let first = self.images.entry(last).or_insert_with(|| image.clone());
+        require("images_agree", first.same_content(&image), || {
+            format!("node {node} at {last}: {:?}", image.changes_since(first))
+        })
+    }
+}
+
+fn segments(disk: &MemDisk) -> io::Result<Vec<Vec<u8>>> {
+    let files = disk.list(METADATA_DIR)?.into_iter().filter(|file| file.name.ends_with(".log"));
+    files
+        .filter_map(|file| read_whole(disk, &format!("{METADATA_DIR}/{}", file.name), u64::MAX).transpose())
+        .collect()
+}

@@ -1,0 +1,162 @@
+//! The invariants of partitions, held against the replicas of all nodes that serve.
+//!
+//! | invariant | |
+//! |---|---|
+//! | `committed_stays` | all replicas have the same batches below their high watermarks, at all times, and without holes |
+//! | `one_leader_an_epoch` | no two brokers lead in the same epoch |
+//! | `leader_has_committed` | a leader has all that was committed up to its epoch |
+//! | `in_sync_have_committed` | so has each replica that both its leader and the controller hold for in sync |
+//! | `watermark_never_falls` | in the life of a replica its high watermark only rises |
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition};
+use headwater_metadata::Image;
+use headwater_records::batches;
+use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
+
+use super::ledger::Ledger;
+use super::whole::{Replicas, newest_image, replicas};
+use crate::invariants::{Violation, require};
+use crate::server::Server;
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct ReplicaWatch {
+    partitions: BTreeMap<TopicIdPartition, Known>,
+}
+
+/// What was seen of one partition.
+#[derive(Default)]
+struct Known {
+    ledger: Ledger,
+    leaders: BTreeMap<LeaderEpoch, NodeId>,
+    /// The highest watermark that any replica had in each epoch.
+    committed: BTreeMap<LeaderEpoch, Offset>,
+    /// Up to where each replica was held against the ledger. After a restart it is another one, and is read again.
+    compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
+}
+
+impl ReplicaWatch {
+    pub(super) fn look(&mut self, servers: &[Server]) -> Result<(), Violation> {
+        let Some(image) = newest_image(servers) else { return Ok(()) };
+        for (id, replicas) in replicas(servers) {
+            let known = self.partitions.entry(id).or_default();
+            for (node, replica) in &replicas {
+                let outcome = known.look(*node, replica).and_then(|()| in_sync(replica, &replicas, &image));
+                outcome.map_err(|it| Violation {
+                    what: format!("{} on node {node}: {}", replica.name, it.what),
+                    ..it
+                })?;
+            }
+        }
+        Ok(())
+    }
+
+    /// How often another broker began to lead a partition.
+    pub(super) fn failovers(&self) -> u64 {
+        let successions =
+            self.partitions.values().flat_map(|it| it.leaders.values().zip(it.leaders.values().skip(1)));
+        successions.filter(|(before, next)| before != next).count() as u64
+    }
+}
+
+impl Known {
+    fn look(&mut self, node: NodeId, replica: &Arc<Partition>) -> Result<(), Violation> {
+        let (Role::Leader { epoch, .. } | Role::Follower { epoch, .. }, Some(standing)) =
+            (replica.role(), replica.standing())
+        else {
+            return Ok(());
+        };
+        let watermark = standing.high_watermark;
+        let highest = self.committed.entry(epoch).or_default();
+        *highest = watermark.max(*highest);
+        if replica.leads() {
+            let first = *self.leaders.entry(epoch).or_insert(node);
+            require("one_leader_an_epoch", first == node, || {
+                format!("node {first} has led in epoch {epoch} too")
+            })?;
+            let (end, committed) = (
+                replica.extent().1,
+                self.committed.range(..=epoch).map(|(_, end)| *end).fold(Offset::ZERO, Offset::max),
+            );
+            require("leader_has_committed", end >= committed, || {
+                format!("ends at {end} in epoch {epoch}, and {committed} was committed")
+            })?;
+        }
+        let same = Arc::downgrade(replica);
+        let before = self
+            .compared
+            .get(&node)
+            .filter(|(known, _)| known.ptr_eq(&same))
+            .map_or(Offset::ZERO, |(_, end)| *end);
+        require("watermark_never_falls", watermark >= before, || format!("from {before} to {watermark}"))?;
+        let reached = self
+            .compare(node, replica, before.max(standing.log_start_offset), watermark)
+            .map_err(|what| Violation { invariant: "committed_stays", what })?;
+        self.compared.insert(node, (same, reached.min(watermark)));
+        Ok(())
+    }
+
+    /// Holds a range of a replica against the ledger; gives how far it could be read.
+    fn compare(
+        &mut self,
+        node: NodeId,
+        replica: &Arc<Partition>,
+        mut from: Offset,
+        end: Offset,
+    ) -> Result<Offset, String> {
+        while from < end {
+            let compacted = replica.settings().topic.cleanup_compact;
+            let Some(bytes) = read(replica, from) else { return Ok(from) };
+            let before = from;
+            for batch in batches(&bytes).map_while(Result::ok) {
+                if batch.base_offset > from && !compacted {
+                    return Err(format!("nothing lies between {from} and {}", batch.base_offset));
+                }
+                self.ledger.enter(node, batch.header(), compacted)?;
+                from = batch.next_offset();
+            }
+            if from == before {
+                break;
+            }
+        }
+        Ok(from)
+    }
+}
+
+/// What a consumer would get; none of a log that is being cut or closed.
+fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
+    let request = ReadRequest {
+        from,
+        max_bytes: 1 << 20,
+        min_one_batch: true,
+        bound: FetchBound::HighWatermark,
+        from_follower: true,
+        current_leader_epoch: LeaderEpoch::NONE,
+        last_fetched_epoch: LeaderEpoch::NONE,
+    };
+    let read = replica.read(&request, None);
+    let slice = read.slice.filter(|_| read.error == ErrorCode::None)?;
+    let mut bytes = vec![0; slice.len as usize];
+    slice.file.read_at(&mut bytes, slice.position).ok()?;
+    Some(bytes)
+}
+
+fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(), Violation> {
+    let Some(registered) = image.topics.partition(leader.id.topic_id, leader.id.partition) else {
+        return Ok(());
+    };
+    let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Ok(()) };
+    let (isr, committed) = (leader.isr(), offsets.high_watermark);
+    for (node, replica) in
+        replicas.iter().filter(|(node, _)| isr.contains(node) && registered.isr.contains(node))
+    {
+        let end = replica.extent().1;
+        require("in_sync_have_committed", end >= committed, || {
+            format!("{committed} is committed, and node {node} ends at {end}")
+        })?;
+    }
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! What a cluster comes to when it is left alone: the invariant `converges`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_base::{NodeId, TopicIdPartition};
+use headwater_log::disk::Disk;
+use headwater_metadata::Image;
+use headwater_storage::partition::Partition;
+
+use crate::server::{Phase, Server};
+
+/// The replicas of one partition.
+pub(super) type Replicas = BTreeMap<NodeId, Arc<Partition>>;
+
+/// The newest metadata that any node has.
+pub(super) fn newest_image(servers: &[Server]) -> Option<Arc<Image>> {
+    servers
+        .iter()
+        .filter_map(Server::broker)
+        .map(|broker| broker.image())
+        .max_by_key(|image| image.provenance.offset)
+}
+
+/// The replicas on all nodes that serve.
+pub(super) fn replicas(servers: &[Server]) -> BTreeMap<TopicIdPartition, Replicas> {
+    let mut all: BTreeMap<_, Replicas> = BTreeMap::new();
+    for broker in servers.iter().filter_map(Server::broker) {
+        for replica in broker.partitions.all() {
+            all.entry(replica.id).or_default().insert(broker.node_id, replica);
+        }
+    }
+    all
+}
+
+/// What is missing until all nodes serve with the same metadata, and all partitions have a leader and all their replicas in sync.
+pub(super) fn lack(servers: &[Server]) -> Option<String> {
+    if let Some(server) = servers.iter().find(|server| server.phase() != Phase::Serving) {
+        return Some(format!("node {} is {:?}", server.id(), server.phase()));
+    }
+    let image = newest_image(servers)?;
+    if let Some(broker) = image.cluster.brokers().find(|broker| !image.cluster.is_active(broker.id)) {
+        return Some(format!("broker {} is fenced", broker.id));
+    }
+    for topic in image.topics.iter() {
+        for (index, partition) in topic.partitions() {
+            if !partition.has_leader()
+                || partition.isr.len() < partition.replicas.len()
+                || partition.is_reassigning()
+            {
+                return Some(format!("{}-{index} is {partition:?}", topic.name));
+            }
+        }
+    }
+    let behind = servers
+        .iter()
+        .filter_map(Server::broker)
+        .find(|it| it.image().provenance.offset < image.provenance.offset)?;
+    Some(format!(
+        "node {} has the metadata of {}, others of {}",
+        behind.node_id,
+        behind.image().provenance.offset,
+        image.provenance.offset
+    ))
+}
+
+/// What is missing, when nobody writes, until all replicas have committed the same, and only they have a folder.
+pub(super) fn differences(servers: &[Server]) -> Option<String> {
+    let image = newest_image(servers)?;
+    for (id, replicas) in replicas(servers) {
+        let name = replicas.values().next()?.name.to_string();
+        let Some(registered) = image.topics.partition(id.topic_id, id.partition) else {
+            return Some(format!("{name} is deleted and has replicas"));
+        };
+        let ends =
+            replicas.values().flat_map(|it| [Some(it.extent().1), it.standing().map(|it| it.high_watermark)]);
+        let ends: Vec<_> = ends.collect();
+        if ends.len() != 2 * registered.replicas.len() || ends.iter().any(|end| *end != ends[0]) {
+            return Some(format!(
+                "{name} has the ends and high watermarks {ends:?} on {:?}",
+                replicas.keys()
+            ));
+        }
+        for server in servers {
+            let folders = server.disks().iter().filter(|disk| disk.exists(&name).unwrap_or(false)).count();
+            if folders != usize::from(registered.replicas.contains(&server.id())) {
+                return Some(format!(
+                    "{name} is assigned to {:?}, and node {} has {folders} folders of it",
+                    registered.replicas,
+                    server.id()
+                ));
+            }
+        }
+    }
+    None
+}

@@ -1,0 +1,28 @@
+//! The logs of all nodes as a part of a seed's story (`HEADWATER_STORY=1`).
+
+use std::fmt;
+use std::time::Duration;
+
+use headwater_runtime::sim::Sim;
+use tracing::subscriber::DefaultGuard;
+use tracing_subscriber::fmt::format::Writer;
+use tracing_subscriber::fmt::time::FormatTime;
+
+/// Begins a line with the virtual time and the node.
+struct Moment<F>(F);
+
+impl<F: Fn() -> (Duration, String)> FormatTime for Moment<F> {
+    fn format_time(&self, line: &mut Writer<'_>) -> fmt::Result {
+        let (now, node) = self.0();
+        write!(line, "{:>12} us {node}:", now.as_micros())
+    }
+}
+
+/// Prints what nodes log on this thread until the guard is dropped, if the story is told.
+pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
+    crate::client::tells().then(|| {
+        let lines =
+            tracing_subscriber::fmt().with_timer(Moment(sim.witness())).with_target(false).with_ansi(false);
+        tracing::subscriber::set_default(lines.with_writer(std::io::stderr).finish())
+    })
+}
