@@ -4,7 +4,7 @@
 //! their own records, are committed ([`super::pending`]): no answer tells and no effect uses what could still be lost. The task
 //! ends with its leadership.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Poll;
@@ -17,14 +17,14 @@ use headwater_runtime::sync::{Closed, Either, Either3, mpsc, oneshot, select2, s
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick, exempt};
 use headwater_storage::partition::{Acks, Committed, Partition, PendingAppend, ProduceTerms, Verification};
 
-use super::load::{LoadError, load};
+use super::load::LoadError;
 use super::pending::Pending;
-use super::runtime::{CoordinatorMetrics, SharedImage, former_place, place};
+use super::relocation::{Loading, Relocations};
+use super::runtime::{CoordinatorMetrics, SharedImage};
 use super::shard::{Message, ReplySender, Request, Status};
-use super::{BoxedOperation, Context, CoordinatorService, Decision, Surroundings, TransactionEnd};
-
-/// A Produce version under whose rules our own batches are checked.
-const APPEND_VERSION: i16 = 12;
+use super::{
+    APPEND_VERSION, BoxedOperation, Context, CoordinatorService, Decision, Surroundings, TransactionEnd,
+};
 
 /// How long a deadline waits whose decision could not be written.
 const RETRY_MS: i64 = 1_000;
@@ -36,6 +36,7 @@ pub(super) struct Start<S: CoordinatorService> {
     pub(super) partition: Arc<Partition>,
     pub(super) metrics: Arc<CoordinatorMetrics>,
     pub(super) status: Arc<Status>,
+    pub(super) relocations: Arc<Relocations>,
 }
 
 /// Why a decision came to nothing.
@@ -70,11 +71,18 @@ struct Driver<S: CoordinatorService> {
 pub(super) async fn run<S: CoordinatorService>(
     runtime: Runtime,
     start: Start<S>,
-    messages: mpsc::Receiver<Message<S::Machine>>,
+    mut messages: mpsc::Receiver<Message<S::Machine>>,
 ) {
     let (partition, status) = (Arc::clone(&start.partition), Arc::clone(&start.status));
     let began = runtime.now();
-    let machine = match load(&partition, start.service.load_buffer_bytes()).await {
+    let loading = Loading {
+        runtime: &runtime,
+        service: &*start.service,
+        partition: &partition,
+        status: &status,
+        messages: &mut messages,
+    };
+    let machine = match start.relocations.load(loading).await {
         Ok(machine) => machine,
         Err(LoadError::Resigned) => {
             status.set_failed();
@@ -88,7 +96,6 @@ pub(super) async fn run<S: CoordinatorService>(
     let took = runtime.now().since(began);
     status.load_ms.store(took.as_millis() as u64, Ordering::Relaxed);
     start.service.loaded(&partition, &machine, took);
-    status.found_left(left_behind::<S>(&start, &machine));
     let mut driver = Driver {
         runtime,
         start,
@@ -108,19 +115,6 @@ pub(super) async fn run<S: CoordinatorService>(
     if let Err(error) = driver.serve(messages).await {
         tracing::info!(partition = %partition.name, code = error.name(), "{} ends", S::NAME);
     }
-}
-
-/// The keys that lie in the partition because earlier builds looked for them there.
-fn left_behind<S: CoordinatorService>(start: &Start<S>, machine: &S::Machine) -> BTreeSet<Arc<str>> {
-    let image = start.image.get();
-    let count = image.topics.by_name(S::TOPIC).and_then(|topic| i32::try_from(topic.partition_count()).ok());
-    let Some(count) = count.filter(|count| *count > 0) else { return BTreeSet::new() };
-    let mut keys = S::keys(machine);
-    keys.retain(|key| {
-        let here = start.partition.id.partition.0;
-        former_place(key, count) == here && place(key, count) != here
-    });
-    keys
 }
 
 impl<S: CoordinatorService> Driver<S> {

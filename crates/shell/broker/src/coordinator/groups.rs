@@ -7,6 +7,8 @@ use std::time::Duration;
 use headwater_base::{AclOperation, Resource};
 use headwater_group::consumer::RegexJob;
 use headwater_group::{Caller, Event, GroupConfig, GroupEvent, Shard};
+use headwater_protocol::group::RecordKey;
+use headwater_protocol::group::group_metadata_key::GroupMetadataKey;
 use headwater_records::Codec;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
 use headwater_security::acl::{Client, StandardAuthorizer};
@@ -15,7 +17,7 @@ use headwater_storage::partition::table::PartitionTable;
 
 use super::{
     BoxedOperation, CoordinatorRuntime, CoordinatorService, GroupCounts, GroupMetrics, InternalTopic,
-    Surroundings,
+    Subject, Surroundings,
 };
 use crate::live_config::LiveConfig;
 
@@ -96,6 +98,26 @@ impl CoordinatorService for GroupService {
 
     fn keys(machine: &Shard) -> BTreeSet<Arc<str>> {
         machine.group_ids()
+    }
+
+    /// Apache Kafka refuses a log in which a group is deleted before its members, or a member before its partitions.
+    fn subject(record_key: &[u8]) -> Option<Subject> {
+        let (key, part) = match RecordKey::decode(record_key).ok()? {
+            RecordKey::OffsetCommit(key) => (key.group, None),
+            RecordKey::ConsumerGroupCurrentMemberAssignment(key) => (key.group_id, Some(0)),
+            RecordKey::ConsumerGroupTargetAssignmentMember(key) => (key.group_id, Some(1)),
+            RecordKey::ConsumerGroupTargetAssignmentMetadata(key) => (key.group_id, Some(2)),
+            RecordKey::ConsumerGroupMemberMetadata(key) => (key.group_id, Some(3)),
+            RecordKey::ConsumerGroupRegularExpression(key) => (key.group_id, Some(4)),
+            RecordKey::ConsumerGroupMetadata(key) => (key.group_id, Some(5)),
+            RecordKey::GroupMetadata(key) => (key.group, Some(6)),
+            _ => return None,
+        };
+        Some(Subject { key, part })
+    }
+
+    fn last_record_key(group: &str) -> Option<Vec<u8>> {
+        RecordKey::from(GroupMetadataKey { group: group.to_owned() }).encode().ok()
     }
 
     fn loaded(&self, partition: &Partition, machine: &Shard, took: Duration) {

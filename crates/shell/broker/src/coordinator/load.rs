@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, Offset};
+use headwater_base::{LeaderEpoch, Offset, ProducerId};
 use headwater_coordinator::Machine;
 use headwater_log::LogSlice;
 use headwater_records::control::ControlType;
-use headwater_records::{BatchError, BatchView, Scratch, batches};
+use headwater_records::{BatchError, BatchView, Record, Scratch, batches};
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
 
 /// The most that a compressed batch of ours or of the reference's may expand to.
@@ -30,12 +30,37 @@ impl LoadError {
     }
 }
 
+/// What the records of a partition add up to.
+pub(super) trait Replay: Send + 'static {
+    /// A record, with the producer of the transaction that it is part of.
+    fn record(&mut self, key: &[u8], record: &Record<'_>, transaction: Option<ProducerId>);
+
+    /// The end of a producer's transaction.
+    fn transaction_end(&mut self, producer: ProducerId, committed: bool);
+}
+
+impl<M: Machine> Replay for M {
+    fn record(&mut self, key: &[u8], record: &Record<'_>, transaction: Option<ProducerId>) {
+        let offset = record.offset;
+        match M::decode(key, record.value) {
+            Ok(Some(record)) => self.apply(offset, transaction, &record),
+            Ok(None) => {}
+            // No coordinator can have acknowledged it; the other records still count.
+            Err(error) => tracing::error!(%offset, %error, "skipping an unreadable record of a coordinator"),
+        }
+    }
+
+    fn transaction_end(&mut self, producer: ProducerId, committed: bool) {
+        self.apply_transaction_end(producer, committed);
+    }
+}
+
 /// Everything that is in the partition, to the log's end. What is not committed yet may still be lost.
-pub(super) async fn load<M: Machine>(
+pub(super) async fn load<R: Replay>(
     partition: &Arc<Partition>,
     buffer_bytes: usize,
-) -> Result<M, LoadError> {
-    let mut machine = M::default();
+    mut state: R,
+) -> Result<R, LoadError> {
     let Some(standing) = partition.standing() else {
         return Err(LoadError::Failed("the partition is gone".to_owned()));
     };
@@ -54,16 +79,16 @@ pub(super) async fn load<M: Machine>(
         if read.error != ErrorCode::None {
             return Err(LoadError::of(read.error));
         }
-        let Some(slice) = read.slice else { return Ok(machine) };
-        let applied = partition.directory().background.run(move || apply_slice(machine, from, &slice)).await;
-        (machine, from) = applied?;
+        let Some(slice) = read.slice else { return Ok(state) };
+        let applied = partition.directory().background.run(move || apply_slice(state, from, &slice)).await;
+        (state, from) = applied?;
     }
 }
 
 /// Applies the batches of a slice; gives the offset behind them, which is above `from`.
 ///
 /// Damage ends it: with what lies before alone commits would go back, and members lose their places, without a word.
-fn apply_slice<M: Machine>(mut machine: M, from: Offset, slice: &LogSlice) -> Result<(M, Offset), LoadError> {
+fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), LoadError> {
     let length = usize::try_from(slice.len).map_err(|error| LoadError::Failed(error.to_string()))?;
     let mut bytes = vec![0; length];
     slice.file.read_at(&mut bytes, slice.position).map_err(|error| LoadError::Failed(error.to_string()))?;
@@ -77,8 +102,7 @@ fn apply_slice<M: Machine>(mut machine: M, from: Offset, slice: &LogSlice) -> Re
             Err(error) => return Err(LoadError::Failed(format!("batch at offset {next}: {error}"))),
         };
         let checked = batch.verify_crc().map_err(|error| error.to_string());
-        let applied =
-            checked.and_then(|()| apply_batch(&mut machine, from, &batch, &mut scratch, &mut space));
+        let applied = checked.and_then(|()| apply_batch(&mut state, from, &batch, &mut scratch, &mut space));
         applied
             .map_err(|error| LoadError::Failed(format!("batch at offset {}: {error}", batch.base_offset)))?;
         next = batch.next_offset();
@@ -86,11 +110,11 @@ fn apply_slice<M: Machine>(mut machine: M, from: Offset, slice: &LogSlice) -> Re
     if next <= from {
         return Err(LoadError::Failed(format!("no batch at offset {from}")));
     }
-    Ok((machine, next))
+    Ok((state, next))
 }
 
-fn apply_batch<M: Machine>(
-    machine: &mut M,
+fn apply_batch<R: Replay>(
+    state: &mut R,
     from: Offset,
     batch: &BatchView<'_>,
     scratch: &mut Scratch,
@@ -101,24 +125,16 @@ fn apply_batch<M: Machine>(
     let records = batch.records(scratch, space, MAX_BATCH_BYTES).map_err(|error| error.to_string())?;
     for record in records {
         let record = record.map_err(|error| error.to_string())?;
-        let offset = record.offset;
-        let Some(key) = record.key.filter(|_| offset >= from) else { continue };
+        let Some(key) = record.key.filter(|_| record.offset >= from) else { continue };
         if header.is_control() {
             match ControlType::from_key(key) {
-                Some(ControlType::Commit) => machine.apply_transaction_end(header.producer_id, true),
-                Some(ControlType::Abort) => machine.apply_transaction_end(header.producer_id, false),
+                Some(ControlType::Commit) => state.transaction_end(header.producer_id, true),
+                Some(ControlType::Abort) => state.transaction_end(header.producer_id, false),
                 _ => {}
             }
             continue;
         }
-        match M::decode(key, record.value) {
-            Ok(Some(record)) => machine.apply(offset, transaction, &record),
-            Ok(None) => {}
-            // No coordinator can have acknowledged it; the other records still count.
-            Err(error) => {
-                tracing::error!(%offset, %error, "skipping an unreadable record of a coordinator")
-            }
-        }
+        state.record(key, &record, transaction);
     }
     Ok(())
 }

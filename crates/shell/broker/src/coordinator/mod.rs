@@ -13,6 +13,8 @@ mod groups;
 mod internal_topic;
 mod load;
 mod pending;
+mod place;
+mod relocation;
 mod runtime;
 mod shard;
 #[cfg(test)]
@@ -34,6 +36,9 @@ pub use groups::{GroupCoordinators, GroupService, OFFSETS_TOPIC};
 pub use internal_topic::InternalTopic;
 pub use runtime::{CoordinatorCounts, CoordinatorMetrics, CoordinatorRuntime, SharedImage};
 pub use transactions::{ProducerIdSource, TRANSACTIONS_TOPIC, TransactionCoordinators, TransactionService};
+
+/// A Produce version under whose rules our own batches are checked.
+const APPEND_VERSION: i16 = 12;
 
 type Context<'a, M> = headwater_coordinator::Context<'a, <M as Machine>::Config>;
 type Decision<M> = headwater_coordinator::Decision<M>;
@@ -71,6 +76,16 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// The keys of everything that a partition holds.
     fn keys(machine: &Self::Machine) -> BTreeSet<Arc<str>>;
 
+    /// What the record with this key is about. Only for kinds that earlier builds have had (`relocation`).
+    fn subject(_record_key: &[u8]) -> Option<Subject> {
+        None
+    }
+
+    /// The record whose tombstone ends a key although it was never written, as with a group that has offsets alone.
+    fn last_record_key(_key: &str) -> Option<Vec<u8>> {
+        None
+    }
+
     /// A partition was read.
     fn loaded(&self, _partition: &Partition, _machine: &Self::Machine, _took: Duration) {}
 
@@ -90,6 +105,14 @@ pub trait CoordinatorService: Send + Sync + 'static {
         effect: <Self::Machine as Machine>::Effect,
         surroundings: Surroundings,
     ) -> LocalBoxFuture<'static, BoxedOperation<Self::Machine>>;
+}
+
+/// What a record is about.
+pub struct Subject {
+    /// The group, or the transactional id.
+    pub key: String,
+    /// `None` for a record that says something by itself. The others of a key hold together, and are deleted in this order.
+    pub part: Option<u8>,
 }
 
 /// What an effect may use.

@@ -14,6 +14,8 @@ use headwater_storage::partition::table::PartitionTable;
 use headwater_storage::partition::{Partition, Verification};
 
 use super::driver::{self, Start};
+use super::place::place;
+use super::relocation::Relocations;
 use super::shard::{Message, Request, Shard};
 use super::{CoordinatorService, TransactionEnd};
 use crate::metrics::Histogram;
@@ -68,6 +70,7 @@ pub struct CoordinatorRuntime<S: CoordinatorService> {
     table: Arc<PartitionTable>,
     image: SharedImage,
     shards: Mutex<BTreeMap<i32, Shard<S::Machine>>>,
+    relocations: Arc<Relocations>,
     /// What this kind of coordinator adds.
     pub service: Arc<S>,
     /// How long requests take.
@@ -80,6 +83,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
     pub fn with_service(runtime: Runtime, table: Arc<PartitionTable>, service: S) -> Arc<Self> {
         Arc::new(Self {
             runtime,
+            relocations: Arc::new(Relocations::new(Arc::clone(&table))),
             table,
             image: SharedImage::default(),
             shards: Mutex::default(),
@@ -97,18 +101,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             None => self.image.get().topics.by_name(S::TOPIC)?.partition_count(),
         };
         let count = i32::try_from(count).ok()?;
-        if count == 0 {
-            return None;
-        }
-        let (place, former) = (place(key, count), former_place(key, count));
-        Some(if former != place && self.lies_still_in(former, key) { former } else { place })
-    }
-
-    /// Whether a key was left where builds before this one looked for it. Other brokers would not find it there, so that it counts
-    /// only where there are none.
-    fn lies_still_in(&self, partition: i32, key: &str) -> bool {
-        self.image.get().cluster.brokers().nth(1).is_none()
-            && lock(&self.shards).get(&partition).is_some_and(|shard| shard.status.may_have_left(key))
+        (count > 0).then(|| place(key, count))
     }
 
     /// Asks the coordinator of the operation's key. The request has its place in the queue when this returns; the future is
@@ -189,25 +182,19 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         let shard = partition.and_then(|partition| shards.get(&partition));
         match shard.filter(|shard| !shard.status.has_failed()) {
             None => Err(ErrorCode::NotCoordinator),
-            Some(shard) if !shard.status.is_loaded() => Err(ErrorCode::CoordinatorLoadInProgress),
+            Some(shard) if !shard.status.takes(&message) => Err(ErrorCode::CoordinatorLoadInProgress),
             Some(shard) => shard.send(message),
         }
     }
 
     /// Waits until the coordinator of a key has read its partition, or `patience` is over.
     pub async fn settled(&self, key: &str, patience: Duration) {
-        let deadline = self.runtime.now() + patience;
-        // Where a key lies may be known only when another partition is read: then it is the turn of its own.
-        for _ in 0..2 {
-            let status = {
-                let partition = self.partition_for(key);
-                let shards = lock(&self.shards);
-                partition.and_then(|partition| shards.get(&partition)).map(|shard| Arc::clone(&shard.status))
-            };
-            if let Some(status) = status {
-                // After the timeout requests are answered with COORDINATOR_LOAD_IN_PROGRESS by the coordinator itself.
-                let _ = self.runtime.timeout_at(deadline, status.wait_until_settled()).await;
-            }
+        let status = self
+            .partition_for(key)
+            .and_then(|partition| lock(&self.shards).get(&partition).map(|shard| Arc::clone(&shard.status)));
+        if let Some(status) = status {
+            // After the timeout requests are answered with COORDINATOR_LOAD_IN_PROGRESS by the coordinator itself.
+            let _ = self.runtime.timeout(patience, status.wait_until_settled()).await;
         }
     }
 
@@ -267,6 +254,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             partition,
             metrics: Arc::clone(&self.metrics),
             status: Arc::clone(&shard.status),
+            relocations: Arc::clone(&self.relocations),
         };
         let core = usize::try_from(index).unwrap_or(0) % self.runtime.cores().max(1);
         self.runtime.spawn_on(core, S::NAME, move |runtime| Box::pin(driver::run(runtime, start, messages)));
@@ -289,38 +277,5 @@ impl<S: CoordinatorService> Subscriber for Arc<CoordinatorRuntime<S>> {
             };
             self.follow_metadata(image, &changed);
         })
-    }
-}
-
-/// The partition of `count` that a key belongs to (`Utils.abs(key.hashCode()) % count`).
-pub(super) fn place(key: &str, count: i32) -> i32 {
-    java_hash(key).checked_abs().unwrap_or(0) % count
-}
-
-/// Where earlier builds had it: they took the sign away from negative hashes as `Utils.toPositive` does.
-pub(super) fn former_place(key: &str, count: i32) -> i32 {
-    (java_hash(key) & i32::MAX) % count
-}
-
-/// Java's `String.hashCode`.
-fn java_hash(text: &str) -> i32 {
-    text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{former_place, java_hash, place};
-
-    #[test]
-    fn keys_lie_where_java_puts_them() {
-        assert_eq!(java_hash(""), 0);
-        assert_eq!(java_hash("group"), 98_629_247);
-        assert_eq!(java_hash("orders"), -1_008_770_331);
-        assert_eq!(java_hash("polygenelubricants"), i32::MIN);
-        // Two UTF-16 units for one character.
-        assert_eq!(java_hash("hello, \u{1f600}") & i32::MAX, 1_197_204_905);
-        let places = ["group", "orders", "my-group", "polygenelubricants"].map(|key| place(key, 50));
-        assert_eq!(places, [47, 31, 12, 0]);
-        assert_eq!((former_place("group", 50), former_place("orders", 50)), (47, 17));
     }
 }

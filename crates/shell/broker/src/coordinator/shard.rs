@@ -1,8 +1,7 @@
 //! A coordinator as the rest of the node knows it: its queue, and how it stands.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 
 use headwater_base::LeaderEpoch;
 use headwater_base::error_code::ErrorCode;
@@ -53,21 +52,17 @@ pub(super) struct Status {
     pub(super) queued: AtomicUsize,
     /// How long the partition took to be read, in milliseconds.
     pub(super) load_ms: AtomicU64,
-    /// Keys that earlier builds have left in the partition although others belong there, once it is read.
-    left: OnceLock<BTreeSet<Arc<str>>>,
+    /// The coordinator cannot begin before a transaction has ended.
+    pub(super) awaits_markers: AtomicBool,
     /// What the metadata has changed since the coordinator looked. Not in the queue, which may be full.
     changed_topics: Mutex<Option<ChangedTopics>>,
 }
 
 impl Status {
-    /// What was left in the partition by earlier builds; told before [`Status::set_loaded`].
-    pub(super) fn found_left(&self, keys: BTreeSet<Arc<str>>) {
-        assert!(self.left.set(keys).is_ok(), "a partition is read once");
-    }
-
-    /// Whether earlier builds have left a key in the partition. It may be as long as the partition is being read.
-    pub(super) fn may_have_left(&self, key: &str) -> bool {
-        self.left.get().map_or(!self.has_failed(), |left| left.contains(key))
+    /// Whether the coordinator is far enough for a message.
+    pub(super) fn takes<M: Machine>(&self, message: &Message<M>) -> bool {
+        let is_marker = matches!(message, Message::EndTransaction(..));
+        self.is_loaded() || is_marker && self.awaits_markers.load(Ordering::Relaxed)
     }
 
     /// The partition is read.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{NodeId, PlantedBug, ProducerId, TopicPartition};
 use headwater_metadata::Image;
+use headwater_protocol::transaction::RecordKey;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
@@ -19,7 +20,7 @@ use headwater_transaction::{
 
 use super::{
     BoxedOperation, CoordinatorRuntime, CoordinatorService, GroupCoordinators, InternalTopic, OFFSETS_TOPIC,
-    SharedImage, Surroundings, TransactionEnd,
+    SharedImage, Subject, Surroundings, TransactionEnd,
 };
 use crate::inter_broker::{Couriers, Errand, Markers, Neighbor, leader_of};
 use crate::live_config::LiveConfig;
@@ -140,6 +141,11 @@ impl CoordinatorService for TransactionService {
 
     fn keys(machine: &Shard) -> BTreeSet<Arc<str>> {
         machine.iter().map(|transaction| Arc::clone(&transaction.id)).collect()
+    }
+
+    fn subject(record_key: &[u8]) -> Option<Subject> {
+        let RecordKey::TransactionLog(key) = RecordKey::decode(record_key).ok()?;
+        Some(Subject { key: key.transactional_id, part: None })
     }
 
     fn loaded(&self, partition: &Partition, machine: &Shard, took: Duration) {
