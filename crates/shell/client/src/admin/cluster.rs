@@ -1,6 +1,7 @@
 //! The cluster: brokers, features, quorum, versions, log directories, producers.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
+use headwater_link::Link;
 use headwater_protocol::messages::add_raft_voter_request::{AddRaftVoterRequest, Listener};
 use headwater_protocol::messages::alter_replica_log_dirs_request::{
     AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
@@ -21,6 +22,7 @@ use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequ
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
 use headwater_protocol::{ApiKey, Message};
+use headwater_runtime::Tick;
 use std::collections::BTreeMap;
 
 use super::{Admin, Each};
@@ -142,15 +144,28 @@ impl Admin {
                 partitions: vec![describe_quorum_request::PartitionData { partition_index: 0 }],
             }],
         };
+        self.of_quorum("describeMetadataQuorum", deadline, async |link| {
+            let response = self.cluster.ask(&link, &request, deadline).await?;
+            check_with(response.error_code, response.error_message.as_deref())?;
+            let partition = response.topics.first().and_then(|topic| topic.partitions.first()).cloned();
+            let partition = partition.ok_or_else(super::groups::no_answer)?;
+            check_with(partition.error_code, partition.error_message.as_deref())?;
+            Ok((partition, response))
+        })
+        .await
+    }
+
+    /// Attempts at any broker, or at the controllers until one of them leads.
+    async fn of_quorum<T>(
+        &self,
+        name: &str,
+        deadline: Tick,
+        attempt: impl AsyncFn(Link) -> Result<T>,
+    ) -> Result<T> {
         self.cluster
-            .attempts("describeMetadataQuorum", deadline, async || {
+            .attempts(name, deadline, async || {
                 let link = self.cluster.route(&Target::Any, deadline).await?;
-                let response = self.cluster.ask(&link, &request, deadline).await?;
-                check_with(response.error_code, response.error_message.as_deref())?;
-                let partition = response.topics.first().and_then(|topic| topic.partitions.first()).cloned();
-                let partition = partition.ok_or_else(super::groups::no_answer)?;
-                check_with(partition.error_code, partition.error_message.as_deref())?;
-                Ok((partition, response))
+                self.found_lost(&Target::Any, attempt(link).await)
             })
             .await
     }
@@ -205,14 +220,11 @@ impl Admin {
     /// What the controller says.
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<()> {
         let deadline = self.api_deadline();
-        self.cluster
-            .attempts("unregisterBroker", deadline, async || {
-                let link = self.cluster.route(&Target::Any, deadline).await?;
-                let response =
-                    self.cluster.ask(&link, &UnregisterBrokerRequest { broker_id }, deadline).await?;
-                check_with(response.error_code, response.error_message.as_deref())
-            })
-            .await
+        self.of_quorum("unregisterBroker", deadline, async |link| {
+            let response = self.cluster.ask(&link, &UnregisterBrokerRequest { broker_id }, deadline).await?;
+            check_with(response.error_code, response.error_message.as_deref())
+        })
+        .await
     }
 
     /// The log directories of brokers, with the partitions in them; those of the named partitions, or all with `None`.

@@ -125,7 +125,11 @@ impl Admin {
                 let link = self.cluster.route(&target, deadline).await?;
                 let response = attempt(link, self.timeout_ms(deadline)).await;
                 let response = self.found_lost(&target, response)?;
-                if Admin::codes_of(&response).contains(&ErrorCode::NotController) {
+                let codes = Admin::codes_of(&response);
+                // A controller that does not lead says so in the quorum's words where the request is for the quorum.
+                let has_resigned =
+                    self.cluster.config().controllers && codes.contains(&ErrorCode::NotLeaderOrFollower);
+                if has_resigned || codes.contains(&ErrorCode::NotController) {
                     self.cluster.lost(&target);
                     return Err(Error::api(ErrorCode::NotController, None));
                 }

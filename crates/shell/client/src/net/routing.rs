@@ -14,7 +14,7 @@ use headwater_link::Link;
 /// Whom a request is for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// Any broker.
+    /// Any broker; with `bootstrap.controllers` the active controller, since controllers pass nothing on.
     Any,
     /// The broker to which requests for the controller go.
     Controller,
@@ -35,6 +35,7 @@ impl Cluster {
     /// A connection to the target; one attempt.
     pub(crate) async fn route(&self, target: &Target, deadline: Tick) -> Result<Link> {
         let node = match target {
+            Target::Any if self.config().controllers => self.controller(deadline).await?,
             Target::Any => return self.any(deadline).await,
             Target::Node(node) => {
                 if self.inner.metadata.borrow().broker(*node).is_none() {
@@ -64,8 +65,9 @@ impl Cluster {
     /// The target did not answer, or said that it is not the one: it is looked for again.
     pub(crate) fn lost(&self, target: &Target) {
         match target {
-            Target::Any | Target::Node(_) => {}
-            Target::Controller => self.inner.metadata.borrow_mut().controller = None,
+            Target::Any if !self.config().controllers => {}
+            Target::Node(_) => {}
+            Target::Any | Target::Controller => self.inner.metadata.borrow_mut().controller = None,
             Target::Leader(topic, index) => self.inner.metadata.borrow_mut().forget_leader(topic, *index),
             Target::Group(group) => self.forget_coordinator(GROUP, group),
             Target::Transaction(id) => self.forget_coordinator(TRANSACTION, id),
