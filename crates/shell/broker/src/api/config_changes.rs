@@ -171,11 +171,12 @@ fn check_broker(
     let image = broker.image();
     let of_one = !asked.name.is_empty();
     let (all, own) = (ConfigResource::cluster(), ConfigResource::broker(broker.node_id));
+    let is_read_only = |name: &str| node::definition(name).is_some_and(|row| row.scope == Scope::ReadOnly);
     let held = |resource: &ConfigResource, of_one| {
         let mut entries =
             image.configs.of(resource).map_or_else(Configs::new, |it| dynamic_entries(it, of_one));
         // The cluster's defaults from its first start are no dynamic configuration of Kafka's.
-        entries.retain(|name, _| node::definition(name).is_none_or(|row| row.scope != Scope::ReadOnly));
+        entries.retain(|name, _| !is_read_only(name));
         entries
     };
     let (held_all, held_own) = (held(&all, false), held(&own, true));
@@ -190,6 +191,11 @@ fn check_broker(
     // Who comes to the controller may only shorten this list, and the controller itself sees to it.
     let mut keys = asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
     keys.try_for_each(|key| operate(&mut entries, key))?;
+    // Unlike in Kafka those defaults can change for all brokers: they grow with the cluster.
+    if !of_one {
+        let valid = dynamic_entries(&entries, false);
+        entries.retain(|name, _| !(is_read_only(name) && valid.contains_key(name)));
+    }
     let change = BrokerChange {
         file: broker.config.file(),
         current: &broker.config.current(),
