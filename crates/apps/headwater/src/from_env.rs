@@ -96,7 +96,11 @@ fn of(mut texts: Texts, variables: Texts) -> Result<FromEnv, Failure> {
     } else if let Some(advertised) = advertised {
         texts.entry("listeners".to_owned()).or_insert_with(|| everywhere(&advertised));
     }
-    for (key, value) in cluster_level_defaults(1) {
+    // With several controllers Kafka's own defaults hold: one replica of the offsets would be lost with its node.
+    let has_several = |key: &&str| texts.get(*key).is_some_and(|controllers| controllers.contains(','));
+    let is_cluster =
+        ["controller.quorum.voters", "controller.quorum.bootstrap.servers"].iter().any(has_several);
+    for (key, value) in cluster_level_defaults(1).into_iter().filter(|_| !is_cluster) {
         // Share groups are not served, so their keys would only draw a warning.
         if key.ends_with("replication.factor") && !key.starts_with("share.") || key.ends_with("log.min.isr") {
             texts.entry(key).or_insert(value);
