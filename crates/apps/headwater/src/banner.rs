@@ -10,7 +10,7 @@ use crate::start::LIBRDKAFKA_FILE;
 /// The text for `node`; `ending` says how it is stopped.
 pub fn text(node: &Running, program: &str, ending: &str) -> String {
     let metrics = node.metrics.as_ref().and_then(|address| address.parse().ok()).map(metrics_endpoint::url);
-    let mut text = format!(
+    let text = format!(
         "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n  cluster id  {}\n",
         env!("CARGO_PKG_VERSION"),
         node.listeners.join(", "),
@@ -18,6 +18,21 @@ pub fn text(node: &Running, program: &str, ending: &str) -> String {
         metrics.as_deref().unwrap_or("-"),
         node.cluster_id,
     );
+    text + &next_steps(node, program, ending)
+}
+
+/// The text for the nodes of one cluster.
+pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
+    let mut text = format!("A cluster of Headwater {} is ready.\n\n", env!("CARGO_PKG_VERSION"));
+    for node in nodes {
+        let (address, data) = (node.address().unwrap_or_default(), node.data.join(", "));
+        text.push_str(&format!("  node {}  {address}  {data}\n", node.node_id));
+    }
+    text + &next_steps(&nodes[0], program, ending)
+}
+
+fn next_steps(node: &Running, program: &str, ending: &str) -> String {
+    let mut text = String::new();
     if let Some(address) = node.address() {
         text.push_str(&to_try(program, &address));
         if let Some(file) = &node.client_config {

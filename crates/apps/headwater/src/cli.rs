@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+use crate::data_directory::MOST_NODES;
 use crate::first_topics::{self, FirstTopic};
 
 /// A Kafka platform in one binary, compatible with Apache Kafka 4.3.1.
@@ -21,6 +22,19 @@ pub struct Cli {
     /// What to do.
     #[command(subcommand)]
     pub command: Command,
+}
+
+impl Cli {
+    /// Reads this process's arguments, or ends it.
+    pub fn read() -> Self {
+        let mut cli = Self::parse();
+        if let Command::Start(arguments) = &mut cli.command {
+            let format = (cli.log_format == LogFormat::Json).then(|| "--log-format=json".to_owned());
+            arguments.logging =
+                cli.log.iter().map(|filter| format!("--log={filter}")).chain(format).collect();
+        }
+        cli
+    }
 }
 
 /// How log lines look.
@@ -43,6 +57,8 @@ pub enum Command {
     Server(ServerArguments),
     /// Format storage and look at it, as kafka-storage does.
     Storage(StorageArguments),
+    /// Give a cluster three replicas of everything, or remove one of its nodes.
+    Cluster(ClusterArguments),
     /// List topics, or create and delete some.
     Topics(TopicsArguments),
     /// Write each line of standard input as a record.
@@ -92,6 +108,8 @@ impl Command {
             Command::Server(_) => "info",
             // Nobody watches it; who looks later wants to know what happened.
             Command::Start(arguments) if arguments.detached_in.is_some() => "info",
+            // They tell of nodes that are down in their own words.
+            Command::Cluster(_) | Command::Status(_) => "warn,headwater_link=error",
             _ => "warn",
         }
     }
@@ -131,9 +149,26 @@ pub struct StartArguments {
     /// Folder for all data. Without it: `$XDG_DATA_HOME/headwater`, by default `~/.local/share/headwater`.
     #[arg(long, value_name = "DIR", conflicts_with = "ephemeral")]
     pub data: Option<PathBuf>,
-    /// Where clients connect; a port alone is one of 127.0.0.1. Port 0 takes any free port.
-    #[arg(long, alias = "port", value_name = "HOST:PORT", default_value = "127.0.0.1:9092")]
-    pub listen: String,
+    /// Where clients connect; a port alone is one of 127.0.0.1. Port 0 takes any free port. Without it: 127.0.0.1:9092, or where a
+    /// node of a cluster was before.
+    #[arg(long, alias = "port", value_name = "HOST:PORT")]
+    pub listen: Option<String>,
+    /// Start so many nodes as one cluster, on the ports from --listen on. Without --data they are in `headwater-cluster` beside the
+    /// usual folder.
+    #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u16).range(1..=i64::from(MOST_NODES)))]
+    pub cluster: Option<u16>,
+    /// Become a node of the cluster of this broker. With the third node all topics get three replicas.
+    #[arg(long, value_name = "HOST:PORT", conflicts_with_all = ["cluster", "ephemeral"])]
+    pub join: Option<String>,
+    /// Let nodes of other machines reach this one's controller, at this port of the host in --listen. The folder remembers both.
+    #[arg(long, value_name = "PORT", conflicts_with = "cluster")]
+    pub controller_port: Option<u16>,
+    /// This is a process behind --cluster in a terminal, and ends with that.
+    #[arg(long, hide = true)]
+    pub watched: bool,
+    /// The options for the log, which the processes behind --cluster get too.
+    #[arg(skip)]
+    pub logging: Vec<String>,
     /// Write the port into this file while the node is ready; `-` writes it on standard output.
     #[arg(long, value_name = "FILE")]
     pub port_file: Option<PathBuf>,
@@ -195,6 +230,28 @@ pub struct ServerOption {
     /// A file with the properties of a client, such as security.protocol.
     #[arg(long, global = true, value_name = "FILE")]
     pub command_config: Option<PathBuf>,
+}
+
+/// Arguments of `cluster`.
+#[derive(Debug, Args)]
+pub struct ClusterArguments {
+    #[command(flatten)]
+    pub server: ServerOption,
+    /// What to change.
+    #[command(subcommand)]
+    pub command: ClusterCommand,
+}
+
+/// Changes of a cluster. One that was interrupted can be given again.
+#[derive(Debug, Subcommand)]
+pub enum ClusterCommand {
+    /// Make three nodes voters, give all topics three replicas, and raise min.insync.replicas to 2, as the third node does that joins.
+    Grow,
+    /// Remove a node for good, also one that is down. Ends when others have its replicas and its vote.
+    Remove {
+        /// Its node id, as `headwater status` shows it.
+        node: i32,
+    },
 }
 
 /// Arguments of `topics`.

@@ -4,6 +4,9 @@ use std::path::{Path, PathBuf};
 
 use crate::failure::Failure;
 
+/// How many nodes `start --cluster` puts into one folder.
+pub const MOST_NODES: u16 = 9;
+
 /// The folder that was given, or the one for a user's data (XDG base directories).
 pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     if let Some(given) = given {
@@ -14,4 +17,25 @@ pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     data.map(|data| data.join("headwater")).ok_or_else(|| {
         Failure("there is no home folder: say where the data belongs with --data DIR".to_owned())
     })
+}
+
+/// The same for the nodes of `start --cluster`, which leave a single node's data alone.
+pub fn of_cluster(given: Option<&Path>) -> Result<PathBuf, Failure> {
+    choose(given)
+        .map(|folder| if given.is_some() { folder } else { folder.with_file_name("headwater-cluster") })
+}
+
+/// The folder of one of them.
+pub fn of_node(cluster: &Path, id: u16) -> PathBuf {
+    cluster.join(format!("node-{id}"))
+}
+
+/// Those that are there.
+pub fn nodes_in(cluster: &Path) -> Vec<PathBuf> {
+    (1..=MOST_NODES).map(|id| of_node(cluster, id)).filter(|folder| is_of_node(folder)).collect()
+}
+
+/// Whether a folder is formatted.
+pub fn is_of_node(folder: &Path) -> bool {
+    folder.join(headwater_log::names::META_PROPERTIES).exists()
 }

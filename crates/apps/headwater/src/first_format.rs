@@ -6,7 +6,7 @@ use std::path::Path;
 use headwater_base::config::node::NodeConfig;
 
 use crate::failure::Failure;
-use crate::storage::{self, Levels, Plan};
+use crate::storage::{self, Levels, Plan, Voter};
 
 /// Formats the directories if none of them is. `cluster_level` is configuration of all brokers to begin with.
 pub fn if_new(
@@ -25,15 +25,31 @@ pub fn if_new(
     if !is_new {
         return Ok(());
     }
+    let begins_quorum = config.roles.controller && config.quorum.voters.is_empty();
+    if begins_quorum && config.quorum.bootstrap_servers.len() > 1 {
+        return Err(Failure(
+            "controller.quorum.bootstrap.servers names several controllers, and each would begin a cluster of its own.\n\
+             Name them in controller.quorum.voters, or run `headwater storage format` first."
+                .to_owned(),
+        ));
+    }
+    let voters = if begins_quorum { Some(vec![storage::standalone(config)?]) } else { None };
+    with_voters(config, cluster_id, voters, cluster_level)
+}
+
+/// Formats the directories of one of a dynamic quorum's first voters, or with `None` those of any other node.
+pub fn with_voters(
+    config: &NodeConfig,
+    cluster_id: &str,
+    initial_voters: Option<Vec<Voter>>,
+    cluster_level: BTreeMap<String, String>,
+) -> Result<(), Failure> {
     let plan = Plan {
         cluster_id: cluster_id.to_owned(),
         node_id: config.node_id,
         directories: storage::directories(config),
         metadata_directory: config.metadata_log_dir.clone(),
-        initial_voters: match config.quorum.voters.is_empty() {
-            true => Some(vec![storage::standalone(config)?]),
-            false => None,
-        },
+        initial_voters,
         controller_listener: config.listeners.controller_names[0].clone(),
         levels: Levels::LATEST,
         cluster_level,

@@ -8,9 +8,9 @@ use std::process::ExitCode;
 use headwater_base::config::node::NodeConfig;
 use headwater_broker::api::Scope;
 use headwater_broker::node::{self, Node};
-use headwater_runtime::sync::{Either, select2};
+use headwater_runtime::sync::{Either, Either3, select2, select3};
 use headwater_runtime::{
-    RealConfig, RealGround, Runtime, Signal, install_panic_policy, raise_open_file_limit,
+    LocalBoxFuture, RealConfig, RealGround, Runtime, Signal, install_panic_policy, raise_open_file_limit,
 };
 
 use crate::banner;
@@ -49,7 +49,12 @@ pub struct Ready<'a> {
     pub client_config: Option<PathBuf>,
     /// A line on standard output.
     pub says: Option<&'static str>,
+    /// What is done while the node serves. The node goes on if it fails.
+    pub then: Option<&'a Sequel>,
 }
+
+/// Work that needs a node which serves.
+pub type Sequel = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
 
 /// Runs the node until SIGINT, SIGTERM, SIGHUP or the end of its companion; a second signal does not wait for a clean stop.
 pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
@@ -125,9 +130,17 @@ async fn attend(
             }
         }
     };
-    match select2(end, node.failed()).await {
-        Either::First(outcome) => outcome,
-        Either::Second(why) => Err(Failure(why)),
+    let sequel = async {
+        if let Some(then) = ready.then
+            && let Err(failure) = then(runtime.clone(), this.clone()).await
+        {
+            tracing::warn!("{failure}");
+        }
+        std::future::pending().await
+    };
+    match select3(end, node.failed(), sequel).await {
+        Either3::First(outcome) | Either3::Third(outcome) => outcome,
+        Either3::Second(why) => Err(Failure(why)),
     }
 }
 
@@ -179,7 +192,8 @@ fn complete(this: &mut Running, node: &Node) {
     this.cluster_id = node.cluster_id().to_owned();
 }
 
-fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, Failure> {
+/// Tells those who wait where the node is.
+pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, Failure> {
     let mut text = ready.says.map(|line| format!("{line}\n")).unwrap_or_default();
     let file = match (&ready.port_file, this.port()) {
         (Some(file), Some(port)) if file.as_os_str() == STANDARD_OUTPUT => {

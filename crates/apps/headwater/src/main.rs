@@ -6,6 +6,7 @@
 mod address;
 mod banner;
 mod cli;
+mod cluster;
 mod companion;
 mod credentials;
 mod data_directory;
@@ -25,16 +26,16 @@ mod port_file;
 mod providers;
 mod run;
 mod server;
+mod servers;
 mod settings;
 mod start;
 mod status;
 mod storage;
 mod tools;
 mod why;
+mod words;
 
 use std::process::ExitCode;
-
-use clap::Parser as _;
 
 use cli::{Cli, Command};
 
@@ -46,7 +47,7 @@ fn main() -> ExitCode {
     if let Some(code) = tools::run_by_name() {
         return code;
     }
-    let cli = Cli::parse();
+    let cli = Cli::read();
     let outcome = logging::start(cli.log.as_deref(), cli.command.default_log(), cli.log_format).and_then(
         |()| match &cli.command {
             Command::Start(arguments) => start::run(arguments),
@@ -54,6 +55,7 @@ fn main() -> ExitCode {
             Command::RemoveAtEnd { dir } => ephemeral::remove_at_end(dir),
             Command::Server(arguments) => server::run(arguments),
             Command::Storage(arguments) => storage::run(arguments),
+            Command::Cluster(arguments) => cluster::run(arguments),
             Command::Topics(arguments) => everyday::topics(arguments),
             Command::Produce(arguments) => everyday::produce(arguments),
             Command::Consume(arguments) => everyday::consume(arguments),

@@ -13,7 +13,7 @@ const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 /// Runs the command.
 pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
     let start = StartArguments {
-        listen: "127.0.0.1:0".to_owned(),
+        listen: Some("127.0.0.1:0".to_owned()),
         ephemeral: true,
         quiet: true,
         overrides: arguments.overrides.clone(),

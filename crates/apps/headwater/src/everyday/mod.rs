@@ -5,14 +5,10 @@
 mod consume;
 mod groups;
 mod produce;
-mod replicate;
 mod topics;
 
-use std::time::Duration;
-
 use headwater_client::admin::IsolationLevel;
-use headwater_client::config::Properties;
-use headwater_client::{Admin, ErrorCode, Runtime};
+use headwater_client::{Admin, ErrorCode};
 
 pub use consume::run as consume;
 pub use groups::run as groups;
@@ -20,69 +16,11 @@ pub use produce::run as produce;
 pub use topics::run as topics;
 
 use crate::cli::ServerOption;
-use crate::credentials;
 use crate::failure::Failure;
-use crate::nodes;
-use crate::status::connect;
+use crate::servers::ask;
 
-/// Where a broker is when nobody says.
-const DEFAULT_SERVER: &str = "localhost:9092";
-/// Kafka's port.
-const DEFAULT_PORT: u16 = 9092;
-/// The variable that `headwater run` sets.
-const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 /// Ends of partitions are those of all records.
 const READ_ALL: IsolationLevel = IsolationLevel::ReadUncommitted;
-/// How long a broker may take to accept a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Runs what asks a cluster. Brokers that refuse connections are named at once: a client would try again for a minute.
-fn ask<T, F: Future<Output = Result<T, Failure>>>(
-    server: &ServerOption,
-    question: impl FnOnce(Runtime, Properties) -> F,
-) -> Result<T, Failure> {
-    let servers = servers(server);
-    let first = servers.first().map_or(DEFAULT_SERVER, String::as_str);
-    let mut refused = None;
-    // One that answers tells where the others are.
-    let answers = servers.iter().any(|server| match connect(server, CONNECT_TIMEOUT) {
-        Ok(_) => true,
-        Err(failure) => {
-            refused.get_or_insert(failure);
-            false
-        }
-    });
-    if let (false, Some(failure)) = (answers, refused) {
-        return Err(Failure(format!(
-            "{failure}\nIs a broker running there? `headwater start` starts one, --server HOST:PORT names another."
-        )));
-    }
-    let mut given = credentials::of(server.command_config.as_deref(), first)?;
-    given.insert("bootstrap.servers".to_owned(), servers.join(","));
-    headwater_client::run(|runtime| question(runtime, given))
-}
-
-/// What was given, what the environment says, this user's only node, or Kafka's usual port.
-fn servers(server: &ServerOption) -> Vec<String> {
-    let given = server.server.clone().or_else(|| std::env::var(VARIABLE).ok());
-    let given: Vec<String> = given.iter().flat_map(|text| text.split(',')).filter_map(whole).collect();
-    if !given.is_empty() {
-        return given;
-    }
-    let own = nodes::choose(None, "list").ok().and_then(|node| node.address());
-    vec![own.unwrap_or_else(|| DEFAULT_SERVER.to_owned())]
-}
-
-/// An address of which the host or the port may be missing.
-fn whole(server: &str) -> Option<String> {
-    // Java takes the name of a listener in front of it, and some libraries for tests give one.
-    let server = server.trim().rsplit("://").next().unwrap_or_default();
-    match server.parse::<u16>() {
-        Ok(port) => Some(format!("localhost:{port}")),
-        Err(_) if server.contains(':') => Some(server.to_owned()),
-        Err(_) => (!server.is_empty()).then(|| format!("{server}:{DEFAULT_PORT}")),
-    }
-}
 
 /// What went wrong with a topic.
 fn about_topic(name: &str, error: &headwater_client::Error) -> Failure {
@@ -100,24 +38,4 @@ fn administer<T, F: Future<Output = Result<T, Failure>>>(
     question: impl FnOnce(Admin) -> F,
 ) -> Result<T, Failure> {
     ask(server, async move |runtime, given| question(Admin::from_properties(&runtime, &given)?).await)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_is_missing_of_an_address() {
-        let cases = [
-            ("9192", Some("localhost:9192")),
-            (" kafka ", Some("kafka:9092")),
-            ("kafka:1", Some("kafka:1")),
-            ("PLAINTEXT://kafka:1", Some("kafka:1")),
-            ("[::1]:1", Some("[::1]:1")),
-            ("", None),
-        ];
-        for (given, expected) in cases {
-            assert_eq!(whole(given).as_deref(), expected, "{given}");
-        }
-    }
 }

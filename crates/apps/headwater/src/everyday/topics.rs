@@ -8,8 +8,9 @@ use headwater_client::{Admin, PartitionIndex, TopicPartition};
 use headwater_tools::console::Console;
 use headwater_tools::table::Table;
 
-use super::{about_topic, ask, replicate};
+use super::{about_topic, ask};
 use crate::cli::{TopicsArguments, TopicsCommand};
+use crate::cluster::{Session, replicate};
 use crate::failure::Failure;
 
 /// Runs the command.
@@ -26,7 +27,12 @@ pub fn run(arguments: &TopicsArguments) -> Result<ExitCode, Failure> {
                 tell("Created", made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))))
             }
             Some(TopicsCommand::Replicate { replicas, names }) => {
-                replicate::run(&runtime, &admin, usize::from(*replicas), names).await
+                let session = Session::open(&runtime, given, false).await?;
+                let moved = replicate(&session, usize::from(*replicas), names).await?;
+                session.say(format!(
+                    "{moved} partitions have got new replicas; now all have {replicas} or more."
+                ));
+                Ok(ExitCode::SUCCESS)
             }
             Some(TopicsCommand::Delete { names }) => {
                 tell("Deleted", admin.delete_topics(names).await?.into_iter())

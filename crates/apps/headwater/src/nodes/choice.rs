@@ -12,6 +12,24 @@ pub fn choose(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
     among(all, wanted, command)
 }
 
+/// The same where any node of a cluster will do.
+pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
+    let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
+    let brokers = || all.iter().filter(|node| wanted.is_none() && !node.owned && node.address().is_some());
+    match brokers().min_by_key(|node| node.port()) {
+        Some(first) if brokers().all(|node| node.cluster_id == first.cluster_id) => Ok(first.clone()),
+        _ => among(all, wanted, command),
+    }
+}
+
+/// The process of a cluster's node that this user has started with `start`. Other nodes may share a cluster id from a file.
+pub fn member(cluster_id: &str, node_id: i32) -> Option<Running> {
+    let own = run_files::folder().and_then(|folder| run_files::running(&folder)).ok()?;
+    own.into_iter().find(|node| {
+        node.command == "start" && node.cluster_id == cluster_id && node.node_id == node_id.to_string()
+    })
+}
+
 /// The node that uses a folder.
 pub fn node_on(folder: &Path) -> Result<Option<Running>, Failure> {
     let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;

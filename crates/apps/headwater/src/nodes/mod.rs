@@ -7,9 +7,9 @@ mod reset;
 mod run_files;
 mod stop;
 
-pub use choice::{choose, node_on};
+pub use choice::{choose, choose_in_cluster, member, node_on};
 pub use list::run as list;
 pub use logs::{LOG_FILE, OLD_LOG_FILE, run as logs, tail};
 pub use reset::run as reset;
 pub use run_files::{RunFile, Running, find, folder as own_folder, running};
-pub use stop::run as stop;
+pub use stop::{end, run as stop};

@@ -1,4 +1,4 @@
-//! `headwater reset`: deletes the data of a node that `headwater start` made, and nothing else that lies beside it.
+//! `headwater reset`: deletes the data of a node or a cluster that `headwater start` made, and nothing else that lies beside it.
 
 use std::fs;
 use std::io::{self, BufRead as _, IsTerminal as _, Write as _};
@@ -39,19 +39,28 @@ const OWN_PREFIX: &str = ".headwater_";
 pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     let folder = data_directory::choose(arguments.data.as_deref())?;
     let mut said = io::stdout().lock();
-    if !folder.join(names::META_PROPERTIES).exists() {
+    let folders = if data_directory::is_of_node(&folder) {
+        vec![folder.clone()]
+    } else {
+        data_directory::nodes_in(&folder)
+    };
+    if folders.is_empty() {
         let _ = writeln!(said, "{} holds no data of a node.", folder.display());
         return Ok(ExitCode::SUCCESS);
     }
     let folder = folder.canonicalize().map_err(|error| Failure::about(folder.display(), error))?;
-    let node = node_on(&folder)?;
-    if !arguments.yes && !agreed(&folder, node.is_some())? {
+    let nodes: Vec<_> =
+        folders.iter().filter_map(|folder| node_on(folder).transpose()).collect::<Result<_, _>>()?;
+    if !arguments.yes && !agreed(&folder, !nodes.is_empty())? {
         return Err(Failure("Nothing was deleted.".to_owned()));
     }
-    if let Some(node) = &node {
-        stop::end(node)?;
+    nodes.iter().try_for_each(stop::end)?;
+    for folder in &folders {
+        folder
+            .canonicalize()
+            .and_then(|it| delete(&it))
+            .map_err(|error| Failure::about(folder.display(), error))?;
     }
-    delete(&folder).map_err(|error| Failure::about(folder.display(), error))?;
     let _ = writeln!(said, "Deleted the data in {}", folder.display());
     Ok(ExitCode::SUCCESS)
 }

@@ -4,8 +4,8 @@ use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
-use std::process::{Child, Command, ExitCode, Stdio};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use crate::banner;
@@ -16,10 +16,10 @@ use crate::nodes::{self, LOG_FILE, OLD_LOG_FILE, Running};
 const MOST_LOG_BYTES: u64 = 10 << 20;
 
 /// How often the new process is looked at.
-const INTERVAL: Duration = Duration::from_millis(2);
+pub const INTERVAL: Duration = Duration::from_millis(2);
 
 /// Starts the process and returns when it is ready, or tells why it is not.
-pub fn start(directory: &Path, quiet: bool) -> Result<ExitCode, Failure> {
+pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
     if let Some(node) = nodes::node_on(directory)? {
         let (port, program) = (node.port().unwrap_or_default(), banner::program());
         let directory = directory.display();
@@ -27,13 +27,14 @@ pub fn start(directory: &Path, quiet: bool) -> Result<ExitCode, Failure> {
             "A node runs on {directory} already. `{program} stop {port}` stops it."
         )));
     }
-    fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
-    let path = directory.join(LOG_FILE);
-    let (log, begin) = open_log(directory).map_err(|error| Failure::about(path.display(), error))?;
-    let mut child = spawn(directory, log)?;
-    let Some(node) = ready(&mut child).map_err(|error| Failure::about("the node's process", error))? else {
-        let said = nodes::tail(&path, begin);
-        return Err(Failure(format!("The node did not start.\n{}", reasons(&said))));
+    let mut process =
+        Detached::spawn(directory, std::env::args_os().skip(1).filter(|word| word != "--background"))?;
+    // However long it takes: a node that looks through its logs may need minutes, and Ctrl-C here leaves it alone.
+    let node = loop {
+        match process.ready()? {
+            Some(node) => break node,
+            None => std::thread::sleep(INTERVAL),
+        }
     };
     if !quiet {
         let program = banner::program();
@@ -43,7 +44,7 @@ pub fn start(directory: &Path, quiet: bool) -> Result<ExitCode, Failure> {
         let written = io::stdout().lock().write_all(text.as_bytes());
         written.map_err(|error| Failure::about("standard output", error))?;
     }
-    Ok(ExitCode::SUCCESS)
+    Ok(node)
 }
 
 /// The log, and where this node's part of it begins.
@@ -57,29 +58,35 @@ fn open_log(directory: &Path) -> io::Result<(File, u64)> {
     Ok((log, begin))
 }
 
-fn spawn(directory: &Path, log: File) -> Result<Child, Failure> {
-    let mut words = std::env::args_os();
-    let called_as = words.next().unwrap_or_else(|| OsString::from("headwater"));
-    let words = words.filter(|word| word != "--background");
-    // This very file, even when another release has its name by now.
-    let mut command = Command::new("/proc/self/exe");
-    command.arg0(called_as).args(words).arg("--detached-in").arg(directory);
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-    command.spawn().map_err(|error| Failure::about("a process of its own", error))
+/// A node's process, which logs into its folder.
+pub struct Detached {
+    pub child: Child,
+    pub directory: PathBuf,
+    log_begin: u64,
 }
 
-/// Waits until the process says that it is ready; `None` when it ends instead. However long it takes: a node that looks through its
-/// logs may need minutes, and Ctrl-C here leaves it alone.
-fn ready(child: &mut Child) -> io::Result<Option<Running>> {
-    let folder = nodes::own_folder()?;
-    loop {
-        if let Some(node) = nodes::find(&folder, child.id()).filter(Running::is_ready) {
-            return Ok(Some(node));
+impl Detached {
+    /// This program with these arguments.
+    pub fn spawn(directory: &Path, words: impl Iterator<Item = OsString>) -> Result<Self, Failure> {
+        fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
+        let (log, log_begin) =
+            open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
+        // This very file, even when another release has its name by now.
+        let mut command = Command::new("/proc/self/exe");
+        command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
+        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
+        let child = command.spawn().map_err(|error| Failure::about("a process of its own", error))?;
+        Ok(Self { child, directory: directory.to_owned(), log_begin })
+    }
+
+    /// The node, once it says that it is ready. Fails when it has ended instead.
+    pub fn ready(&mut self) -> Result<Option<Running>, Failure> {
+        let failed = |error| Failure::about("the node's process", error);
+        if self.child.try_wait().map_err(failed)?.is_some() {
+            let said = nodes::tail(&self.directory.join(LOG_FILE), self.log_begin);
+            return Err(Failure(format!("The node did not start.\n{}", reasons(&said))));
         }
-        if child.try_wait()?.is_some() {
-            return Ok(None);
-        }
-        std::thread::sleep(INTERVAL);
+        Ok(nodes::find(&nodes::own_folder().map_err(failed)?, self.child.id()).filter(Running::is_ready))
     }
 }
 

@@ -3,27 +3,32 @@
 
 mod authority;
 mod background;
+mod configuration;
+mod files;
+mod join;
+mod member;
 mod private;
 mod secure;
+mod several;
 
 use std::path::Path;
 use std::process::ExitCode;
 
-use headwater_base::config::node::{NodeConfig, cluster_level_defaults, start_properties};
+use headwater_base::config::node::cluster_level_defaults;
 use headwater_runtime::{end_with_parent, leave_terminal};
 
-use crate::address;
 use crate::cli::StartArguments;
 use crate::companion::Companion;
 use crate::data_directory;
 use crate::ephemeral::{self, Ephemeral};
 use crate::failure::Failure;
 use crate::first_format;
-use crate::launch::{self, Ready};
+use crate::launch::{self, Ready, Sequel};
 use crate::port_file::PortFile;
-use crate::settings;
 use crate::storage;
 
+use configuration::configuration;
+use member::Member;
 use secure::Secured;
 pub use secure::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE};
 
@@ -32,6 +37,15 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     if let Some(file) = &arguments.port_file {
         PortFile::clear(file)?;
     }
+    if arguments.with_parent || arguments.watched {
+        end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
+    }
+    if let Some(count) = arguments.cluster {
+        return several::run(count, arguments).map_err(with_way_out);
+    }
+    if let Some(server) = joins(arguments) {
+        join::prepare(&data_directory::choose(arguments.data.as_deref())?, server, arguments)?;
+    }
     if arguments.background {
         let directory = if arguments.ephemeral {
             ephemeral::new_path()?
@@ -39,16 +53,22 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
             data_directory::choose(arguments.data.as_deref())?
         };
         // What is refused is refused here, before anything is made.
-        configuration(&directory, arguments, Secured::of(&directory, arguments)?.as_ref())?;
-        return background::start(&directory, arguments.quiet);
+        configuration(
+            &directory,
+            &Member::of(&directory, arguments)?,
+            arguments,
+            Secured::of(&directory, arguments)?.as_ref(),
+        )?;
+        let node = background::start(&directory, arguments.quiet)?;
+        if joins(arguments).is_some() {
+            headwater_client::run(async |runtime| join::complete(&runtime, &node, arguments.quiet).await)?;
+        }
+        return Ok(ExitCode::SUCCESS);
     }
     if arguments.detached_in.is_some()
         && let Err(error) = leave_terminal()
     {
         tracing::warn!(%error, "this node ends with its terminal");
-    }
-    if arguments.with_parent {
-        end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
     }
     let given = arguments.detached_in.as_deref().or(arguments.data.as_deref());
     if !arguments.ephemeral {
@@ -56,6 +76,11 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     }
     let folder = Ephemeral::at(given.map_or_else(ephemeral::new_path, |path| Ok(path.to_owned()))?)?;
     run_in(folder.path(), Some(&folder), None, arguments)
+}
+
+/// The broker of `--join`, in the process that the person watches.
+fn joins(arguments: &StartArguments) -> Option<&str> {
+    arguments.join.as_deref().filter(|_| arguments.detached_in.is_none())
 }
 
 /// An ephemeral node that ends with a command.
@@ -70,13 +95,28 @@ fn run_in(
     companion: Option<&Companion>,
     arguments: &StartArguments,
 ) -> Result<ExitCode, Failure> {
+    let count = data_directory::nodes_in(directory).len();
+    if count > 0 && !data_directory::is_of_node(directory) {
+        return Err(Failure(format!(
+            "{} holds a cluster. `--cluster {count}` starts it.",
+            directory.display()
+        )));
+    }
     let secured = Secured::of(directory, arguments)?;
-    let config = configuration(directory, arguments, secured.as_ref())?;
+    let member = Member::of(directory, arguments)?;
+    let config = configuration(directory, &member, arguments, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config)?;
     }
     first_format::if_new(&config, &storage::random_uuid()?.to_string(), cluster_level_defaults(1))?;
+    if crate::nodes::node_on(directory).ok().flatten().is_none() {
+        member.save(directory)?;
+    }
+    let quiet = arguments.quiet;
+    let complete: &Sequel =
+        &move |runtime, node| Box::pin(async move { join::complete(&runtime, &node, quiet).await });
     let ready = Ready {
+        then: joins(arguments).map(|_| complete),
         command: if companion.is_some() { "run" } else { "start" },
         port_file: arguments.port_file.clone(),
         banner: !arguments.quiet && arguments.detached_in.is_none(),
@@ -97,40 +137,4 @@ fn with_way_out(failure: Failure) -> Failure {
         return failure;
     }
     Failure(format!("{failure}\n`--listen 9192` takes another port, `headwater list` shows your nodes."))
-}
-
-fn configuration(
-    directory: &Path,
-    arguments: &StartArguments,
-    secured: Option<&Secured>,
-) -> Result<NodeConfig, Failure> {
-    let directory =
-        std::path::absolute(directory).map_err(|error| Failure::about(directory.display(), error))?;
-    let text =
-        directory.to_str().ok_or_else(|| Failure::about(directory.display(), "the name is not UTF-8"))?;
-    if text.contains(',') {
-        return Err(Failure(format!(
-            "{text}: a folder with a comma in its name cannot hold data (log.dirs is a list)"
-        )));
-    }
-    let (host, port) = address::split(&arguments.listen)?;
-    let bound = if address::is_any(&host) { String::new() } else { host };
-    let listen = if bound.contains(':') { format!("[{bound}]:{port}") } else { format!("{bound}:{port}") };
-    let mut texts = start_properties(&listen, text);
-    if let Some(secured) = secured {
-        secured.configure(&mut texts);
-    }
-    if port == 0 {
-        // Who takes any port for clients has more than one node in mind.
-        texts.insert("headwater.metrics.listener".to_owned(), "127.0.0.1:0".to_owned());
-    }
-    if !arguments.preparations.faults.is_empty() {
-        texts.insert("headwater.faults".to_owned(), arguments.preparations.faults.join(","));
-    }
-    settings::apply_overrides(&mut texts, &arguments.overrides)?;
-    let config = settings::check(&texts)?;
-    if !arguments.allow_public {
-        private::check(&config)?;
-    }
-    Ok(config)
 }

@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::net::ToSocketAddrs as _;
 use std::path::{Path, PathBuf};
 
 use headwater_base::config::jaas;
@@ -15,8 +14,10 @@ use headwater_base::config::node::NodeConfig;
 use headwater_base::properties;
 
 use super::authority;
+use super::files::{self, PUBLIC, SECRET};
 use crate::address;
 use crate::cli::StartArguments;
+use crate::credentials;
 use crate::failure::Failure;
 use crate::settings;
 use crate::storage;
@@ -28,14 +29,13 @@ pub const AUTHORITY_FILE: &str = "authority.pem";
 /// What only the node reads.
 const AUTHORITY_KEY_FILE: &str = ".headwater_authority.key";
 const NODE_FILE: &str = ".headwater_node.pem";
+/// What all nodes of a cluster have in common. The last one says that a folder is secured.
+const SHARED: [(&str, u32); 3] =
+    [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
 const USER: &str = "admin";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const LISTENER: &str = "SASL_SSL";
-
-/// Files that others may read, and that only their owner may.
-const PUBLIC: u32 = 0o644;
-const SECRET: u32 = 0o600;
 
 /// The security of a data folder.
 pub struct Secured {
@@ -61,6 +61,27 @@ impl Secured {
         Ok(Some(Self { folder, password }))
     }
 
+    /// That of a new node in the cluster of the broker at `server`. It is taken from that broker's folder if this user runs it.
+    pub fn of_joining(
+        folder: &Path,
+        server: &str,
+        arguments: &StartArguments,
+    ) -> Result<Option<Self>, Failure> {
+        if let Some(theirs) = credentials::file_for(server).as_deref().map(Path::new).and_then(Path::parent) {
+            share(theirs, folder)?;
+        }
+        let has = SHARED.map(|(name, _)| folder.join(name).exists());
+        if (arguments.secure || has.contains(&true)) && has.contains(&false) {
+            return Err(Failure(format!(
+                "The nodes of a secured cluster share an authority and a password. Copy these files from the folder of one of them \
+                 into {} first:\n  {}",
+                folder.display(),
+                SHARED.map(|(name, _)| name).join(" ")
+            )));
+        }
+        Self::of(folder, arguments)
+    }
+
     /// Where clients on this machine find how to connect.
     pub fn client_file(&self) -> PathBuf {
         self.folder.join(CLIENT_FILE)
@@ -68,7 +89,7 @@ impl Secured {
 
     /// Has the node's listeners ask for a login over TLS.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
-        if let Some(listeners) = texts.get_mut("listeners") {
+        for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
         }
         let module = format!(
@@ -76,6 +97,7 @@ impl Secured {
             self.password
         );
         let node_file = self.folder.join(NODE_FILE).display().to_string();
+        let authority_file = self.folder.join(AUTHORITY_FILE).display().to_string();
         let entries = [
             ("listener.security.protocol.map", "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL"),
             ("inter.broker.listener.name", LISTENER),
@@ -84,6 +106,8 @@ impl Secured {
             ("sasl.mechanism.controller.protocol", "PLAIN"),
             ("ssl.keystore.type", "PEM"),
             ("ssl.keystore.location", &node_file),
+            ("ssl.truststore.type", "PEM"),
+            ("ssl.truststore.location", &authority_file),
             ("listener.name.sasl_ssl.plain.sasl.jaas.config", &module),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
         ];
@@ -92,7 +116,6 @@ impl Secured {
 
     /// Makes what is not there yet, and the node's certificate.
     pub fn write(&self, config: &NodeConfig) -> Result<(), Failure> {
-        fs::create_dir_all(&self.folder).map_err(|error| Failure::about(self.folder.display(), error))?;
         let key_file = self.folder.join(AUTHORITY_KEY_FILE);
         if !key_file.exists() {
             let authority = authority::new_authority()?;
@@ -100,6 +123,9 @@ impl Secured {
             self.write_clients(&authority.certificate)?;
             // It says that the folder is secured, so it comes last.
             self.put(AUTHORITY_KEY_FILE, SECRET, &authority.key)?;
+        }
+        if !self.folder.join(LIBRDKAFKA_FILE).exists() {
+            self.write_librdkafka()?;
         }
         let key = fs::read_to_string(&key_file).map_err(|error| Failure::about(key_file.display(), error))?;
         let node = authority::new_node(&key, &names(config))?;
@@ -117,6 +143,10 @@ impl Secured {
             ("sasl.jaas.config", &login),
         ];
         self.put(CLIENT_FILE, SECRET, &properties::write(client))?;
+        self.write_librdkafka()
+    }
+
+    fn write_librdkafka(&self) -> Result<(), Failure> {
         let librdkafka = format!(
             "security.protocol=SASL_SSL\nssl.ca.location={}\nsasl.mechanism=PLAIN\nsasl.username={USER}\nsasl.password={}\n",
             self.folder.join(AUTHORITY_FILE).display(),
@@ -125,18 +155,19 @@ impl Secured {
         self.put(LIBRDKAFKA_FILE, SECRET, &librdkafka)
     }
 
-    /// Writes a file whole or not at all, and never with more rights than it shall have.
     fn put(&self, name: &str, mode: u32, text: &str) -> Result<(), Failure> {
-        let (path, temporary) = (self.folder.join(name), self.folder.join(format!("{name}.tmp")));
-        let written = (|| {
-            let _ = fs::remove_file(&temporary);
-            let mut file = fs::File::options().write(true).create_new(true).mode(mode).open(&temporary)?;
-            file.write_all(text.as_bytes())?;
-            file.sync_all()?;
-            fs::rename(&temporary, &path)
-        })();
-        written.map_err(|error| Failure::about(path.display(), error))
+        files::put(&self.folder, name, mode, text)
     }
+}
+
+/// Gives a folder the authority and the first user of another node of its cluster.
+pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
+    for (name, mode) in SHARED {
+        let text = fs::read_to_string(from.join(name))
+            .map_err(|error| Failure::about(from.join(name).display(), error))?;
+        files::put(to, name, mode, &text)?;
+    }
+    Ok(())
 }
 
 /// The first user's password, as clients have it.
@@ -155,9 +186,13 @@ fn new_password() -> Result<String, Failure> {
 /// By which clients may reach the node: this machine's own, and those that its listeners tell.
 fn names(config: &NodeConfig) -> Vec<String> {
     let mut names: Vec<String> = ["localhost", "127.0.0.1", "::1"].map(str::to_owned).into();
-    names.extend(fs::read_to_string("/proc/sys/kernel/hostname").map(|name| name.trim().to_owned()));
+    names.push(address::host_name());
     let listeners = config.listeners.bound.iter().chain(&config.listeners.advertised);
     names.extend(listeners.map(|it| it.address.host.clone()));
+    // Commands on this machine know the node by the address that it is bound to.
+    let bound =
+        config.listeners.bound.iter().filter_map(|it| (it.address.host.as_str(), 0).to_socket_addrs().ok());
+    names.extend(bound.flatten().map(|address| address.ip().to_string()));
     names.retain(|name| !address::is_any(name));
     names.sort();
     names.dedup();

@@ -7,6 +7,7 @@ use super::rows::connections::Connections;
 use super::rows::directories::Directory;
 use super::rows::groups::Groups;
 use super::rows::latency::Latency;
+use super::rows::nodes::Nodes;
 use super::rows::process::Process;
 use super::rows::quorum::Quorum;
 use super::rows::traffic::Traffic;
@@ -35,6 +36,7 @@ pub struct Health {
     pub uptime_s: Option<f64>,
     pub quorum: Option<Quorum>,
     pub cluster: Cluster,
+    pub nodes: Nodes,
     pub groups: Option<Groups>,
     pub transactions: Option<Transactions>,
     pub traffic: Option<Traffic>,
@@ -64,7 +66,6 @@ impl Health {
         };
         let metrics = Metrics { first, second, seconds: seconds.max(0.001) };
         ROWS.iter().for_each(|row| (row.read)(&mut health, &metrics));
-        health.judge();
         health
     }
 
@@ -83,7 +84,15 @@ impl Health {
                 let why = format!("{bootstrap} belongs to another cluster: {}", other.cluster_id);
                 self.problem(why);
             }
-            Ok(_) => {}
+            Ok(other) => {
+                if other.nodes.view.members.len() > 1 {
+                    // Metrics count this node's partitions, and brokers only where it is a controller.
+                    self.cluster =
+                        Cluster { offline_replicas: self.cluster.offline_replicas, ..other.cluster };
+                    self.quorum = other.quorum.or(self.quorum.take());
+                }
+                self.nodes = other.nodes;
+            }
             Err(failure) => self.problem(format!("clients are not served: {failure}")),
         }
     }

@@ -1,10 +1,11 @@
 //! Asks a broker in Kafka's protocol, each API in the newest version that both sides have.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::messages::describe_log_dirs_request::DescribeLogDirsRequest;
-use headwater_client::messages::describe_quorum_request::{DescribeQuorumRequest, PartitionData, TopicData};
 use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, Request, Target};
@@ -14,6 +15,7 @@ use super::rows::cluster::Cluster;
 use super::rows::directories::Directory;
 use super::rows::quorum::Quorum;
 use super::scrape;
+use crate::cluster::View;
 use crate::failure::Failure;
 
 /// Asks the broker at `HOST:PORT` for all that can be known from outside. `given` says how to encrypt and log in.
@@ -66,25 +68,44 @@ impl Broker<'_> {
             .await?
             .ok_or_else(|| Failure(format!("{} does not serve Metadata: it is no broker", self.bootstrap)))?;
         let mut health = of_metadata(&metadata);
-        if let Some(quorum) = self.quorum().await? {
-            health.quorum = Some(quorum);
-        }
         health.directories = self.directories().await?;
-        health.judge();
+        let mut view = View::of_brokers(&self.admin, &metadata).await?;
+        if view.members.len() > 1 {
+            health.cluster.fenced = Some(view.those(|it| !it.is_up && it.broker.is_some()).len() as u64);
+            health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
+        }
+        // Last: without a leader it holds up the connection.
+        health.quorum = self.quorum(&mut view).await;
+        health.nodes.view = view;
         Ok(health)
     }
 
-    async fn quorum(&self) -> Result<Option<Quorum>, Failure> {
-        let partition_data = vec![PartitionData { partition_index: 0 }];
-        let topic = TopicData { topic_name: "__cluster_metadata".to_owned(), partitions: partition_data };
-        let answer = self.call(&DescribeQuorumRequest { topics: vec![topic] }).await?;
-        let partition = answer.as_ref().and_then(|answer| answer.topics.first()?.partitions.first());
-        Ok(partition.filter(|partition| partition.error_code == 0).map(|partition| Quorum {
-            leader: partition.leader_id.into(),
-            epoch: partition.leader_epoch.into(),
-            high_watermark: partition.high_watermark,
-            is_active: true,
-        }))
+    /// `None` where the broker has none, or does not tell this user.
+    async fn quorum(&self, view: &mut View) -> Option<Quorum> {
+        match self.admin.describe_quorum().await {
+            Ok((quorum, response)) => {
+                view.add_quorum(&quorum, &response);
+                let (leader, epoch) = (quorum.leader_id.into(), quorum.leader_epoch.into());
+                Some(Quorum { leader, epoch, high_watermark: quorum.high_watermark, is_active: true })
+            }
+            Err(error) => (error.kind() == ErrorKind::Timeout).then_some(Quorum {
+                leader: -1,
+                epoch: -1,
+                high_watermark: -1,
+                is_active: false,
+            }),
+        }
+    }
+
+    async fn min_in_sync(&self, metadata: &MetadataResponse) -> BTreeMap<String, usize> {
+        let topics = metadata.topics.iter().filter_map(|topic| topic.name.as_deref());
+        let asked = topics.map(|name| {
+            (ConfigResource::new(ResourceType::Topic, name), Some(vec!["min.insync.replicas".to_owned()]))
+        });
+        let described = self.admin.describe_configs(asked.collect(), false, false).await.into_iter();
+        described
+            .filter_map(|(topic, keys)| Some((topic.name, keys.ok()?.pop()?.value?.parse().ok()?)))
+            .collect()
     }
 
     async fn directories(&self) -> Result<Vec<Directory>, Failure> {

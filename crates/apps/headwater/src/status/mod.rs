@@ -1,4 +1,4 @@
-//! `headwater status`: the health of a node on one screen.
+//! `headwater status`: the health of a node and its cluster on one screen.
 //!
 //! The node is this user's, by its run file, unless an address is given. Numbers come from its metrics, looked at twice so that
 //! rates are those of now. With `--bootstrap-server` alone the node, or any broker of Kafka's, is asked in Kafka's protocol, which
@@ -38,13 +38,14 @@ const NO_ANSWER: u8 = 2;
 
 /// Runs the command.
 pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
-    let health = match look(arguments) {
+    let mut health = match look(arguments) {
         Ok(health) => health,
         Err(failure) => {
             eprintln!("{failure}");
             return Ok(ExitCode::from(NO_ANSWER));
         }
     };
+    health.judge();
     let text = match arguments.format {
         StatusFormat::Json => json::text(&health),
         StatusFormat::Text => {
@@ -76,9 +77,25 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
         }
         (None, Some(bootstrap)) => kafka::look(bootstrap, &security(arguments, bootstrap)?, timeout),
         (None, None) => {
-            let node = nodes::choose(arguments.node.as_deref(), "status")?;
+            let node = nodes::choose_in_cluster(arguments.node.as_deref(), "status")?;
             let mut health = match (&node.metrics, node.address()) {
-                (Some(metrics), _) => look_twice(metrics, interval, timeout)?,
+                (Some(metrics), address) => {
+                    let mut health = look_twice(metrics, interval, timeout)?;
+                    // A broker that asks for a login which this user does not have is shown by its metrics alone.
+                    let is_open = node.client_config.is_some()
+                        || arguments.command_config.is_some()
+                        || node
+                            .listeners
+                            .first()
+                            .is_some_and(|it| !it.contains("SSL") && !it.contains("SASL"));
+                    if let Some(address) = address.filter(|_| is_open)
+                        && let Ok(seen) = security(arguments, &address)
+                            .and_then(|given| kafka::look(&address, &given, timeout))
+                    {
+                        health.compare(Ok(seen), &address);
+                    }
+                    health
+                }
                 (None, Some(address)) => kafka::look(&address, &security(arguments, &address)?, timeout)?,
                 (None, None) => return Err(Failure(format!("Process {} does not serve yet.", node.pid))),
             };

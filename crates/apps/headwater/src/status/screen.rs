@@ -81,6 +81,7 @@ mod tests {
                 under_replicated: 0,
                 offline_replicas: 0,
             },
+            nodes: Default::default(),
             groups: Some(Groups {
                 classic: 1_200,
                 consumer: 30,

@@ -21,7 +21,7 @@ pub use features::Levels;
 pub use format::{Plan, directories, format_directories, standalone};
 pub use info::{Report, inspect};
 pub use scram::random_salt;
-pub use voters::parse as parse_voters;
+pub use voters::{Voter, parse as parse_voters};
 
 use crate::cli::{StorageArguments, StorageCommand};
 use crate::failure::Failure;

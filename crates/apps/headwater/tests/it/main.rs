@@ -23,6 +23,7 @@ mod limits;
 mod living;
 mod log_directories;
 mod log_lines;
+mod membership;
 mod metadata;
 mod metrics;
 mod node;

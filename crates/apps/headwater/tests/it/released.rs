@@ -15,12 +15,12 @@ use crate::status::{line, said, status};
 const UNPACKED_MAX: usize = 64 << 20;
 
 /// Committed offsets of a group without members expire a week after their time, and these directories grow old.
-const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
+pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 
 /// A producer is forgotten at once, but not one with an open transaction.
 const FORGET_PRODUCERS: &str = "producer.id.expiration.ms=1";
 
-fn unpack(archive: &Path, into: &Path) {
+pub fn unpack(archive: &Path, into: &Path) {
     let packed = std::fs::read(archive).unwrap();
     let files = decompress(Codec::Zstd, &packed, UNPACKED_MAX).unwrap();
     let mut tar = Command::new("tar");

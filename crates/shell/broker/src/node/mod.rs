@@ -31,6 +31,7 @@ use crate::quorum::RunningQuorum;
 use crate::tls::Tls;
 
 pub use error::NodeError;
+pub use start::controller_port::FILE as CONTROLLER_PORT_FILE;
 pub use start::start;
 
 /// A listener that is bound.

@@ -6,6 +6,7 @@ pub mod connections;
 pub mod directories;
 pub mod groups;
 pub mod latency;
+pub mod nodes;
 pub mod process;
 pub mod quorum;
 pub mod traffic;
@@ -15,6 +16,7 @@ use super::health::{Health, Severity};
 use super::json::Object;
 use super::metrics::Metrics;
 use super::paint::{Paint, Style};
+use crate::words::things;
 
 /// One row: where its numbers come from, and what becomes of them.
 pub struct Row {
@@ -32,6 +34,7 @@ pub struct Row {
 pub const ROWS: &[Row] = &[
     quorum::ROW,
     cluster::ROW,
+    nodes::ROW,
     groups::ROW,
     transactions::ROW,
     traffic::ROW,
@@ -49,9 +52,4 @@ fn line(paint: Paint, title: &str, text: &str) -> String {
 /// Nothing can be wrong with this row.
 fn no_findings(_: &Health) -> Vec<(Severity, String)> {
     Vec::new()
-}
-
-/// `1 partition`, `2 partitions`.
-fn things(count: u64, thing: &str) -> String {
-    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }

@@ -24,17 +24,21 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         value.map_or(-1, |value| value as i64)
     };
     let active = metrics.second.plain("kafka_controller_kafkacontroller_activecontrollercount");
+    let leader = of("current_leader");
     health.quorum = Some(Quorum {
-        leader: of("current_leader"),
+        leader,
         epoch: of("current_epoch"),
         high_watermark: of("high_watermark"),
-        is_active: active == Some(1.0),
+        is_active: active == Some(1.0) || leader >= 0 && health.node_id != Some(leader.to_string()),
     });
 }
 
 fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let quorum = health.quorum.iter();
     let text = quorum.map(|Quorum { leader, epoch, high_watermark, .. }| {
+        if *leader < 0 {
+            return "no leader".to_owned();
+        }
         format!("leader {leader}   epoch {epoch}   offset {}", number(*high_watermark as f64))
     });
     text.map(|text| line(paint, "quorum", &text)).collect()

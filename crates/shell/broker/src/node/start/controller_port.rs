@@ -2,7 +2,7 @@
 //! log, since other voters find the node by it.
 //!
 //! A port that another program has by now is given up for a new one: that is registered with the quorum at the start, as
-//! every change of address is, and the one voter needs nobody to find it.
+//! every change of address is, for which the node has to find the leader, and not the leader the node.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,7 +13,7 @@ use headwater_log::disk::{Disk, read_whole, replace_whole};
 use headwater_runtime::{ListenOptions, Listener, Runtime};
 
 /// Holds a line for each listener: `CONTROLLER=41234`. Where it is missing or damaged the next start chooses anew.
-const FILE: &str = ".headwater_controller_port";
+pub const FILE: &str = ".headwater_controller_port";
 /// Longer than any such file.
 const MAX_BYTES: u64 = 64 << 10;
 

@@ -1,7 +1,7 @@
 //! The start of a node, one file per phase.
 
 mod accept;
-mod controller_port;
+pub(super) mod controller_port;
 mod directories;
 mod limits;
 mod listeners;

@@ -1,0 +1,75 @@
+//! How many replicas new topics get, and how many have to be in sync: both follow the size of the cluster.
+
+use headwater_client::ErrorCode;
+use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
+
+use super::session::Session;
+use crate::failure::Failure;
+
+/// Keys that change together; people know the first.
+pub const FACTORS: &[&str] = &[
+    "default.replication.factor",
+    "offsets.topic.replication.factor",
+    "transaction.state.log.replication.factor",
+    "share.coordinator.state.topic.replication.factor",
+];
+pub const IN_SYNC: &[&str] =
+    &["min.insync.replicas", "transaction.state.log.min.isr", "share.coordinator.state.topic.min.isr"];
+
+/// Gives the keys of all brokers what `bound` makes of their values. Returns the new value of the first, if it has one.
+pub async fn of_brokers(
+    session: &Session,
+    keys: &[&str],
+    bound: impl Fn(usize) -> usize,
+) -> Result<Option<usize>, Failure> {
+    let all = ConfigResource::new(ResourceType::Broker, "");
+    // What is not set for all stands in the brokers' files, or is Kafka's default.
+    let one = session.view().await?.brokers().first().map(i32::to_string).unwrap_or_default();
+    let mut values = numbers(session, ConfigResource::new(ResourceType::Broker, &one), keys).await?;
+    values.extend(numbers(session, all.clone(), keys).await?);
+    Ok(alter(session, all, values, bound).await?.get(keys[0]).copied())
+}
+
+/// The same for `min.insync.replicas` of the topic of transactions, which has its own.
+pub async fn of_transactions(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
+    let topic = ConfigResource::new(ResourceType::Topic, headwater_broker::coordinator::TRANSACTIONS_TOPIC);
+    let values = numbers(session, topic.clone(), &IN_SYNC[..1]).await?;
+    alter(session, topic, values, bound).await.map(drop)
+}
+
+type Numbers = std::collections::BTreeMap<String, usize>;
+
+async fn numbers(session: &Session, resource: ConfigResource, keys: &[&str]) -> Result<Numbers, Failure> {
+    let keys = keys.iter().map(|key| (*key).to_owned()).collect();
+    let mut numbers = Numbers::new();
+    for (_, described) in session.admin.describe_configs(vec![(resource, Some(keys))], false, false).await {
+        match described {
+            Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
+            described => numbers
+                .extend(described?.into_iter().filter_map(|it| Some((it.name, it.value?.parse().ok()?)))),
+        }
+    }
+    Ok(numbers)
+}
+
+/// Returns what has changed.
+async fn alter(
+    session: &Session,
+    resource: ConfigResource,
+    mut values: Numbers,
+    bound: impl Fn(usize) -> usize,
+) -> Result<Numbers, Failure> {
+    values.retain(|_, value| std::mem::replace(value, bound(*value)) != *value);
+    let set = |(name, value): (&String, &usize)| AlterConfig {
+        name: name.clone(),
+        operation: AlterOperation::Set,
+        value: Some(value.to_string()),
+    };
+    if !values.is_empty() {
+        let changes = vec![(resource, values.iter().map(set).collect())];
+        for (_, outcome) in session.admin.incremental_alter_configs(changes, false).await {
+            outcome?;
+        }
+    }
+    Ok(values)
+}

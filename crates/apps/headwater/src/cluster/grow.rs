@@ -1,0 +1,81 @@
+//! `headwater cluster grow`: three nodes become a cluster that survives the loss of any of them.
+
+use super::defaults::{self, FACTORS, IN_SYNC};
+use super::replicas::replicate;
+use super::session::{CLAIM_PREFIX, Session};
+use super::voters::{self, VOTERS};
+use crate::failure::Failure;
+use crate::words::{nodes, things};
+
+const REPLICAS: usize = 3;
+const MIN_IN_SYNC: usize = 2;
+/// How often a broker is asked that does not know yet of a node that has joined.
+const LOOKS: usize = 100;
+
+/// Runs the command.
+pub async fn run(session: &Session) -> Result<(), Failure> {
+    let brokers = session.view().await?.brokers();
+    if brokers.len() < REPLICAS {
+        return Err(Failure(format!(
+            "This needs three brokers that are up, and there is only {}. `headwater start --join HOST:PORT` adds one.",
+            nodes(&brokers)
+        )));
+    }
+    let voters = voters::settle(session, None).await?.voters();
+    if let Some(factor) = defaults::of_brokers(session, FACTORS, |it| it.max(REPLICAS)).await? {
+        session.say(format!("New topics get {factor} replicas."));
+    }
+    let moved = replicate(session, REPLICAS, &[]).await?;
+    if moved > 0 {
+        session.say(format!(
+            "Copied {}: all topics have {REPLICAS} replicas, the internal ones too.",
+            things(moved as u64, "partition")
+        ));
+    }
+    // Only now: writes would be refused while the second replica is being copied.
+    defaults::of_transactions(session, |it| it.max(MIN_IN_SYNC)).await?;
+    if let Some(count) = defaults::of_brokers(session, IN_SYNC, |it| it.max(MIN_IN_SYNC)).await? {
+        session.say(format!("min.insync.replicas is {count}."));
+    }
+    session.say(match voters.len() {
+        VOTERS.. => "The cluster survives the loss of any one node.".to_owned(),
+        _ => format!(
+            "The cluster still depends on {}: there are no three controllers that can vote.",
+            nodes(&voters)
+        ),
+    });
+    Ok(())
+}
+
+/// What follows when `node` serves that was started with `--join`. A cluster that has its voters is left as its operator wants it.
+pub async fn after_join(session: &Session, node: i32) -> Result<(), Failure> {
+    let mut view = session.view().await?;
+    for _ in 0..LOOKS {
+        if view.is_up(node) {
+            break;
+        }
+        session.pause().await;
+        view = session.view().await?;
+    }
+    // It is not there at later starts.
+    session.admin.delete_topics(&[format!("{CLAIM_PREFIX}{node}")]).await?;
+    let voters = view.voters();
+    if !voters.contains(&node) {
+        session.say(format!("Node {node} has joined as a broker and an observer of the quorum."));
+    }
+    if voters.len() >= VOTERS {
+        for down in view.those(|it| !it.is_up && !voters.contains(&node)) {
+            session.say(format!(
+                "Node {down} is down. If it is gone for good, `headwater cluster remove {down}` replaces it."
+            ));
+        }
+    } else if view.brokers().len() >= REPLICAS {
+        run(session).await?;
+    } else {
+        session.say(format!(
+            "The cluster depends on {} until a third node joins: two voters would stop when either does.",
+            nodes(&voters)
+        ));
+    }
+    Ok(())
+}

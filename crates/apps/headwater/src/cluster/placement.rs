@@ -1,0 +1,94 @@
+//! Which brokers get the replicas that partitions lack.
+
+use std::collections::BTreeMap;
+
+use headwater_client::TopicPartition;
+
+use super::view::{Placed, View};
+
+/// A partition and its new replicas.
+pub type Move = (TopicPartition, Vec<i32>);
+
+/// What a broker has.
+#[derive(Default)]
+struct Load {
+    /// Partitions that it leads when all is well.
+    leads: usize,
+    replicas: usize,
+}
+
+/// The moves after which each partition has the `wanted` number of replicas, as far as there are brokers, and none on `leaving`.
+/// Other replicas stay. New ones go to another rack if they can, and where there are the fewest; who leads the fewest comes first.
+pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize) -> Vec<Move> {
+    let stays = |id: &i32| Some(*id) != leaving;
+    let rack = |id: &i32| view.members.get(id).and_then(|member| member.rack.as_ref());
+    let mut loads: BTreeMap<i32, Load> =
+        view.brokers().into_iter().filter(stays).map(|id| (id, Load::default())).collect();
+    let (right, wrong): (Vec<_>, Vec<_>) = view
+        .partitions
+        .iter()
+        .partition(|it| it.replicas.len() >= wanted(it) && it.replicas.iter().all(stays));
+    right.iter().for_each(|it| count(&mut loads, &it.replicas));
+    let mut moves = Vec::new();
+    for partition in wrong {
+        let mut replicas: Vec<i32> = partition.replicas.iter().copied().filter(stays).collect();
+        while replicas.len() < wanted(partition) {
+            let neighbors = |id| replicas.iter().filter(|other| rack(other) == rack(id)).count();
+            let free = loads.iter().filter(|(id, _)| !replicas.contains(id));
+            let Some((id, _)) = free.min_by_key(|(id, load)| (neighbors(*id), load.replicas)) else { break };
+            replicas.push(*id);
+        }
+        if replicas != partition.replicas {
+            let leads = |id: &i32| loads.get(id).map_or(usize::MAX, |load| load.leads);
+            if let Some(first) = (0..replicas.len()).min_by_key(|index| leads(&replicas[*index])) {
+                replicas.swap(0, first);
+            }
+            count(&mut loads, &replicas);
+            moves.push((partition.name.clone(), replicas));
+        }
+    }
+    moves
+}
+
+fn count(loads: &mut BTreeMap<i32, Load>, replicas: &[i32]) {
+    for (number, replica) in replicas.iter().enumerate() {
+        if let Some(load) = loads.get_mut(replica) {
+            load.leads += usize::from(number == 0);
+            load.replicas += 1;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn replicas(moves: Vec<Move>) -> Vec<Vec<i32>> {
+        moves.into_iter().map(|(_, replicas)| replicas).collect()
+    }
+
+    #[test]
+    fn replicas_and_leaders_are_spread() {
+        let view = View::sample("vbbb", &[&[1], &[1], &[1], &[1]]);
+        assert_eq!(replicas(plan(&view, None, |_| 3)), [[1, 2, 3], [4, 1, 2], [3, 1, 4], [2, 1, 3]]);
+    }
+
+    #[test]
+    fn who_leaves_is_replaced_where_a_broker_is_free_and_up() {
+        let without_3 = |nodes| {
+            let view = View::sample(nodes, &[&[3, 2, 1], &[1, 2]]);
+            replicas(plan(&view, Some(3), |it| it.replicas.len()))
+        };
+        assert_eq!(without_3("vvVo"), [[2, 1, 4]]);
+        assert_eq!(without_3("vvVO"), [[2, 1]]);
+    }
+
+    #[test]
+    fn another_rack_comes_first() {
+        let mut view = View::sample("vbb", &[&[1]]);
+        for (member, rack) in view.members.values_mut().zip(["a", "a", "b"]) {
+            member.rack = Some(rack.to_owned());
+        }
+        assert_eq!(replicas(plan(&view, None, |_| 2)), [[1, 3]]);
+    }
+}

@@ -1,0 +1,122 @@
+//! `headwater cluster remove`: a node leaves for good, whether it runs or not.
+
+use headwater_client::ErrorCode;
+
+use super::defaults::{self, FACTORS, IN_SYNC};
+use super::replicas::drain;
+use super::session::Session;
+use super::view::View;
+use super::voters;
+use crate::failure::Failure;
+use crate::words::{nodes, things};
+
+/// Runs the command.
+pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
+    let view = voters::with_candidates(session).await?;
+    check(&view, node).map_err(Failure)?;
+    if view.members[&node].broker.is_some() {
+        lower_defaults(session, view.those(|it| it.broker.is_some()).len() - 1).await?;
+    }
+    let moved = drain(session, node).await?;
+    if moved > 0 {
+        session.say(format!("Moved {} off node {node}.", things(moved as u64, "partition")));
+    }
+    let voters = if view.has_static_voters() {
+        view.voters()
+    } else {
+        voters::settle(session, Some(node)).await?.voters()
+    };
+    if voters.contains(&node) {
+        return Err(Failure(no_successor(node)));
+    }
+    match session.admin.unregister_broker(node).await {
+        Err(error) if error.code() == Some(ErrorCode::BrokerIdNotRegistered) => {}
+        outcome => outcome?,
+    }
+    // Until now new topics could get replicas there.
+    drain(session, node).await?;
+    session.say(match crate::nodes::member(&view.cluster_id, node) {
+        Some(own) if crate::nodes::end(&own).is_ok() => {
+            format!("Node {node} is removed and stopped. Nothing needs its data in {}", own.data.join(", "))
+        }
+        _ if view.is_up(node) => format!("Node {node} is removed. Stop it; nothing needs its data."),
+        _ => format!("Node {node} is removed. Nothing needs its data."),
+    });
+    if voters.len() < voters::VOTERS {
+        session.say(format!("The cluster depends on {} now.", nodes(&voters)));
+    }
+    Ok(())
+}
+
+/// Topics can be created on so many brokers, and written to while one of them is down.
+async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure> {
+    let in_sync = |it: usize| it.min(brokers.max(2) - 1);
+    defaults::of_transactions(session, in_sync).await?;
+    if let Some(count) = defaults::of_brokers(session, IN_SYNC, in_sync).await? {
+        session.say(format!("min.insync.replicas is {count}."));
+    }
+    if let Some(factor) = defaults::of_brokers(session, FACTORS, |it| it.min(brokers)).await? {
+        session.say(format!("New topics get {}.", things(factor as u64, "replica")));
+    }
+    Ok(())
+}
+
+/// Why the node cannot leave, before anything is changed.
+fn check(view: &View, node: i32) -> Result<(), String> {
+    let Some(member) = view.members.get(&node) else {
+        return Err(format!("There is no node {node}. The cluster has {}.", nodes(&view.those(|_| true))));
+    };
+    if view.brokers().iter().all(|id| *id == node) {
+        return Err(format!("Node {node} is the last broker that is up."));
+    }
+    let down = view.those(|it| !it.is_up);
+    if member.is_up && !down.is_empty() {
+        return Err(format!(
+            "Node {node} is needed while others are down. Start or remove {} first.",
+            nodes(&down)
+        ));
+    }
+    if member.is_voter && view.has_static_voters() {
+        return Err(format!(
+            "Node {node} is one of controller.quorum.voters, which cannot change. docs/quorum.md tells how they become dynamic."
+        ));
+    }
+    if member.is_voter && view.those(|it| it.controller.is_some()) == [node] {
+        return Err(no_successor(node));
+    }
+    let lost: Vec<_> =
+        view.partitions.iter().filter(|it| it.leader < 0 && it.replicas.contains(&node)).collect();
+    let Some(example) = lost.first() else { return Ok(()) };
+    Err(format!(
+        "Node {node} may have the only whole copy of {}, such as {}. Start it again.\n\
+         To give these records up, delete their topics or use `kafka-leader-election --election-type unclean`.",
+        things(lost.len() as u64, "partition"),
+        example.name
+    ))
+}
+
+fn no_successor(node: i32) -> String {
+    format!("Node {node} is the only voter, and no other controller is up to take its place.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_would_lose_records_or_the_quorum_is_refused() {
+        let cases: [(&str, &[i32], i32, &str); 5] = [
+            ("vvv", &[1], 4, "The cluster has nodes 1, 2 and 3."),
+            ("vO", &[1], 1, "last broker"),
+            ("vvV", &[1, 2, 3], 2, "Start or remove node 3 first."),
+            ("vb", &[1], 1, "only voter"),
+            ("vvV", &[3], 3, "only whole copy of 1 partition, such as t-0"),
+        ];
+        for (nodes, replicas, node, expected) in cases {
+            let said = check(&View::sample(nodes, &[replicas]), node).expect_err(expected);
+            assert!(said.contains(expected), "{said}");
+        }
+        assert_eq!(check(&View::sample("vvV", &[&[3, 1]]), 3), Ok(()));
+        assert_eq!(check(&View::sample("vo", &[&[1]]), 1), Ok(()));
+    }
+}

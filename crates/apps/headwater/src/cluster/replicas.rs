@@ -1,0 +1,115 @@
+//! Moving replicas, and waiting until the new ones are in sync.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use headwater_client::admin::{ElectionType, TransactionFilter};
+use headwater_client::{ErrorCode, TopicPartition};
+
+use super::placement::plan;
+use super::session::Session;
+use super::view::Placed;
+use crate::failure::Failure;
+use crate::words::things;
+
+/// Partitions in one request: a controller refuses more than 10,000 records at once.
+const AT_ONCE: usize = 1_000;
+/// How often a long wait is told of.
+const PROGRESS: Duration = Duration::from_secs(15);
+
+/// Gives the partitions of these topics, or of all, so many replicas at least; returns how many had fewer.
+pub async fn replicate(session: &Session, wanted: usize, topics: &[String]) -> Result<usize, Failure> {
+    let view = session.view().await?;
+    let brokers = view.brokers().len();
+    if brokers < wanted {
+        return Err(Failure(format!(
+            "Unable to replicate the partition {wanted} time(s): The target replication factor of {wanted} cannot be reached \
+             because only {brokers} broker(s) are registered."
+        )));
+    }
+    if let Some(unknown) = topics.iter().find(|name| view.partitions.iter().all(|it| it.name.topic != **name))
+    {
+        return Err(Failure(format!("There is no topic {unknown}. `headwater topics` lists them.")));
+    }
+    let is_meant = |it: &Placed| topics.is_empty() || topics.contains(&it.name.topic);
+    reassign(session, None, |it| if is_meant(it) { wanted } else { 0 }).await
+}
+
+/// Takes all replicas from a node; returns how many it had.
+pub async fn drain(session: &Session, node: i32) -> Result<usize, Failure> {
+    reassign(session, Some(node), |it| it.replicas.len()).await
+}
+
+/// Goes on until nothing is left to move, also of topics that are created meanwhile.
+async fn reassign(
+    session: &Session,
+    leaving: Option<i32>,
+    wanted: impl Fn(&Placed) -> usize,
+) -> Result<usize, Failure> {
+    let admin = &session.admin;
+    if session
+        .view()
+        .await?
+        .partitions
+        .iter()
+        .any(|it| it.name.topic.starts_with("__") && it.replicas.len() == 1)
+    {
+        // What earlier releases stored in other partitions moves only while these have one replica. Coordinators answer afterwards.
+        admin.list_groups(&[], &[]).await?;
+        admin.list_transactions(&TransactionFilter::default()).await?;
+    }
+    let mut moved = BTreeSet::new();
+    loop {
+        let mut view = session.view().await?;
+        let under_way: BTreeMap<_, _> = admin.list_partition_reassignments(None).await?.into_iter().collect();
+        let mut awaited = BTreeSet::new();
+        for partition in view.partitions.iter_mut().filter(|it| wanted(it) > 0) {
+            let Some(ongoing) = under_way.get(&partition.name) else { continue };
+            if leaving.is_none_or(|node| ongoing.replicas.contains(&node)) {
+                awaited.insert(partition.name.clone());
+            }
+            partition.replicas.clone_from(&ongoing.replicas);
+            partition.replicas.retain(|id| !ongoing.removing_replicas.contains(id));
+        }
+        for moves in plan(&view, leaving, &wanted).chunks(AT_ONCE) {
+            let moves = moves.iter().map(|(name, replicas)| (name.clone(), Some(replicas.clone())));
+            for (partition, outcome) in admin.alter_partition_reassignments(moves.collect(), true).await? {
+                match outcome {
+                    Ok(()) => drop(awaited.insert(partition)),
+                    Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => {}
+                    Err(error) => return Err(Failure::about(partition, error)),
+                }
+            }
+        }
+        if awaited.is_empty() {
+            break;
+        }
+        wait_for(session, &awaited).await?;
+        moved.extend(awaited);
+    }
+    let moved = Vec::from_iter(moved);
+    for partitions in moved.chunks(AT_ONCE) {
+        // Whoever cannot lead yet does so later, without being asked.
+        admin.elect_leaders(ElectionType::Preferred, Some(partitions)).await?;
+    }
+    Ok(moved.len())
+}
+
+/// Waits for as long as the copies take, which may be hours: the person who is told of it sets the limit.
+async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Result<(), Failure> {
+    let mut told = session.runtime.now();
+    loop {
+        let mut left = session.admin.list_partition_reassignments(None).await?;
+        left.retain(|(name, _)| awaited.contains(name));
+        // Also at the end: brokers learn of it a moment after the controller.
+        session.pause().await;
+        let Some((example, _)) = left.first() else { return Ok(()) };
+        if session.runtime.now().since(told) >= PROGRESS {
+            told = session.runtime.now();
+            session.say(format!(
+                "Waiting for the replicas of {}, such as {example}.",
+                things(left.len() as u64, "partition")
+            ));
+        }
+    }
+}

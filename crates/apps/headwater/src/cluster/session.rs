@@ -1,0 +1,74 @@
+//! An administrator's connections to a cluster, and the person who watches.
+
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::time::Duration;
+
+use headwater_base::config::host_port::HostPort;
+use headwater_client::config::Properties;
+use headwater_client::{Admin, Runtime};
+
+use super::view::{View, address};
+use crate::failure::Failure;
+
+/// With a node id, the name of a topic by which a node that joins holds the id until it has registered.
+pub const CLAIM_PREFIX: &str = "__headwater_joining_";
+
+/// Pause before the cluster is looked at again.
+const LOOK: Duration = Duration::from_millis(100);
+
+/// See the module.
+pub struct Session {
+    pub runtime: Runtime,
+    pub admin: Admin,
+    given: Properties,
+    quiet: bool,
+}
+
+impl Session {
+    /// Learns of all brokers: the one that is given may be the one that leaves.
+    pub async fn open(runtime: &Runtime, given: Properties, quiet: bool) -> Result<Self, Failure> {
+        let admin = Admin::from_properties(runtime, &given)?;
+        admin.list_topics(false).await?;
+        Ok(Self { runtime: runtime.clone(), admin, given, quiet })
+    }
+
+    pub async fn view(&self) -> Result<View, Failure> {
+        let mut view = View::of(&self.admin).await?;
+        view.partitions.retain(|it| !it.name.topic.starts_with(CLAIM_PREFIX));
+        Ok(view)
+    }
+
+    /// All controllers that have ever registered. Only controllers tell of those that are no voters.
+    pub async fn controllers(&self, view: &View) -> Result<BTreeMap<i32, HostPort>, Failure> {
+        let up = view.members.values().filter(|it| it.is_up).filter_map(|it| it.controller.as_ref());
+        let voters: Vec<String> = up.map(|(_, address)| address.to_string()).collect();
+        let mut given = self.given.clone();
+        given.remove("bootstrap.servers");
+        given.insert("bootstrap.controllers".to_owned(), voters.join(","));
+        let admin = Admin::from_properties(&self.runtime, &given)?;
+        let found = admin.describe_cluster(false).await;
+        admin.close();
+        let found = found.map_err(|error| {
+            Failure(format!("The controllers at {} do not answer: {error:#}", voters.join(", ")))
+        })?;
+        Ok(found.brokers.iter().map(|it| (it.broker_id, address(&it.host, it.port))).collect())
+    }
+
+    pub async fn pause(&self) {
+        self.runtime.sleep(LOOK).await;
+    }
+
+    pub fn say(&self, sentence: impl AsRef<str>) {
+        if !self.quiet {
+            // The work goes on when nobody reads.
+            let _ = writeln!(std::io::stdout(), "{}", sentence.as_ref());
+        }
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        self.admin.close();
+    }
+}

@@ -1,0 +1,183 @@
+//! A cluster as an administrator sees it at one moment: its nodes, and where its partitions are.
+
+use std::collections::BTreeMap;
+
+use headwater_base::config::host_port::HostPort;
+use headwater_client::messages::describe_quorum_response::{DescribeQuorumResponse, PartitionData};
+use headwater_client::messages::metadata_request::MetadataRequest;
+use headwater_client::messages::metadata_response::MetadataResponse;
+use headwater_client::{Admin, ErrorKind, PartitionIndex, Result, Target, TopicPartition, Uuid};
+
+/// A controller that has not fetched for this long is down: more than twice `controller.quorum.fetch.timeout.ms`.
+const SILENCE_MS: i64 = 5_000;
+
+/// One node.
+#[derive(Clone, Debug, Default)]
+pub struct Member {
+    /// Where clients connect, if it is a broker.
+    pub broker: Option<HostPort>,
+    /// The name and the address of its controller's listener, if they are known.
+    pub controller: Option<(String, HostPort)>,
+    pub rack: Option<String>,
+    pub is_up: bool,
+    pub is_voter: bool,
+    /// The directory of its metadata log; zero for static voters.
+    pub directory: Uuid,
+    /// Committed records of the metadata log that it lacks, if the leader has heard of it.
+    pub lag: Option<i64>,
+}
+
+/// One partition.
+#[derive(Clone, Debug)]
+pub struct Placed {
+    pub name: TopicPartition,
+    /// −1 if there is none.
+    pub leader: i32,
+    pub replicas: Vec<i32>,
+    pub isr: Vec<i32>,
+}
+
+/// See the module.
+#[derive(Clone, Debug, Default)]
+pub struct View {
+    pub cluster_id: String,
+    /// The leader of the quorum.
+    pub leader: Option<i32>,
+    pub members: BTreeMap<i32, Member>,
+    pub partitions: Vec<Placed>,
+}
+
+impl View {
+    /// Asks for all of it.
+    pub async fn of(admin: &Admin) -> Result<Self> {
+        let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
+        let mut view = Self::of_brokers(admin, &admin.call(&Target::Any, &request).await?).await?;
+        let (quorum, response) = admin.describe_quorum().await?;
+        view.add_quorum(&quorum, &response);
+        Ok(view)
+    }
+
+    /// What a broker knows without a controller.
+    pub async fn of_brokers(admin: &Admin, metadata: &MetadataResponse) -> Result<Self> {
+        let cluster = match admin.describe_cluster(true).await {
+            // Before Kafka 4.0 fenced brokers are not told.
+            Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
+                admin.describe_cluster(false).await?
+            }
+            described => described?,
+        };
+        let mut view = Self { cluster_id: cluster.cluster_id, ..Self::default() };
+        for it in cluster.brokers {
+            let broker = Some(address(&it.host, it.port));
+            view.members.insert(
+                it.broker_id,
+                Member { broker, rack: it.rack, is_up: !it.is_fenced, ..Member::default() },
+            );
+        }
+        for topic in &metadata.topics {
+            view.partitions.extend(topic.partitions.iter().map(|it| Placed {
+                name: TopicPartition {
+                    topic: topic.name.clone().unwrap_or_default(),
+                    partition: PartitionIndex(it.partition_index),
+                },
+                leader: it.leader_id,
+                replicas: it.replica_nodes.clone(),
+                isr: it.isr_nodes.clone(),
+            }));
+        }
+        view.partitions.sort_by(|one, other| one.name.cmp(&other.name));
+        // A broker can be unregistered while it has replicas.
+        for replica in view.partitions.iter().flat_map(|it| &it.replicas) {
+            view.members.entry(*replica).or_default();
+        }
+        Ok(view)
+    }
+
+    /// Adds what the quorum's leader says.
+    pub fn add_quorum(&mut self, quorum: &PartitionData, response: &DescribeQuorumResponse) {
+        self.leader = Some(quorum.leader_id);
+        let now_ms = quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
+        // Observers are remembered for minutes after they have gone. Of several with one id the last to fetch counts.
+        let mut observers: Vec<_> =
+            quorum.observers.iter().filter(|it| self.members.contains_key(&it.replica_id)).collect();
+        observers.sort_by_key(|it| it.last_fetch_timestamp);
+        let voters = quorum.current_voters.iter().map(|it| (it, true));
+        for (replica, is_voter) in observers.into_iter().map(|it| (it, false)).chain(voters) {
+            let member = self.members.entry(replica.replica_id).or_default();
+            (member.is_voter, member.directory) = (is_voter, replica.replica_directory_id);
+            member.lag = (replica.log_end_offset >= 0)
+                .then(|| (quorum.high_watermark - replica.log_end_offset).max(0));
+            if is_voter && member.broker.is_none() {
+                member.is_up = now_ms.saturating_sub(replica.last_fetch_timestamp) < SILENCE_MS;
+            }
+        }
+        for node in &response.nodes {
+            if let (Some(member), Some(it)) = (self.members.get_mut(&node.node_id), node.listeners.first()) {
+                member.controller = Some((it.name.clone(), address(&it.host, it.port.into())));
+            }
+        }
+    }
+
+    /// The ids of the nodes for which something holds.
+    pub fn those(&self, holds: impl Fn(&Member) -> bool) -> Vec<i32> {
+        self.members.iter().filter(|(_, member)| holds(member)).map(|(id, _)| *id).collect()
+    }
+
+    pub fn voters(&self) -> Vec<i32> {
+        self.those(|member| member.is_voter)
+    }
+
+    /// The brokers that serve.
+    pub fn brokers(&self) -> Vec<i32> {
+        self.those(|member| member.is_up && member.broker.is_some())
+    }
+
+    pub fn is_up(&self, id: i32) -> bool {
+        self.members.get(&id).is_some_and(|member| member.is_up)
+    }
+
+    /// The listeners of the controllers.
+    pub fn controllers(&self) -> impl Iterator<Item = &(String, HostPort)> {
+        self.members.values().filter_map(|member| member.controller.as_ref())
+    }
+
+    /// Whether the voters are those of `controller.quorum.voters`, which cannot change.
+    pub fn has_static_voters(&self) -> bool {
+        self.members.values().any(|member| member.is_voter && member.directory.is_zero())
+    }
+
+    /// Brokers from 1 on: `v` is a voter, `o` a controller that observes, `b` no controller; a capital is down. Node 1 leads.
+    #[cfg(test)]
+    pub fn sample(nodes: &str, partitions: &[&[i32]]) -> Self {
+        let member = |(id, kind): (i32, char)| {
+            let member = Member {
+                broker: Some(address("host", 9091 + id)),
+                controller: (!"bB".contains(kind)).then(|| ("CONTROLLER".to_owned(), address("host", id))),
+                rack: None,
+                is_up: kind.is_lowercase(),
+                is_voter: "vV".contains(kind),
+                directory: Uuid(7),
+                lag: Some(0),
+            };
+            (id, member)
+        };
+        let members = (1..).zip(nodes.chars()).map(member).collect();
+        let mut view = Self { leader: Some(1), members, ..Self::default() };
+        for (index, replicas) in (0..).zip(partitions) {
+            let isr: Vec<i32> = replicas.iter().copied().filter(|id| view.is_up(*id)).collect();
+            let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) };
+            view.partitions.push(Placed {
+                name,
+                leader: isr.first().map_or(-1, |id| *id),
+                replicas: replicas.to_vec(),
+                isr,
+            });
+        }
+        view
+    }
+}
+
+/// An address as responses have it.
+pub fn address(host: &str, port: i32) -> HostPort {
+    HostPort { host: host.to_owned(), port: u16::try_from(port).unwrap_or(0) }
+}

@@ -1,0 +1,259 @@
+//! Clusters that people start, grow and shrink from the command line.
+
+use std::io::Write as _;
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use crate::node::Folder;
+use crate::released::{KEEP_OFFSETS, unpack};
+
+const PATIENCE: Duration = Duration::from_secs(120);
+const SAFE: &str = "at risk   nothing if one more node is lost";
+
+/// A user's folder and nodes. These are killed at the end.
+struct User {
+    folder: Folder,
+    /// An address that this process has for itself, so that ports can be chosen; `HOST` in commands.
+    host: String,
+}
+
+impl User {
+    fn new() -> Self {
+        let [_, high, middle, low] = std::process::id().to_be_bytes();
+        Self { folder: Folder::new(), host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string() }
+    }
+
+    fn spawn(&self, words: &str) -> Child {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
+        command.args(words.replace("HOST", &self.host).split(' ')).current_dir(self.folder.path());
+        command
+            .env("HEADWATER_RUN_DIR", self.folder.path().join("run"))
+            .env("XDG_DATA_HOME", self.folder.path());
+        command
+            .env_remove("BOOTSTRAP_SERVERS")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped());
+        command.spawn().unwrap()
+    }
+
+    fn ok(&self, words: &str) -> String {
+        succeeded(self.spawn(words))
+    }
+
+    fn refused(&self, words: &str, why: &str) {
+        let (is_ok, said) = ended(self.spawn(words));
+        assert!(!is_ok && said.contains(why), "{words}: {said}");
+    }
+
+    /// Repeats a command until it says something.
+    fn until(&self, words: &str, wanted: &str) -> String {
+        let begun = Instant::now();
+        loop {
+            let (_, said) = ended(self.spawn(words));
+            if said.contains(wanted) {
+                return said;
+            }
+            assert!(begun.elapsed() < PATIENCE, "{words} does not say {wanted}:\n{said}");
+            std::thread::sleep(Duration::from_millis(200));
+        }
+    }
+
+    fn status(&self, wanted: &str) -> String {
+        self.until("status --interval-s 0", wanted)
+    }
+
+    fn produce(&self, topic: &str, line: &str) {
+        let mut producer = self.spawn(&format!("produce {topic}"));
+        writeln!(producer.stdin.take().unwrap(), "{line}").unwrap();
+        succeeded(producer);
+    }
+
+    /// SIGKILL for the nodes whose folders end so.
+    fn kill(&self, folder: &str) {
+        let pids = || {
+            let (_, listed) = ended(self.spawn("list"));
+            let own = listed.lines().filter(|row| {
+                row.contains(self.folder.path().to_str().unwrap()) && row.trim_end().ends_with(folder)
+            });
+            own.map(|row| row.split_whitespace().nth(2).unwrap().to_owned()).collect::<Vec<_>>()
+        };
+        while let alive @ [_, ..] = pids().as_slice() {
+            Command::new("kill").arg("-KILL").args(alive).output().unwrap();
+        }
+    }
+}
+
+impl Drop for User {
+    fn drop(&mut self) {
+        self.kill("");
+    }
+}
+
+/// Whether it went well, and what it said, which fits into its pipes.
+fn ended(mut child: Child) -> (bool, String) {
+    let begun = Instant::now();
+    while child.try_wait().unwrap().is_none() && begun.elapsed() < PATIENCE {
+        std::thread::sleep(Duration::from_millis(10));
+    }
+    child.kill().unwrap();
+    let output = child.wait_with_output().unwrap();
+    (output.status.success(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+#[track_caller]
+fn succeeded(child: Child) -> String {
+    let (is_ok, said) = ended(child);
+    assert!(is_ok, "{said}");
+    said
+}
+
+#[track_caller]
+fn says(said: &str, sentences: &[&str]) {
+    for sentence in sentences {
+        assert!(said.contains(sentence), "no \"{sentence}\" in:\n{said}");
+    }
+}
+
+#[test]
+fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
+    let user = User::new();
+    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4/start-killed.tar.zst");
+    unpack(&archive, user.folder.path());
+    let start = |more: &str| user.ok(&format!("start --background --override {KEEP_OFFSETS} {more}"));
+    let contents = |port: u16| {
+        let offsets =
+            user.ok(&format!("kafka-consumer-groups --bootstrap-server HOST:{port} --describe --all-groups"));
+        let mut lines: Vec<String> =
+            (offsets + &user.ok("consume plain")).lines().map(str::to_owned).collect();
+        lines.sort();
+        lines
+    };
+    start("--data start-killed --listen HOST:21001");
+    let before = contents(21001);
+    // That release had this group in another partition.
+    assert_eq!(before.iter().filter(|line| line.starts_with("classic-group")).count(), 3);
+    says(
+        &start("--data second --listen HOST:21002 --join HOST:21001"),
+        &["Node 2 has joined", "depends on node 1 until a third"],
+    );
+    user.status("without node 1, there would be no controller");
+    user.refused("topics replicate 3", "cannot be reached because only 2 broker(s) are registered");
+    let said = start("--data third --listen HOST:21003 --join HOST:21002");
+    says(&said, &["New topics get 3 replicas.", "min.insync.replicas is 2.", "survives the loss"]);
+    user.status(SAFE);
+    user.produce("new", "before");
+
+    user.kill("start-killed");
+    says(&user.status("1    DOWN"), &["NOT HEALTHY"]);
+    user.status("without node 2 or 3, there would be no controller");
+    user.produce("new", "after");
+    user.refused("cluster remove 2", "Start or remove node 1 first.");
+    says(
+        &start("--data fourth --listen HOST:21004 --join HOST:21003"),
+        &["Node 4 has joined", "cluster remove 1"],
+    );
+    says(&user.ok("cluster remove 1"), &["Node 1 is removed."]);
+    says(&user.status(SAFE), &["4    up"]);
+    assert_eq!(contents(21004), before);
+    assert_eq!(user.ok("consume new"), "before\nafter\n");
+}
+
+#[test]
+fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
+    let user = User::new();
+    says(&user.ok("start --cluster 3 --background --listen HOST:21011 --topic t"), &["node 3", ":21013"]);
+    user.produce("t", "three");
+    user.status(SAFE);
+    user.refused(
+        "kafka-topics --bootstrap-server HOST:21012 --create --topic u --replication-factor 4",
+        "The target replication factor of 4 cannot be reached because only 3 broker(s) are registered",
+    );
+    user.kill("");
+    user.refused("start --cluster 2", "holds 3 nodes");
+    says(&user.ok("start --cluster 3 --background"), &[":21013"]);
+    user.status(SAFE);
+    let said = user.ok("cluster remove 1");
+    says(
+        &said,
+        &["min.insync.replicas is 1.", "New topics get 2 replicas.", "Node 1 is removed and stopped."],
+    );
+    user.produce("t", "two");
+    let voter = if said.contains("depends on node 2 now") { 2 } else { 3 };
+    says(&user.ok(&format!("cluster remove {voter}")), &[&format!("depends on node {} now", 5 - voter)]);
+    user.produce("t", "one");
+    assert_eq!(user.ok("consume t"), "three\ntwo\none\n");
+    user.ok("topics create u");
+    user.refused(&format!("cluster remove {}", 5 - voter), "last broker");
+    user.ok("reset --data headwater-cluster --yes");
+    assert_eq!(user.folder.path().join("headwater-cluster").read_dir().unwrap().count(), 0);
+}
+
+#[test]
+fn two_nodes_join_a_secured_one_at_the_same_time() {
+    let user = User::new();
+    user.ok("start --background --secure --listen HOST:21021");
+    user.produce("t", "secret");
+    user.refused("start --join HOST:21021", "needs a folder of its own");
+    let stranger = User::new();
+    stranger.refused(
+        "start --join HOST:21021 --secure",
+        "authority.pem client.properties .headwater_authority.key",
+    );
+    let joining = [2, 3].map(|it| {
+        user.spawn(&format!("start --background --data n{it} --listen HOST:2102{it} --join HOST:21021"))
+    });
+    says(&joining.map(succeeded).concat(), &["SASL_SSL://", "survives the loss"]);
+    user.status(SAFE);
+    user.ok("stop 21021");
+    assert_eq!(user.ok("consume t"), "secret\n");
+    assert!(!user.ok("topics").contains("joining"));
+}
+
+#[test]
+fn a_folder_of_another_cluster_does_not_join() {
+    let user = User::new();
+    user.ok("start --background --data other --listen HOST:21031");
+    user.ok("stop");
+    user.refused("start --data new --join HOST:21031", "does not answer");
+    user.ok("start --background --listen HOST:21031");
+    user.refused("start --data other --join HOST:21031", "holds the data of another cluster");
+    user.refused("cluster grow", "there is only node 1");
+    assert!(!user.folder.path().join("new").exists());
+}
+
+#[test]
+fn controllers_from_files_are_changed_with_kafkas_tool() {
+    const DIRECTORIES: [&str; 2] = ["JEXY6aqzQY-32P5TStzaFg", "MvDxzVmcRsaTz33bUuRU6A"];
+    let user = User::new();
+    let first =
+        format!("--initial-controllers 1@HOST:21041:{},2@HOST:21042:{}", DIRECTORIES[0], DIRECTORIES[1]);
+    let servers = [(1, &*first), (2, &first), (3, "--no-initial-controllers")].map(|(id, quorum)| {
+        let text = format!(
+            "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://HOST:2104{id}\ncontroller.listener.names=CONTROLLER\n\
+             controller.quorum.bootstrap.servers=HOST:21041,HOST:21042\nlog.dirs=data-{id}\nheadwater.metrics.listener=off\n"
+        );
+        std::fs::write(user.folder.path().join(format!("{id}.properties")), text.replace("HOST", &user.host)).unwrap();
+        user.ok(&format!("storage format -t 4L6g3nShT-eMCtK--X86sw -c {id}.properties {quorum}"));
+        user.spawn(&format!("--log error server -c {id}.properties"))
+    });
+    for port in 21041..=21043 {
+        user.until("list", &format!("{port}  ready"));
+    }
+    // The one that does not lead.
+    let tool = |words: &str| format!("kafka-metadata-quorum --bootstrap-controller HOST:21043 {words}");
+    let add = tool("--command-config 3.properties add-controller");
+    user.until(&tool("describe --replication"), "Observer");
+    user.until(&add, "Added controller 3 with directory id");
+    user.until(&add, "DuplicateVoterException");
+    for (id, directory) in (1..).zip(DIRECTORIES) {
+        let remove = tool(&format!("remove-controller -i {id} -d {directory}"));
+        says(&user.ok(&remove), &[&format!("Removed  KRaft controller {id}")]);
+        user.until(&remove, "VoterNotFoundException");
+    }
+    user.until(&tool("describe --status"), "LeaderId:               3");
+    user.kill("");
+    drop(servers.map(ended));
+}
