@@ -101,7 +101,7 @@ pub enum PlantedBug {
     TwoProposals,
     /// A replica that does not fetch stays in sync.
     LaggardsStay,
-    /// A follower whose log parts from the leader's cuts it at its own high watermark.
+    /// A replica that starts cuts its log at its own high watermark, as before KIP-101.
     TruncatesToWatermark,
     /// A leader's log knows of its epoch only with the first record.
     EpochStartUnnoted,

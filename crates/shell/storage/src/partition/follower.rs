@@ -180,10 +180,6 @@ impl Partition {
         offset: Offset,
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        let offset = match self.settings.load().planted {
-            PlantedBug::TruncatesToWatermark => self.state().high_watermark,
-            _ => offset,
-        };
         self.cut(epoch, offset, |log| log.truncate_to(offset, now_ms))
     }
 

@@ -120,10 +120,13 @@ impl Partition {
         name: TopicPartition,
         id: TopicIdPartition,
         directory: Arc<LogDirectory>,
-        log: Log,
+        mut log: Log,
         settings: PartitionSettings,
         high_watermark: Offset,
     ) -> Arc<Self> {
+        if settings.planted == PlantedBug::TruncatesToWatermark {
+            log.truncate_to(high_watermark, 0).expect("it is planted on disks without faults");
+        }
         let high_watermark = match settings.planted {
             PlantedBug::RestartCommitsAll => log.log_end_offset(),
             _ => high_watermark,
