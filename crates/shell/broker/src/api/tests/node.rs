@@ -15,7 +15,6 @@ use headwater_protocol::header::read_response_header;
 use headwater_protocol::{Reader, Request, Writer};
 use headwater_raft::format::Format;
 use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
-use headwater_runtime::OpenMode;
 use headwater_runtime::sim::Sim;
 
 use crate::api::{Answerer, Reply, RequestHeader, Scope, Server, dispatch};
@@ -122,8 +121,7 @@ pub(crate) fn format(disk: &headwater_log::disk::MemDisk) {
     };
     disk.create_dir(METADATA_DIR).expect("folder");
     for file in format.files(DIRECTORY, true) {
-        let handle = disk.open(&file.path, OpenMode::CreateNew).expect("file");
-        handle.write_at(&file.content, 0).expect("written");
+        replace_whole(disk, &file.path, &file.content).expect("written");
     }
 }
 
