@@ -6,13 +6,16 @@
 //! | the logs part before the end of ours | ours is truncated |
 //! | OFFSET_OUT_OF_RANGE | the leader's offsets say where ours goes on |
 //! | FENCED_LEADER_EPOCH | the metadata here are old: it rests until they name another epoch |
-//! | any other error | a pause |
+//! | any other error | a pause, short at first: a new leader may learn of its epoch a moment after its followers |
 
 use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use crate::{Ask, FetchSession, LogEnd, Position};
+
+/// The pause after the first error of a partition in an epoch. It doubles up to `replica.fetch.backoff.ms`.
+const FIRST_PAUSE_MS: u64 = 10;
 
 /// What a partition is to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +43,10 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,
+    /// The last pause of partitions that the leader has refused in their epoch.
+    pauses_ms: BTreeMap<TopicIdPartition, u64>,
+    /// The last request was given up.
+    is_hurried: bool,
     session: FetchSession,
     /// `replica.fetch.backoff.ms`.
     backoff_ms: u64,
@@ -55,11 +62,35 @@ impl Fetcher {
     /// What the metadata say: these partitions, each in the epoch of its leader. One that rests begins again in a new epoch.
     pub fn assign(&mut self, partitions: &BTreeMap<TopicIdPartition, LeaderEpoch>) {
         let before = std::mem::take(&mut self.followed);
+        self.pauses_ms.retain(|id, _| before.get(id).map(|(epoch, _)| epoch) == partitions.get(id));
         let state = |id, epoch| match before.get(id) {
             Some((known, state)) if *known == epoch => *state,
             _ => State::Fetching,
         };
         self.followed = partitions.iter().map(|(id, epoch)| (*id, (*epoch, state(id, *epoch)))).collect();
+    }
+
+    /// Forgets the pauses that are over.
+    pub fn end_pauses(&mut self, now_ms: u64) {
+        for (_, state) in self.followed.values_mut() {
+            if matches!(*state, State::Paused(until_ms) if until_ms <= now_ms) {
+                *state = State::Fetching;
+            }
+        }
+    }
+
+    /// How long the next request may wait for records: not beyond the end of a pause, and not at all after one that was given up.
+    #[must_use]
+    pub fn max_wait_ms(&self, configured_ms: i32, now_ms: u64) -> i32 {
+        let until_ms = if self.is_hurried { Some(now_ms) } else { self.pause_ends_ms() };
+        let left_ms = until_ms.and_then(|until_ms| i32::try_from(until_ms.saturating_sub(now_ms)).ok());
+        left_ms.map_or(configured_ms, |left_ms| left_ms.min(configured_ms))
+    }
+
+    /// Nobody waits for the answer any more. Only a request that may wait for records is given up, so every second one is answered.
+    pub fn given_up(&mut self) {
+        self.session.unanswered();
+        self.is_hurried = true;
     }
 
     /// Partitions that do not rest.
@@ -97,6 +128,7 @@ impl Fetcher {
 
     /// The head of the answer; false if there is nothing more to it. Then everything pauses.
     pub fn answered(&mut self, error: ErrorCode, session_id: i32, now_ms: u64) -> bool {
+        self.is_hurried = false;
         let means_something = self.session.answered(error, session_id);
         // A session that the leader has forgotten is begun anew at once.
         if !means_something && error != ErrorCode::FetchSessionIdNotFound {
@@ -128,7 +160,10 @@ impl Fetcher {
                 Step::Rest
             }
             _ => {
-                self.pause(id, now_ms);
+                let pause_ms =
+                    self.pauses_ms.get(id).map_or(FIRST_PAUSE_MS, |last| last * 2).min(self.backoff_ms);
+                self.pauses_ms.insert(*id, pause_ms);
+                self.pause_until(id, now_ms + pause_ms);
                 Step::Rest
             }
         }
@@ -136,7 +171,10 @@ impl Fetcher {
 
     /// Asks for a partition again after `replica.fetch.backoff.ms`.
     pub fn pause(&mut self, id: &TopicIdPartition, now_ms: u64) {
-        let until_ms = now_ms + self.backoff_ms;
+        self.pause_until(id, now_ms + self.backoff_ms);
+    }
+
+    fn pause_until(&mut self, id: &TopicIdPartition, until_ms: u64) {
         if let Some((_, state @ (State::Fetching | State::Paused(_)))) = self.followed.get_mut(id) {
             *state = State::Paused(until_ms);
         }

@@ -109,11 +109,13 @@ fn a_partition_rests_as_long_as_its_error_asks_for() {
     assert_eq!(fetcher.step(&id(0), ErrorCode::None, Some(diverging), 0), Step::Truncate(diverging));
     assert_eq!(fetcher.step(&id(0), ErrorCode::OffsetOutOfRange, None, 0), Step::FindOffsets);
     assert_eq!(fetcher.ready(0).count(), 1);
-    assert_eq!(fetcher.step(&id(0), ErrorCode::UnknownTopicId, None, 0), Step::Rest);
-    assert_eq!(
-        (fetcher.ready(99).count(), fetcher.pause_ends_ms(), fetcher.ready(100).count()),
-        (0, Some(100), 1)
-    );
+    for ms in [10, 20, 40, 80, BACKOFF_MS, BACKOFF_MS] {
+        assert_eq!(fetcher.step(&id(0), ErrorCode::UnknownTopicId, None, 0), Step::Rest);
+        assert_eq!((fetcher.ready(ms - 1).count(), fetcher.ready(ms).count()), (0, 1));
+        assert_eq!((fetcher.pause_ends_ms(), fetcher.max_wait_ms(500, ms - 3)), (Some(ms), 3));
+        fetcher.end_pauses(ms);
+        assert_eq!((fetcher.pause_ends_ms(), fetcher.max_wait_ms(500, ms)), (None, 500));
+    }
     assert_eq!(fetcher.step(&id(0), ErrorCode::FencedLeaderEpoch, None, 0), Step::Rest);
     fetcher.pause(&id(0), 0);
     fetcher.assign(&followed(1));

@@ -70,6 +70,11 @@ impl LeaderEndpoint {
         }
     }
 
+    /// Closes the connection, so that the next question does not wait behind the last.
+    pub(super) fn disconnect(&mut self) {
+        self.destination = Destination::new(self.destination.address().clone());
+    }
+
     /// Fetches what is asked for. `broker_epoch` is that of this node's registration.
     pub(super) async fn fetch(
         &mut self,

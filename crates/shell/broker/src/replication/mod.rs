@@ -41,6 +41,15 @@ struct Assignment {
     partitions: Arc<BTreeMap<TopicIdPartition, (LeaderEpoch, Arc<Partition>)>>,
 }
 
+impl Assignment {
+    /// Whether it has a partition, or an epoch of one, that was not followed `before`.
+    fn adds_to(&self, before: &Self) -> bool {
+        self.partitions
+            .iter()
+            .any(|(id, (epoch, _))| before.partitions.get(id).is_none_or(|(known, _)| known != epoch))
+    }
+}
+
 impl PartialEq for Assignment {
     fn eq(&self, other: &Self) -> bool {
         let mut pairs = self.partitions.iter().zip(other.partitions.iter());

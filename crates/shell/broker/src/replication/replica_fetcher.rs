@@ -5,14 +5,15 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_base::config::node::ReplicaFetchValues;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData};
-use headwater_replica::{Fetcher, LogEnd, Position, Step, reset};
-use headwater_runtime::sync::{select2, watch};
+use headwater_replica::{Ask, Fetcher, LogEnd, Position, Step, reset};
+use headwater_runtime::sync::{Either, select2, watch};
 use headwater_runtime::{LineLimit, Tick};
 use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partition};
@@ -21,6 +22,9 @@ use super::Assignment;
 use super::leader_endpoint::{LeaderEndpoint, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use crate::broker::Broker;
+
+/// How long a fetch may still take when there are new partitions to follow. After that it is taken to wait for records.
+const FETCH_GRACE: Duration = Duration::from_millis(20);
 
 type Positions = BTreeMap<TopicIdPartition, Position>;
 
@@ -57,13 +61,13 @@ impl ReplicaFetcher {
             self.endpoint.move_to(&self.assigned.leader);
             let epochs = self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
             self.machine.assign(&epochs);
+            self.machine.end_pauses(self.now_ms());
             let positions = self.positions().await;
             let Some(ask) = self.machine.ask(positions.clone()) else {
                 self.rest().await;
                 continue;
             };
-            let (epoch, version) = (self.broker.broker_epoch(), self.version());
-            let outcome = self.endpoint.fetch(ask, epoch, &self.values, version).await;
+            let Some(outcome) = self.fetch(ask).await else { continue };
             let now_ms = self.now_ms();
             match outcome {
                 Ok(answer) => {
@@ -80,6 +84,27 @@ impl ReplicaFetcher {
                 }
             }
         }
+    }
+
+    /// Fetches, or gives that up for partitions that have come since: their producers wait for this replica.
+    async fn fetch(&mut self, ask: Ask) -> Option<Result<FetchResponse, String>> {
+        let (epoch, version) = (self.broker.broker_epoch(), self.version());
+        let max_wait_ms = self.machine.max_wait_ms(self.values.max_wait_ms, self.now_ms());
+        let values = ReplicaFetchValues { max_wait_ms, ..self.values };
+        let outdated = async {
+            if max_wait_ms == 0 || self.changes.wait_for(|next| next.adds_to(&self.assigned)).await.is_err() {
+                std::future::pending::<()>().await;
+            }
+            self.broker.runtime.sleep(FETCH_GRACE).await;
+        };
+        if let Either::First(outcome) =
+            select2(self.endpoint.fetch(ask, epoch, &values, version), outdated).await
+        {
+            return Some(outcome);
+        }
+        self.endpoint.disconnect();
+        self.machine.given_up();
+        None
     }
 
     /// From where on partitions can be asked for. Waits until what came before is on disk, where that is promised.
