@@ -8,14 +8,16 @@
 //! The first batch of a transaction waits until the transaction's coordinator has said that the partition belongs to it
 //! (`transactional_appends.rs`). From v12 on that adds the partition (KIP-890).
 
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, Resource};
+use headwater_base::{AclOperation, PartitionIndex, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::produce_response::{
-    BatchIndexAndErrorMessage, PartitionProduceResponse, ProduceResponse, TopicProduceResponse,
+    BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse, ProduceResponse,
+    TopicProduceResponse,
 };
 use headwater_protocol::view::{PartitionProduceView, ProduceRequestView, TopicProduceView};
 use headwater_records::BatchHeader;
@@ -28,6 +30,7 @@ use super::topic_names::is_internal;
 use super::transactional_appends::VerifiedAppend;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
+use crate::request::Peer;
 
 /// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: Decides::Broker(handle) };
@@ -37,6 +40,9 @@ const MANY: usize = 16;
 
 /// The client id whose requests may write to internal topics.
 const ADMIN_CLIENT: &str = "__admin_client";
+
+/// The first version that names other leaders.
+const LEADERS_FROM: i16 = 10;
 
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
@@ -85,18 +91,49 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
     if topics.iter().flat_map(|topic| &topic.appends).all(|(_, append)| append.is_over()) {
         let responses = topics.into_iter().map(Topic::into_answer).collect();
-        return Ok(request.answerer.now(&ProduceResponse { responses, ..ProduceResponse::default() }));
+        return Ok(request.answerer.now(&response(request.broker, request.peer, request.version, responses)));
     }
     let timeout = Duration::from_millis(u64::try_from(view.timeout_ms).unwrap_or(0));
-    let broker = Arc::clone(request.broker);
+    let (broker, peer, version) = (Arc::clone(request.broker), Rc::clone(request.peer), request.version);
     let deadline = broker.runtime.now() + timeout;
     Ok(request.answerer.later(async move {
         let mut responses = Vec::with_capacity(topics.len());
         for topic in topics {
             responses.push(topic.committed(&broker, deadline).await);
         }
-        ProduceResponse { responses, ..ProduceResponse::default() }
+        response(&broker, &peer, version, responses)
     }))
+}
+
+/// Names the leader where this broker is not, so that clients go there without a pause (KIP-951).
+fn response(
+    broker: &Broker,
+    peer: &Peer,
+    version: i16,
+    mut responses: Vec<TopicProduceResponse>,
+) -> ProduceResponse {
+    let mut node_endpoints: Vec<NodeEndpoint> = Vec::new();
+    for topic in responses.iter_mut().filter(|_| version >= LEADERS_FROM) {
+        let answers = topic.partition_responses.iter_mut();
+        for answer in answers.filter(|answer| answer.error_code == ErrorCode::NotLeaderOrFollower.code()) {
+            let image = broker.image();
+            let topic_id = image.topics.id_of(&topic.name).unwrap_or(topic.topic_id);
+            let Some(partition) = image.topics.partition(topic_id, PartitionIndex(answer.index)) else {
+                continue;
+            };
+            let node_id = partition.leader.0;
+            answer.current_leader =
+                LeaderIdAndEpoch { leader_id: node_id, leader_epoch: partition.leader_epoch.0 };
+            if let Some(leader) = image.cluster.broker(partition.leader)
+                && let Some(endpoint) = leader.listeners.get(&*peer.listener)
+                && node_endpoints.iter().all(|named| named.node_id != node_id)
+            {
+                let (host, port) = (endpoint.host.clone(), endpoint.port.into());
+                node_endpoints.push(NodeEndpoint { node_id, host, port, rack: leader.rack.clone() });
+            }
+        }
+    }
+    ProduceResponse { responses, node_endpoints, ..ProduceResponse::default() }
 }
 
 /// Whether a batch says that it belongs to a transaction.
