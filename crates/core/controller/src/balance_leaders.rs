@@ -4,11 +4,9 @@
 use headwater_metadata::Partition;
 
 use crate::decide::Decision;
+use crate::election::MAX_PERIODIC_ELECTIONS;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
-
-/// Elections at once (`MAX_ELECTIONS_PER_IMBALANCE`).
-const MOST: usize = 1_000;
 
 /// The time of [`ControllerConfig::balance_interval_ms`](crate::ControllerConfig::balance_interval_ms) has passed.
 #[derive(Clone, Copy, Debug)]
@@ -18,10 +16,12 @@ impl Controller {
     /// Answers whether there may be more to elect.
     pub(crate) fn balance_leaders(&self) -> Decision<bool> {
         let mut records = Vec::new();
-        let is_imbalanced = |partition: &Partition| !partition.has_preferred_leader();
+        let is_imbalanced = |partition: &Partition| {
+            !partition.has_preferred_leader() && self.can_lead(partition, partition.preferred_replica())
+        };
         for topic in self.state.image.topics.iter() {
             for (index, partition) in topic.partitions().filter(|(_, partition)| is_imbalanced(partition)) {
-                if records.len() >= MOST {
+                if records.len() >= MAX_PERIODIC_ELECTIONS {
                     return Decision::records(records, true);
                 }
                 let acceptable = |replica| self.can_lead(partition, replica);

@@ -85,7 +85,10 @@ impl Controller {
         let caught_up = request.current_metadata_offset >= registered_at.0;
         let next = self.next_state(broker, request, caught_up);
         let mut records = Vec::new();
-        if ControlState::of(broker) != next {
+        // The controller before may have failed among the records that take its partitions away.
+        if ControlState::of(broker) != next
+            || (next == ControlState::ControlledShutdown && self.has_leaderships(broker.id))
+        {
             self.enter(broker, next, &mut records);
         }
         self.directories_offline(broker, &request.offline_log_dirs, &mut records);

@@ -57,6 +57,12 @@ impl ControllerConfig {
         is_enabled.then(|| self.number("leader.imbalance.check.interval.seconds", 300).saturating_mul(1_000))
     }
 
+    /// `unclean.leader.election.interval.ms`.
+    #[must_use]
+    pub fn unclean_election_interval_ms(&self) -> i64 {
+        self.number("unclean.leader.election.interval.ms", 300_000)
+    }
+
     /// `controller.quota.window.num` and `controller.quota.window.size.seconds`.
     #[must_use]
     pub(crate) fn mutation_windows(&self) -> Windows {

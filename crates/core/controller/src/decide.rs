@@ -42,9 +42,10 @@ use crate::delegation_tokens::{
 };
 use crate::delete_acls::{DeleteAcls, DeletedAcls};
 use crate::delete_topics::DeleteTopics;
+use crate::elect_missing_leaders::ElectMissingLeaders;
 use crate::error::ApiError;
 use crate::features::UnsupportedFeature;
-use crate::fence_broker::FenceStaleBroker;
+use crate::fence_broker::{FenceDeadBroker, FenceStaleBroker};
 use crate::incremental_alter_configs::{IncrementalAlterConfigs, Results};
 use crate::lower_features::LowerFeatures;
 use crate::mutation_quota::OfClient;
@@ -94,6 +95,8 @@ operations! {
     Activate => String: |controller, _context, it| controller.activate(&it.0);
     LowerFeatures => Vec<UnsupportedFeature>: |controller, _context, it| controller.lower_features(&it.0);
     FenceStaleBroker => bool: |controller, context, _it| controller.fence_stale_broker(context);
+    FenceDeadBroker => bool: |controller, _context, it| controller.fence_dead_broker(*it);
+    ElectMissingLeaders => bool: |controller, _context, _it| controller.elect_missing_leaders();
     BalanceLeaders => bool: |controller, _context, _it| controller.balance_leaders();
     AlterConfigs => Results: |controller, _context, it| controller.alter_configs(&it.replacements, it.mode);
     IncrementalAlterConfigs => Results:
@@ -119,9 +122,9 @@ operations! {
     OfClient<CreatePartitionsRequest> => CreatePartitionsResponse:
         |controller, context, it| controller.create_partitions(context, &it.operation, Some(&it.client));
     BrokerRegistrationRequest => BrokerRegistrationResponse:
-        |controller, context, it| controller.register_broker(context, it);
+        |controller, context, it| controller.register_local_broker(context, it);
     RegisterRemoteBroker => (BrokerRegistrationResponse, Option<ApiError>):
-        |controller, context, it| controller.register_remote_broker(context, &it.0);
+        |controller, context, it| controller.register_remote_broker(context, it);
     BrokerHeartbeatRequest => BrokerHeartbeatResponse:
         |controller, context, it| controller.broker_heartbeat(context, it);
     UnregisterBrokerRequest => UnregisterBrokerResponse:

@@ -8,6 +8,9 @@ use headwater_protocol::metadata::MetadataRecord;
 use crate::partition_change::{Election, PartitionChange, TopicRules};
 use crate::state::Controller;
 
+/// Elections in one decision that nobody has asked for (`MAX_ELECTIONS_PER_IMBALANCE`).
+pub(crate) const MAX_PERIODIC_ELECTIONS: usize = 1_000;
+
 /// What happens to a broker, beside what its registration says.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Movement {

@@ -39,6 +39,7 @@ mod delete_acls;
 mod delete_topics;
 mod effective_config;
 pub mod elect_leaders;
+mod elect_missing_leaders;
 mod election;
 mod eligible_leaders;
 mod error;
@@ -78,8 +79,9 @@ pub use delegation_tokens::{
 pub use delete_acls::{DeleteAcls, DeletedAcls};
 pub use delete_topics::DeleteTopics;
 pub use effective_config::ConfigSource;
+pub use elect_missing_leaders::ElectMissingLeaders;
 pub use error::ApiError;
-pub use fence_broker::FenceStaleBroker;
+pub use fence_broker::{FenceDeadBroker, FenceStaleBroker};
 pub use incremental_alter_configs::{
     AlterConfigOp, AlterMode, ConfigChange, IncrementalAlterConfigs, Results,
 };

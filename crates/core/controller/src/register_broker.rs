@@ -5,13 +5,13 @@
 //! of a process leads to a new leader epoch wherever the broker led, whether it had been fenced or not.
 //! It stays an eligible leader replica only if it names the epoch of the old incarnation, as it does after a clean stop.
 //!
-//! Differs from Kafka: the broker of this very process need not wait for the session of its dead incarnation (see
-//! [`Controller::begin_sessions`]); nor must one that was allowed to shut down.
+//! Differs from Kafka: a broker need not wait for the session of its old incarnation if that was allowed to shut down, if it runs in
+//! this very process, or if it has the listeners and a directory of the old one, whose connections are closed.
 
 use std::collections::BTreeSet;
 
 use headwater_base::{ErrorCode, NodeId, PlantedBug, Uuid};
-use headwater_metadata::{MetadataVersion, directory};
+use headwater_metadata::{BrokerRegistration, MetadataVersion, directory};
 use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
 use headwater_protocol::messages::broker_registration_response::BrokerRegistrationResponse;
 use headwater_protocol::metadata::MetadataRecord;
@@ -32,35 +32,61 @@ fn invalid(message: impl Into<String>) -> ApiError {
 /// The registration of a broker on another node. The response has no words, so why it is refused is answered beside it: that is for
 /// the controller's log.
 #[derive(Clone, Debug)]
-pub struct RegisterRemoteBroker(pub BrokerRegistrationRequest);
+pub struct RegisterRemoteBroker {
+    /// What it has sent.
+    pub request: BrokerRegistrationRequest,
+    /// The highest epoch of that broker of which a connection to this controller is open.
+    pub connected_epoch: Option<i64>,
+}
+
+/// Two processes cannot have the same listeners and the lock of the same directory.
+fn takes_place_of(request: &BrokerRegistrationRequest, old: &BrokerRegistration) -> bool {
+    let same_listeners = request.listeners.iter().all(|new| {
+        old.listeners.get(&new.name).is_some_and(|old| (&old.host, old.port) == (&new.host, new.port))
+    });
+    same_listeners && request.log_dirs.iter().any(|directory| old.directories.contains(directory))
+}
 
 impl Controller {
-    pub(crate) fn register_remote_broker(
-        &self,
-        context: &Context,
-        request: &BrokerRegistrationRequest,
-    ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
-        let refusal = self.registration(context, request).err();
-        self.register_broker(context, request).map(|response| (response, refusal))
-    }
-
-    pub(crate) fn register_broker(
+    pub(crate) fn register_local_broker(
         &self,
         context: &Context,
         request: &BrokerRegistrationRequest,
     ) -> Decision<BrokerRegistrationResponse> {
-        match self.registration(context, request) {
-            Ok((records, epoch)) => {
-                let response = BrokerRegistrationResponse {
-                    broker_epoch: epoch,
-                    ..BrokerRegistrationResponse::default()
-                };
-                Decision::records(records, response)
+        let is_restart = self.config.is_broker && request.broker_id == self.config.node_id.0;
+        self.register_broker(context, request, is_restart).map(|(response, _)| response)
+    }
+
+    pub(crate) fn register_remote_broker(
+        &self,
+        context: &Context,
+        RegisterRemoteBroker { request, connected_epoch }: &RegisterRemoteBroker,
+    ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
+        let is_restart = self.state.image.cluster.broker(NodeId(request.broker_id)).is_some_and(|old| {
+            // The broker of this process needs no connection.
+            old.id != self.config.node_id
+                && *connected_epoch != Some(old.epoch)
+                && takes_place_of(request, old)
+        });
+        self.register_broker(context, request, is_restart)
+    }
+
+    /// `is_restart`: the incarnation before is known to have ended, whatever its session says.
+    fn register_broker(
+        &self,
+        context: &Context,
+        request: &BrokerRegistrationRequest,
+        is_restart: bool,
+    ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
+        let response = BrokerRegistrationResponse::default();
+        match self.registration(context, request, is_restart) {
+            Ok((records, broker_epoch)) => {
+                Decision::records(records, (BrokerRegistrationResponse { broker_epoch, ..response }, None))
             }
-            Err(error) => Decision::answer(BrokerRegistrationResponse {
-                error_code: error.code.code(),
-                ..BrokerRegistrationResponse::default()
-            }),
+            Err(error) => Decision::answer((
+                BrokerRegistrationResponse { error_code: error.code.code(), ..response },
+                Some(error),
+            )),
         }
     }
 
@@ -68,6 +94,7 @@ impl Controller {
         &self,
         context: &Context,
         request: &BrokerRegistrationRequest,
+        is_restart: bool,
     ) -> Result<(Vec<MetadataRecord>, i64), ApiError> {
         let broker = NodeId(request.broker_id);
         if request.cluster_id != self.config.cluster_id {
@@ -80,6 +107,7 @@ impl Controller {
         let existing = self.state.image.cluster.broker(broker);
         let same_incarnation = existing.filter(|existing| existing.incarnation_id == request.incarnation_id);
         if let (Some(existing), None) = (existing, same_incarnation)
+            && !is_restart
             && self.sessions.is_valid(
                 broker,
                 existing.epoch,

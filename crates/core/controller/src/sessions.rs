@@ -82,7 +82,10 @@ impl Sessions {
             }
             Soft::Gone { broker, epoch } => {
                 self.contacts.remove(&(*broker, *epoch));
-                self.brokers.insert(*broker, UNHEARD);
+                // What is known may be of a later incarnation.
+                if self.contacts.keys().all(|(other, _)| other != broker) {
+                    self.brokers.insert(*broker, UNHEARD);
+                }
             }
             // Not a matter of sessions.
             Soft::PartitionsCounted { .. } => {}
@@ -113,16 +116,13 @@ impl Sessions {
 }
 
 impl crate::Controller {
-    /// This controller is the active one from now on: sessions begin. A broker in this very process has none, because
-    /// its last incarnation cannot be alive.
+    /// This controller is the active one from now on: every unfenced broker gets a whole session.
     pub fn begin_sessions(&mut self, now_ms: i64) {
         self.sessions = Sessions::default();
         self.mutations = MutationQuotas::default();
-        let own = self.config.is_broker.then_some(self.config.node_id);
         for broker in self.state.image.cluster.brokers() {
             self.sessions.registered(broker.id);
-            if !broker.fenced && Some(broker.id) != own && self.planted != PlantedBug::FailoverWithoutSessions
-            {
+            if !broker.fenced && self.planted != PlantedBug::FailoverWithoutSessions {
                 self.sessions.heard(broker.id, broker.epoch, now_ms);
             }
         }

@@ -24,6 +24,7 @@ pub mod connection;
 mod controller_calls;
 pub mod coordinator;
 mod copies;
+mod dead_brokers;
 pub mod faults;
 mod inter_broker;
 pub mod live_config;

@@ -25,6 +25,7 @@ use crate::loggers::Loggers;
 use crate::logins::Logins;
 use crate::metrics::Metrics;
 use crate::quorum::QuorumHandle;
+use crate::request::BrokerConnections;
 use crate::tls::links::Links;
 
 /// Upper bounds and switches that handlers obey.
@@ -83,6 +84,8 @@ pub struct SharedServer {
     pub quorum: QuorumHandle,
     /// What other nodes ask of connections.
     pub links: Links,
+    /// Which brokers are connected to the controller of this node.
+    pub broker_connections: BrokerConnections,
     /// What is counted.
     pub metrics: Metrics,
     /// What users that do not exist are told at a login comes from this secret.
@@ -123,6 +126,7 @@ impl SharedServer {
             authorizer,
             quorum,
             links,
+            broker_connections: BrokerConnections::default(),
             decoy_key,
             takes_operations: AtomicBool::new(false),
             memory: MemoryPool::new(limits.request_memory_bytes),

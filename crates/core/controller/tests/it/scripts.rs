@@ -6,8 +6,8 @@ use std::path::Path;
 use headwater_controller::missing::Waivers;
 use headwater_controller::{
     AlterConfigOp, AlterConfigs, AlterMode, BalanceLeaders, Bootstrap, ConfigChange, ConfigReplacement,
-    Context, Decision, FenceStaleBroker, IncrementalAlterConfigs, LowerFeatures, RegisterRemoteBroker,
-    Results,
+    Decision, ElectMissingLeaders, FenceDeadBroker, FenceStaleBroker, IncrementalAlterConfigs, LowerFeatures,
+    RegisterRemoteBroker, Results,
 };
 use headwater_metadata::{ConfigResource, MetadataVersion, ResourceType};
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
@@ -71,10 +71,8 @@ fn run(world: &mut World, command: &[Vec<String>]) -> Vec<String> {
             Vec::new()
         }
         _ => {
-            let refusal = refusal(world, words);
             let decision = administration::run(world, command).unwrap_or_else(|| decided(world, command));
             let mut lines = told(world, &decision);
-            lines.extend(refusal);
             lines.extend(decision.answer);
             lines
         }
@@ -88,15 +86,19 @@ fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
     config(value(words, "id").map_or(1, number), value(words, "broker") != Some("false"), &pairs)
 }
 
-/// The words that a refused registration leaves in the log.
-fn refusal(world: &World, words: &[String]) -> Option<String> {
-    if words[0] != "register" {
-        return None;
-    }
-    let context = Context { now_ms: world.now_ms, next_offset: world.end(), random: [0, 0] };
-    let (_, refusal) =
-        world.controller.decide(&context, &RegisterRemoteBroker(registration_of(words))).answer;
-    refusal.map(|error| format!("log: {error}"))
+/// The incarnation before has a connection, unless the command says `closed`. `here` is in the process of the controller.
+fn register(world: &mut World, words: &[String]) -> Decision<Vec<String>> {
+    let request = registration_of(words);
+    let connected_epoch = (!flag(words, "closed")).then(|| epoch(world, words, request.broker_id));
+    let decision = match flag(words, "here") {
+        true => world.run(request).map(|response| (response, None)),
+        false => world.run(RegisterRemoteBroker { request, connected_epoch }),
+    };
+    decision.map(|(response, refusal)| {
+        let answer =
+            format!("{} epoch={}", requests::error(response.error_code, &None), response.broker_epoch);
+        refusal.map(|error| format!("log: {error}")).into_iter().chain([answer]).collect()
+    })
 }
 
 fn wait(world: &mut World, ms: i64) -> Vec<String> {
@@ -127,6 +129,7 @@ fn registration_of(
         value(words, "dirs").unwrap_or_default().split(',').filter(|n| !n.is_empty()).map(number).collect();
     let mut request = registration(number(&words[1]), incarnation, &numbers);
     request.previous_broker_epoch = value(words, "previous").map_or(-1, number);
+    request.listeners[0].port = value(words, "port").map_or(9092, number);
     request.rack = value(words, "rack").map(str::to_owned);
     request.is_migrating_zk_broker = flag(words, "zk");
     if let Some(cluster) = value(words, "cluster") {
@@ -171,9 +174,12 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
             let decision = world.run(requests::delete_request(command, &world.ids));
             decision.map(|response| requests::delete_answer(command, &response, &world.ids))
         }
-        "register" => world
-            .run(registration_of(words))
-            .map(|r| vec![format!("{} epoch={}", code(r.error_code), r.broker_epoch)]),
+        "register" => register(world, words),
+        "dead" => {
+            let broker = headwater_base::NodeId(number(&words[1]));
+            world.run(FenceDeadBroker { broker, epoch: epoch(world, words, broker.0) }).map(|_| Vec::new())
+        }
+        "elect-missing" => world.run(ElectMissingLeaders).map(|again| vec![format!("again: {again}")]),
         "heartbeat" => world.run(heartbeat(world, words)).map(|r| {
             let marks = [
                 (r.is_caught_up, " caught-up"),
@@ -444,4 +450,9 @@ fn features_that_are_lowered() {
 #[test]
 fn eligible_leader_replicas() {
     check("eligible_leaders.txt");
+}
+
+#[test]
+fn killed_brokers() {
+    check("killed_brokers.txt");
 }

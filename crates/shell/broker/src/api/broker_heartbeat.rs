@@ -4,6 +4,9 @@
 //!
 //! The controller decides (`headwater_controller`, `broker_heartbeat.rs`).
 
+use std::sync::Arc;
+
+use headwater_base::{AclOperation, ErrorCode, NodeId};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
 use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResponse;
@@ -13,9 +16,22 @@ use super::{Close, ControllerRequest, Decides, Reply, Row};
 /// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::BrokerHeartbeat, decides: Decides::Controller(handle) };
 
+fn failed(error: ErrorCode) -> BrokerHeartbeatResponse {
+    BrokerHeartbeatResponse { error_code: error.code(), ..BrokerHeartbeatResponse::default() }
+}
+
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
-    request.of_node::<BrokerHeartbeatRequest>(body, |error| BrokerHeartbeatResponse {
-        error_code: error.code(),
-        ..BrokerHeartbeatResponse::default()
-    })
+    let message: BrokerHeartbeatRequest = request.decode(body)?;
+    if let Err(error) = request.check_cluster(AclOperation::ClusterAction) {
+        return Ok(request.answerer.now(&failed(error.code)));
+    }
+    let incarnation = (NodeId(message.broker_id), message.broker_epoch);
+    let (server, heard) = (Arc::clone(request.server), request.peer.heard_brokers.clone());
+    Ok(request.answerer.later(async move {
+        let answer = server.quorum.submit(message).await.unwrap_or_else(|error| failed(error.error_code()));
+        if answer.error_code == 0 {
+            server.broker_connections.count(&heard, incarnation);
+        }
+        answer
+    }))
 }

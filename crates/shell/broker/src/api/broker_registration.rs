@@ -4,7 +4,7 @@
 //!
 //! The controller decides (`headwater_controller`, `register_broker.rs`).
 
-use headwater_base::{AclOperation, ErrorCode};
+use headwater_base::{AclOperation, ErrorCode, NodeId};
 use headwater_controller::RegisterRemoteBroker;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::broker_registration_request::BrokerRegistrationRequest;
@@ -27,9 +27,10 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         return Ok(request.answerer.now(&failed(error.code)));
     }
     let (broker, address) = (message.broker_id, request.peer.address);
+    let connected_epoch = request.server.broker_connections.epoch_of(NodeId(broker));
     let (quorum, runtime) = (request.server.quorum.clone(), request.server.runtime.clone());
     Ok(request.answerer.later(async move {
-        match quorum.submit(RegisterRemoteBroker(message)).await {
+        match quorum.submit(RegisterRemoteBroker { request: message, connected_epoch }).await {
             Ok((answer, refusal)) => {
                 if let Some(why) = refusal
                     && let Some(unlogged) = LINES.admit(runtime.now())

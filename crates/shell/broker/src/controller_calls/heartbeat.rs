@@ -5,13 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
+use headwater_base::{NodeId, Offset};
+use headwater_metadata::Image;
 use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
 use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResponse;
+use headwater_runtime::sync::{Either3, select3};
 
 use crate::broker::Broker;
 
 /// How long a stopping broker waits for the controller's permission.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(30);
+/// How long one of several controllers waits for an answer then. The last nodes of a cluster that is stopped have no majority.
+const MAJORITY_WAIT: Duration = Duration::from_millis(1_500);
 /// Pause between two questions whether it may stop.
 const SHUTDOWN_ASK: Duration = Duration::from_millis(50);
 
@@ -39,12 +44,31 @@ pub(crate) async fn heartbeat(
     }
 }
 
-/// Sends heartbeats for as long as the node runs.
+/// Sends heartbeats for as long as the node runs: after each interval, and at once to a new active controller or when one is awaited.
 pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
+    let (mut statuses, mut images) = (broker.quorum.statuses(), broker.quorum.images());
+    let (mut told_epoch, mut told_offset) = (statuses.get().epoch, Offset::NONE);
     loop {
-        broker.runtime.sleep(interval).await;
+        let elected = statuses.wait_for(|status| status.leader_id.is_some() && status.epoch != told_epoch);
+        let awaited = images
+            .wait_for(|image| image.provenance.offset > told_offset && is_awaited(image, broker.node_id));
+        if let Either3::First(Err(_)) | Either3::Second(Err(_)) =
+            select3(elected, awaited, broker.runtime.sleep(interval)).await
+        {
+            // The quorum's task has ended.
+            return;
+        }
+        (told_epoch, told_offset) = (statuses.get().epoch, images.get().provenance.offset);
         send(&broker).await;
     }
+}
+
+/// Whether this broker was taken for dead, or another one may stop when all have said that they know of it.
+fn is_awaited(image: &Image, own: NodeId) -> bool {
+    image
+        .cluster
+        .brokers()
+        .any(|it| if it.id == own { it.fenced } else { it.in_controlled_shutdown && !it.fenced })
 }
 
 /// Sends one heartbeat now. One that fails is followed by the next.
@@ -57,8 +81,11 @@ pub(crate) async fn send(broker: &Broker) {
 /// Tells the controller that the broker leaves, and waits, bounded, until it may.
 pub(crate) async fn controlled_shutdown(broker: &Broker) {
     let deadline = broker.runtime.now() + SHUTDOWN_WAIT;
+    let needs_others = broker.config.file().roles.controller && !broker.quorum.is_only_voter();
+    let patience = if needs_others { MAJORITY_WAIT } else { SHUTDOWN_WAIT };
     while broker.runtime.now() < deadline {
-        match heartbeat(broker, true).await {
+        let answer = broker.runtime.timeout(patience, heartbeat(broker, true)).await;
+        match answer.unwrap_or_else(|_| Err("no controller answers".to_owned())) {
             Ok(answer) if answer.should_shut_down => return,
             Ok(_) => broker.runtime.sleep(SHUTDOWN_ASK).await,
             Err(why) => {

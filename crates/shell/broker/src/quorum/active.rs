@@ -9,7 +9,8 @@ use std::time::Duration;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_controller::missing::Waivers;
 use headwater_controller::{
-    Activate, BalanceLeaders, Bootstrap, Context, Controller, Decision, FenceStaleBroker, LowerFeatures,
+    Activate, BalanceLeaders, Bootstrap, Context, Controller, Decision, ElectMissingLeaders,
+    FenceStaleBroker, LowerFeatures, Operation,
 };
 use headwater_metadata::MetadataVersion;
 use headwater_raft::KRaftVersion;
@@ -33,6 +34,8 @@ pub(super) struct ActiveController {
     answers: VecDeque<(Offset, Box<dyn Question>)>,
     /// When partitions go back to their preferred leaders.
     balance_at: Tick,
+    /// When partitions without a leader are looked at.
+    elect_at: Tick,
 }
 
 impl ActiveController {
@@ -46,8 +49,14 @@ impl ActiveController {
         controller.begin_sessions(monotonic_ms(replica));
         controller.set_kraft_version(replica.raft.membership().kraft_version.level());
         let (epoch, activated_at) = (replica.raft.election().epoch, replica.end_offset());
-        let mut active =
-            Self { controller, epoch, activated_at, answers: VecDeque::new(), balance_at: Tick::NEVER };
+        let mut active = Self {
+            controller,
+            epoch,
+            activated_at,
+            answers: VecDeque::new(),
+            balance_at: Tick::NEVER,
+            elect_at: replica.runtime.now(),
+        };
         active.balance_again(replica.runtime.now());
         let failed = |error: DecisionError| match error {
             DecisionError::Refused(error) => QuorumError::Activation(error.to_string()),
@@ -109,42 +118,46 @@ impl ActiveController {
 
     /// When it has something to do by itself.
     pub(super) fn deadline(&self) -> Tick {
-        self.next_expiry().min(self.balance_at)
+        self.next_expiry().min(self.balance_at).min(self.elect_at)
     }
 
     /// Does it.
     pub(super) async fn act(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
         self.fence_stale_brokers(replica).await?;
         let now = replica.runtime.now();
-        if now < self.balance_at {
-            return Ok(());
+        if now >= self.balance_at && self.elect(replica, &BalanceLeaders).await? {
+            self.balance_again(now);
         }
-        let balance =
-            |controller: &Controller, context: &Context| controller.decide(context, &BalanceLeaders);
-        match self.decide(replica, balance).await {
-            // There are more, and others want to be heard before.
-            Ok(true) => {}
-            Ok(false) => self.balance_again(now),
-            Err(DecisionError::Refused(error)) => {
-                tracing::error!(%error, "cannot give partitions back to their preferred leaders");
-                self.balance_again(now);
-            }
-            Err(DecisionError::Fatal(error)) => return Err(error),
+        if now >= self.elect_at && self.elect(replica, &ElectMissingLeaders).await? {
+            self.elect_at = after(now, self.controller.config().unclean_election_interval_ms());
         }
         Ok(())
     }
 
+    /// One round of elections. False if there are more: others want to be heard before.
+    async fn elect(
+        &mut self,
+        replica: &mut Replica,
+        round: &impl Operation<Answer = bool>,
+    ) -> Result<bool, QuorumError> {
+        match self.decide(replica, |controller, context| controller.decide(context, round)).await {
+            Ok(has_more) => Ok(!has_more),
+            Err(DecisionError::Refused(error)) => {
+                tracing::error!(%error, "cannot elect leaders");
+                Ok(true)
+            }
+            Err(DecisionError::Fatal(error)) => Err(error),
+        }
+    }
+
     fn balance_again(&mut self, now: Tick) {
-        let interval = self.controller.config().balance_interval_ms();
-        let after = |ms| now + Duration::from_millis(u64::try_from(ms).unwrap_or(0));
-        self.balance_at = interval.map_or(Tick::NEVER, after);
+        self.balance_at =
+            self.controller.config().balance_interval_ms().map_or(Tick::NEVER, |ms| after(now, ms));
     }
 
     /// When the session of a broker ends that is not heard from until then.
     fn next_expiry(&self) -> Tick {
-        self.controller.next_expiry_ms().map_or(Tick::NEVER, |at_ms| {
-            Tick::default() + Duration::from_millis(u64::try_from(at_ms).unwrap_or(0))
-        })
+        self.controller.next_expiry_ms().map_or(Tick::NEVER, |at_ms| after(Tick::default(), at_ms))
     }
 
     /// Fences the brokers whose sessions have ended.
@@ -179,6 +192,7 @@ impl ActiveController {
             next_offset: replica.end_offset(),
             random: [runtime.random_u64(), runtime.random_u64()],
         };
+        self.controller.set_voters(replica.raft.membership().voters.ids().collect());
         let controller = &self.controller;
         let decision = exempt(|| decide(controller, &context))
             .map_err(|panicked| SubmitError::Unexpected(panicked.message))?;
@@ -216,6 +230,10 @@ impl ActiveController {
         self.controller = next;
         Ok(())
     }
+}
+
+fn after(moment: Tick, ms: i64) -> Tick {
+    moment + Duration::from_millis(u64::try_from(ms).unwrap_or(0))
 }
 
 /// The time that the controller measures sessions by.

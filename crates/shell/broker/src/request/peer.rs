@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_base::{AclOperation, Principal, Resource};
 use headwater_security::acl::Client;
 
-use super::{Scope, Session, TransactionalAppends};
+use super::{HeardBrokers, Scope, Session, TransactionalAppends};
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::KnownLimits;
 
@@ -36,6 +36,8 @@ pub struct Peer {
     pub limits: KnownLimits,
     /// Appends that wait for a transaction coordinator.
     pub transactional_appends: TransactionalAppends,
+    /// The broker that it is, where it sends heartbeats.
+    pub heard_brokers: HeardBrokers,
 }
 
 impl Peer {
@@ -58,6 +60,7 @@ impl Peer {
             authorizer,
             limits,
             transactional_appends,
+            heard_brokers: HeardBrokers::default(),
         }
     }
 

@@ -20,6 +20,7 @@ use crate::api::{Scope, Server};
 use crate::broker::Broker;
 use crate::client_quotas::{ClientQuotas, QuotaFollower};
 use crate::coordinator::{GroupCoordinators, TransactionCoordinators};
+use crate::dead_brokers;
 use crate::live_config::LiveConfig;
 use crate::metrics_endpoint::{NodePhase, Observed};
 use crate::quorum::Subscriber;
@@ -73,6 +74,9 @@ pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeEr
     let mut tasks =
         Tasks(shared.logins.start(runtime, &config, &shared.quorum).await.map_err(NodeError::Certificate)?);
     let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
+    if config.roles.controller {
+        tasks.0.push(runtime.spawn_local("dead brokers", dead_brokers::run(Arc::clone(&shared))));
+    }
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
     let cold_reads = runtime

@@ -83,6 +83,11 @@ pub(super) async fn register_broker(
 /// at the first one; another one waits until the broker has read its registration.
 async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let is_remote = !broker.quorum.is_only_voter();
+    let (id, epoch) = (broker.node_id, broker.broker_epoch());
+    let mut images = broker.quorum.images();
+    let registered = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));
+    // If that takes longer, heartbeats say how far it is.
+    let _ = broker.runtime.timeout(ASK_AGAIN, registered).await;
     loop {
         match heartbeat(broker, false).await {
             Ok(answer) if !answer.is_fenced => break,
@@ -92,8 +97,6 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
             _ => broker.runtime.sleep(ASK_AGAIN).await,
         }
     }
-    let id = broker.node_id;
-    let mut images = broker.quorum.images();
     let unfenced =
         images.wait_for(|image| image.cluster.brokers().any(|known| known.id == id && !known.fenced));
     match broker.runtime.timeout(IMAGE_WAIT, unfenced).await {

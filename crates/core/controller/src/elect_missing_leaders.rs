@@ -1,0 +1,35 @@
+//! Now and then partitions without a leader get one, as far as their topics allow
+//! (`ReplicationControlManager.maybeElectUncleanLeaders`). That is how `unclean.leader.election.enable` takes effect on partitions
+//! that had lost their leader before it was set.
+//!
+//! Differs from Kafka: clean elections are held too. They are missing where a controller has failed between the record that
+//! unfences a broker and those that make it a leader.
+
+use headwater_base::NodeId;
+use headwater_protocol::metadata::MetadataRecord;
+
+use crate::decide::Decision;
+use crate::election::MAX_PERIODIC_ELECTIONS;
+use crate::partition_change::PartitionChange;
+use crate::state::Controller;
+
+/// The controller has become active, or `unclean.leader.election.interval.ms` has passed.
+#[derive(Clone, Copy, Debug)]
+pub struct ElectMissingLeaders;
+
+impl Controller {
+    /// Answers whether there may be more to elect.
+    pub(crate) fn elect_missing_leaders(&self) -> Decision<bool> {
+        let places = self.led_by(NodeId::NONE);
+        let changes = self.with_rules(&places).filter_map(|(rules, index, partition)| {
+            let acceptable = |replica| self.can_lead(partition, replica);
+            PartitionChange::new(partition, rules, index, &acceptable)
+                .election(rules.election)
+                .build(&|replica| self.state.image.cluster.default_directory(replica))
+                .filter(|record| record.leader >= 0)
+        });
+        let records: Vec<_> = changes.take(MAX_PERIODIC_ELECTIONS).map(MetadataRecord::from).collect();
+        let is_cut_short = records.len() == MAX_PERIODIC_ELECTIONS;
+        Decision::records(records, is_cut_short)
+    }
+}

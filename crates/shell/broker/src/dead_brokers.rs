@@ -1,0 +1,127 @@
+//! A controller notices that the process of a broker has ended, long before its session does.
+//!
+//! The system closes the connections of a killed process and refuses new ones. So the active controller fences a broker at once if
+//! it has no connection here and its listener refuses one. Silence proves nothing: power loss, frozen processes and cuts are left
+//! to `broker.session.timeout.ms`.
+//!
+//! A wrong verdict loses no record, but it moves leaders. Two rules keep it rare. A refusal counts only at an address that this node
+//! has reached in the life of that process, which standbys find out ahead of their time. And it counts once: a process that is heard
+//! again afterwards is judged by its session alone.
+
+use std::collections::BTreeMap;
+use std::io::ErrorKind;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_controller::FenceDeadBroker;
+use headwater_link::Backoff;
+use headwater_metadata::BrokerRegistration;
+use headwater_runtime::sync::{Either3, select3};
+use headwater_runtime::{Runtime, TaskHandle};
+
+use crate::request::Incarnation;
+use crate::shared_server::SharedServer;
+
+/// How long a connection may take to be accepted or refused.
+const CONNECT_MOST: Duration = Duration::from_secs(1);
+/// The first and the longest pause between tries to reach a broker. Apache Kafka's listens only after it is unfenced.
+const REACH_AGAIN_MS: (u64, u64) = (100, 300_000);
+/// The same between probes of a broker without connection. A process that ends may close its listener last.
+const PROBE_AGAIN_MS: (u64, u64) = (10, 500);
+
+/// The task that watches one process; ends with this.
+struct Watching(TaskHandle<()>);
+
+impl Drop for Watching {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// Watches the brokers of other nodes, as long as it is polled.
+pub(crate) async fn run(server: Arc<SharedServer>) {
+    let mut images = server.quorum.images();
+    let mut watched: BTreeMap<Incarnation, Watching> = BTreeMap::new();
+    loop {
+        let cluster = images.get_and_update().cluster.clone();
+        watched.retain(|(id, epoch), _| cluster.broker(*id).is_some_and(|broker| broker.epoch == *epoch));
+        for broker in cluster.brokers().filter(|broker| !broker.fenced && broker.id != server.node_id) {
+            watched.entry((broker.id, broker.epoch)).or_insert_with(|| {
+                Watching(
+                    server
+                        .runtime
+                        .spawn_local("broker's process", watch(Arc::clone(&server), Arc::clone(broker))),
+                )
+            });
+        }
+        if images.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Ends when the process has.
+async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>) {
+    let (broker, epoch) = (registration.id, registration.epoch);
+    let (runtime, connections) = (&server.runtime, &server.broker_connections);
+    let address = repeat(runtime, REACH_AGAIN_MS, async || reach(&server, &registration).await).await;
+    let mut statuses = server.quorum.statuses();
+    while statuses.wait_for(|status| status.is_active).await.is_ok() {
+        connections.until((broker, epoch), false).await;
+        let refused = repeat(runtime, PROBE_AGAIN_MS, async || {
+            let is_suspect = server.image().cluster.broker(broker).is_some_and(|it| !it.fenced);
+            (is_suspect && connect(runtime, address).await == Err(ErrorKind::ConnectionRefused)).then_some(())
+        });
+        let resigned = statuses.wait_for(|status| !status.is_active);
+        let Either3::Third(()) = select3(resigned, connections.until((broker, epoch), true), refused).await
+        else {
+            continue;
+        };
+        match server.quorum.submit(FenceDeadBroker { broker, epoch }).await {
+            Ok(true) => {
+                return tracing::info!(%broker, epoch, %address, "fenced a broker that refuses connections");
+            }
+            Ok(false) => return,
+            // The next active controller looks for itself, and that may be this one.
+            Err(_) => runtime.sleep(Duration::from_millis(PROBE_AGAIN_MS.1)).await,
+        }
+    }
+}
+
+/// An address at which a broker accepts connections from here; if it can be, that of the listener for other brokers.
+async fn reach(server: &SharedServer, broker: &BrokerRegistration) -> Option<SocketAddr> {
+    let mut listeners: Vec<_> = broker.listeners.iter().collect();
+    listeners.sort_by_key(|(name, _)| **name != server.config.file().listeners.inter_broker);
+    for (_, endpoint) in listeners {
+        for address in server.runtime.resolve(&endpoint.host, endpoint.port).await.unwrap_or_default() {
+            if connect(&server.runtime, address).await.is_ok() {
+                return Some(address);
+            }
+        }
+    }
+    None
+}
+
+/// Opens a connection and closes it without a word.
+async fn connect(runtime: &Runtime, address: SocketAddr) -> Result<(), ErrorKind> {
+    let outcome = runtime.timeout(CONNECT_MOST, runtime.connect(address)).await;
+    outcome.map_err(|_| ErrorKind::TimedOut)?.map(drop).map_err(|error| error.kind())
+}
+
+/// Tries until there is something, with pauses that double.
+async fn repeat<T>(
+    runtime: &Runtime,
+    (first_ms, most_ms): (u64, u64),
+    attempt: impl AsyncFn() -> Option<T>,
+) -> T {
+    let mut failures = 0u32;
+    loop {
+        if let Some(found) = attempt().await {
+            return found;
+        }
+        failures = failures.saturating_add(1);
+        let pause_ms = Backoff::new(first_ms, most_ms).after(failures, runtime.random_u64());
+        runtime.sleep(Duration::from_millis(pause_ms)).await;
+    }
+}

@@ -1,0 +1,63 @@
+//! Which brokers have a connection to this controller. A connection is a broker's from the first heartbeat that is taken from it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use headwater_base::NodeId;
+use headwater_runtime::sync::{lock, watch};
+
+/// One process of a broker: its id and its epoch.
+pub type Incarnation = (NodeId, i64);
+
+/// See the module. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct BrokerConnections(watch::Sender<BTreeMap<Incarnation, usize>>);
+
+/// The brokers whose heartbeats have come over one connection. They count as connected until all clones of this are dropped.
+#[derive(Clone, Debug, Default)]
+pub struct HeardBrokers(Arc<Mutex<BTreeMap<NodeId, Counted>>>);
+
+#[derive(Debug)]
+struct Counted {
+    incarnation: Incarnation,
+    connections: BrokerConnections,
+}
+
+impl Default for BrokerConnections {
+    fn default() -> Self {
+        Self(watch::channel(BTreeMap::new()).0)
+    }
+}
+
+impl BrokerConnections {
+    /// A heartbeat was taken from the connection that has `heard`.
+    pub fn count(&self, heard: &HeardBrokers, incarnation: Incarnation) {
+        let mut heard = lock(&heard.0);
+        if heard.get(&incarnation.0).is_none_or(|known| known.incarnation != incarnation) {
+            self.0.modify(|open| *open.entry(incarnation).or_default() += 1);
+            heard.insert(incarnation.0, Counted { incarnation, connections: self.clone() });
+        }
+    }
+
+    /// The highest epoch in which a broker has a connection.
+    #[must_use]
+    pub fn epoch_of(&self, broker: NodeId) -> Option<i64> {
+        self.0.get().into_keys().filter(|(id, _)| *id == broker).map(|(_, epoch)| epoch).max()
+    }
+
+    /// Waits until a process has a connection, or has none.
+    pub async fn until(&self, incarnation: Incarnation, is_connected: bool) {
+        // There is no error while `self` can send.
+        let _ = self.0.subscribe().wait_for(|open| open.contains_key(&incarnation) == is_connected).await;
+    }
+}
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        self.connections.0.modify(|open| {
+            if let Some(count @ 2..) = open.remove(&self.incarnation) {
+                open.insert(self.incarnation, count - 1);
+            }
+        });
+    }
+}
