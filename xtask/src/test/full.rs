@@ -92,7 +92,7 @@ const AREAS: &[Area] = &[
         what: "2,000 rounds of each seeded test, crate by crate",
         build: "true",
         parts: Parts::Named {
-            names: &["protocol", "records", "log", "raft", "group", "client", "broker"],
+            names: &["protocol", "records", "log", "raft", "controller", "group", "client", "broker"],
             run: "HEADWATER_SEEDS=2000 cargo test --quiet -p headwater-$part -- --skip reference",
         },
     },
