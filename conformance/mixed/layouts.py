@@ -8,7 +8,7 @@ REPLICATED = ["default.replication.factor=3", "min.insync.replicas=2", "group.in
               f"offsets.topic.num.partitions={INTERNAL_PARTITIONS}", f"transaction.state.log.num.partitions={INTERNAL_PARTITIONS}",
               "auto.leader.rebalance.enable=false", "log.cleaner.dedupe.buffer.size=2097152",
               "initial.broker.registration.timeout.ms=180000"]
-HASTY = ["broker.session.timeout.ms=2500", "broker.heartbeat.interval.ms=400", "replica.lag.time.max.ms=5000",
+HASTY = ["broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=750", "replica.lag.time.max.ms=5000",
          "replica.socket.timeout.ms=3000", "replica.fetch.backoff.ms=200", "request.timeout.ms=5000",
          "socket.connection.setup.timeout.ms=2000", "socket.connection.setup.timeout.max.ms=2000"]
 TESTED = 10

@@ -12,10 +12,11 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import logs
-from cluster import Cluster, output_of
+from cluster import JAVA, Cluster, output_of
 from results import Checks, eventually, must
 
 CLIENTS = Path(__file__).parent / "clients"
+JAVA_CLIENT = [*JAVA, "-cp", f"{os.environ['KAFKA_LIBS']}/*:{os.environ['CLIENT_CLASSES']}"]
 HISTORY = os.environ["HEADWATER_HISTORY"]
 TOPIC, PARTITIONS = "load", "3"
 # Between two rounds of a producer.
@@ -27,12 +28,12 @@ ALL = [*SENDERS, *(f"{kind}-write" for kind in KINDS), *GROUPS["classic"], *GROU
 
 COMMON = ["request.timeout.ms=3000", "metadata.max.age.ms=2000", "socket.connection.setup.timeout.ms=2000"]
 PRODUCER = [*COMMON, f"pause.ms={PAUSE_MS}", "delivery.timeout.ms=300000", "max.block.ms=300000"]
-MEMBER = [*COMMON, "enable.auto.commit=true", "auto.commit.interval.ms=500", "max.poll.interval.ms=10000"]
+MEMBER = [*COMMON, "enable.auto.commit=true", "auto.commit.interval.ms=2000", "max.poll.interval.ms=10000"]
 OURS = {
     "ours-send": ["send", *PRODUCER],
     "ours-write": ["write", "ours", *PRODUCER, "transaction.timeout.ms=300000"],
     "ours-classic": ["read", *MEMBER, "group.id=classic", "group.protocol=classic", "partition.assignment.strategy=range",
-                     "session.timeout.ms=10000", "heartbeat.interval.ms=500"],
+                     "session.timeout.ms=10000", "heartbeat.interval.ms=1000"],
     "ours-consumer": ["read", *MEMBER, "group.id=consumer", "group.protocol=consumer"],
 }
 
@@ -55,7 +56,7 @@ class Load:
         for name in ALL:
             self.history(name).touch()
         arguments = [self.cluster.bootstrap, TOPIC, PARTITIONS, PAUSE_MS, str(self.folder)]
-        commands = {"java": [*self.cluster.java(str(CLIENTS / "Recorded.java")), *arguments],
+        commands = {"java": [*JAVA_CLIENT, "Recorded", *arguments],
                     "rdkafka": [sys.executable, str(CLIENTS / "rdkafka.py"), *arguments],
                     **{name: self.ours(name, client, *words) for client, (name, words) in enumerate(OURS.items(), 1)}}
         for name, command in commands.items():

@@ -16,7 +16,7 @@ import logs
 from cluster import Cluster, Node
 from confluent_kafka import OFFSET_INVALID, Consumer, Producer, TopicPartition
 from copiers import coordinator_partition
-from load import CLIENTS
+from load import JAVA_CLIENT
 from network import Namespaces
 from results import Checks, eventually, must
 
@@ -24,7 +24,7 @@ from results import Checks, eventually, must
 class Java:
     def __init__(self, cluster: Cluster) -> None:
         with open(f"{cluster.work}/java.log", "wb") as log:
-            self.process = subprocess.Popen([*cluster.java(str(CLIENTS / "Transactions.java")), cluster.bootstrap],
+            self.process = subprocess.Popen([*JAVA_CLIENT, "Transactions", cluster.bootstrap],
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
 
     def tell(self, *words: str) -> None:

@@ -130,9 +130,9 @@ public class Recorded {
     /** The group has the name of its protocol. */
     private void read(String protocol) throws IOException {
         config.putAll(Map.of("group.id", protocol, "group.protocol", protocol, "isolation.level", "read_committed",
-            "auto.offset.reset", "earliest", "auto.commit.interval.ms", 500, "max.poll.interval.ms", 10_000));
+            "auto.offset.reset", "earliest", "auto.commit.interval.ms", 2000, "max.poll.interval.ms", 10_000));
         if (protocol.equals("classic")) {
-            config.putAll(Map.of("session.timeout.ms", 10_000, "heartbeat.interval.ms", 500));
+            config.putAll(Map.of("session.timeout.ms", 10_000, "heartbeat.interval.ms", 1000));
         }
         var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         List<String> steps = new ArrayList<>();

@@ -87,8 +87,8 @@ def write(recorder: Recorder) -> None:
 
 def read(recorder: Recorder) -> None:
     consumer = Consumer(COMMON | {"group.id": "classic", "partition.assignment.strategy": "range", "auto.offset.reset": "earliest",
-                                  "session.timeout.ms": 10000, "max.poll.interval.ms": 10000, "heartbeat.interval.ms": 500,
-                                  "auto.commit.interval.ms": 500})
+                                  "session.timeout.ms": 10000, "max.poll.interval.ms": 10000, "heartbeat.interval.ms": 1000,
+                                  "auto.commit.interval.ms": 2000})
     steps: list[str] = []
     consumer.subscribe([TOPIC], on_assign=lambda _, given: steps.extend(f"seek {TOPIC}-{it.partition}" for it in given))
     while True:
