@@ -1,6 +1,7 @@
 """The two brokers as processes, and the load generator; everything that touches the operating system."""
 import glob
 import os
+import platform
 import shutil
 import signal
 import statistics
@@ -13,7 +14,7 @@ PERCENTILES = (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("ma
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 TARGET = os.environ.get("CARGO_TARGET_DIR", os.path.join(ROOT, "target"))
-LEAN = os.path.join(TARGET, "release", "lean")
+LEAN = os.environ.get("HEADWATER_LEAN", os.path.join(TARGET, "release", "lean"))
 HEADWATER = os.environ.get("HEADWATER_BINARY", os.path.join(TARGET, "release", "headwater"))
 CACHE = os.environ.get("HEADWATER_CACHE", os.path.expanduser("~/.cache/headwater"))
 KAFKA_LIBS = os.path.join(CACHE, "kafka-4.3.1", "libs", "*")
@@ -29,6 +30,12 @@ LIMIT_S = 900
 
 def say(text):
     print(f"[{time.strftime('%H:%M:%S')}] {text}", file=sys.stderr, flush=True)
+
+
+def machine():
+    model = next((line.split(":", 1)[1].strip() for line in open("/proc/cpuinfo") if line.startswith("model name")), "?")
+    memory = int(open("/proc/meminfo").readline().split()[1]) / 1024 / 1024
+    return f"{os.cpu_count()} x {model}, {memory:.0f} GiB, Linux {'.'.join(platform.release().split('.')[:2])}"
 
 
 def pairs(line):

@@ -150,3 +150,12 @@ def cores(results):
         if cells != ["–", "–"]:
             out.append("| " + " | ".join([row.name, row.promise.text, *cells]) + " |")
     return "\n".join(out)
+
+
+def write_between(path, name, text):
+    """Replaces what stands between the marks `name` of a page."""
+    begin, end = f"<!-- {name}:begin -->\n", f"<!-- {name}:end -->"
+    with open(path) as file:
+        before, rest = file.read().split(begin)
+    with open(path, "w") as file:
+        file.write(before + begin + text + end + rest.split(end)[1])

@@ -1,0 +1,52 @@
+"""Figures of three nodes beside three of Apache Kafka 4.3.1, on one machine.
+
+    bench/run cluster [loads] [failures] [partitions] [--quick] [--docs] [--subjects kafka,headwater,under]
+
+Each part measures one cluster after the other, and prints a table. With --docs it replaces its own table in docs/measured.md.
+
+    --quick         shorter loads and warm-up, and each failure once instead of three times
+    --subjects      `under` is three brokers of Headwater under a controller of Apache Kafka
+    --scale FACTOR  of all sizes, to try the bench itself
+"""
+import argparse
+import signal
+import sys
+import time
+
+import parts
+import tables
+from brokers import ROOT, machine, say
+from report import write_between
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("parts", nargs="*", default=list(parts.PARTS))
+    parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--docs", action="store_true")
+    parser.add_argument("--subjects", default=",".join(tables.SUBJECTS))
+    parser.add_argument("--scale", type=float, default=1)
+    options = parser.parse_args()
+    subjects = options.subjects.split(",")
+    if unknown := (set(options.parts) - set(parts.PARTS)) | (set(subjects) - set(tables.SUBJECTS)):
+        parser.error(f"unknown: {', '.join(unknown)}")
+    if options.docs and options.scale != 1:
+        parser.error("--docs takes only figures of the sizes that the tables name")
+    # An end by signal is an end like others: the nodes stop and their data go.
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
+    for part in options.parts:
+        measured = {}
+        for name in subjects:
+            say(f"{part}: {tables.SUBJECTS[name]}")
+            subject = parts.Subject(name, options.quick, options.scale)
+            parts.PARTS[part](subject)
+            measured[name] = subject.figures
+        command = f"bench/run cluster {part}" + " --quick" * options.quick
+        about = f"Measured {time.strftime('%Y-%m-%d %H:%M UTC', time.gmtime())} on {machine()}."
+        text = tables.section(part, command, about, measured)
+        print(text, flush=True)
+        if options.docs:
+            write_between(f"{ROOT}/docs/measured.md", f"cluster-{part}", text)
+
+
+main()
