@@ -18,7 +18,7 @@ JAVA = [*SMALL_JVM, f"-XX:SharedArchiveFile={ARCHIVE}"]
 CLASS_PATH = ["-cp", os.environ["KAFKA_LIBS"] + "/*"]
 CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 # What a cluster must not have finalized if Headwater is to join it.
-LOWERED = ["share.version=0", "streams.version=0", "eligible.leader.replicas.version=0"]
+LOWERED = ["share.version=0", "streams.version=0"]
 LOG4J = """Configuration: {Appenders: {Console: {name: O, PatternLayout: {pattern: "[%d] %p %m (%c)%n"}}}, \
 Loggers: {Root: {level: WARN, AppenderRef: [{ref: O}]}}}
 """

@@ -108,7 +108,7 @@ const AREAS: &[Area] = &[
     },
     Area {
         name: "mixed",
-        what: "a broker under the controllers of Apache Kafka",
+        what: "clusters of Headwater and Apache Kafka",
         build: RELEASE,
         parts: Parts::Named {
             names: &[
@@ -121,7 +121,10 @@ const AREAS: &[Area] = &[
                 "refusal",
                 "transactions",
                 "moves",
+                "markers",
                 "markers-beside",
+                "exchange",
+                "exchange-static",
             ],
             run: "conformance/mixed/run headwater $part",
         },
@@ -134,6 +137,16 @@ const AREAS: &[Area] = &[
             total: 100,
             count: 25,
             run: "FROM=$from FAULTS=$count conformance/mixed/run headwater failovers",
+        },
+    },
+    Area {
+        name: "nemesis",
+        what: "the same with three nodes of ours that are brokers and controllers",
+        build: RELEASE,
+        parts: Parts::Counted {
+            total: 200,
+            count: 50,
+            run: "FROM=$from FAULTS=$count conformance/mixed/run headwater nemesis",
         },
     },
     Area {
