@@ -39,7 +39,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
             cluster.runtime.sleep(cluster.pause).await;
             // The group may have another coordinator by now.
             recorder.begin(false, Vec::new());
-            match cluster.fetch_offset(&admin, id).await {
+            match current_offset(cluster, &admin, id).await {
                 Ok(steps) => recorder.write(EventKind::Done, steps),
                 Err(_) => recorder.write(EventKind::Failed, Vec::new()),
             }
@@ -58,6 +58,16 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
             return Ok(());
         }
     }
+}
+
+/// A coordinator that has not yet heard of its successor still answers questions, with what it knew. It cannot commit, though: so a commit
+/// for the other partitions leads to the one that counts.
+async fn current_offset(cluster: &Cluster, admin: &Admin, group: &str) -> Result<Vec<Step>> {
+    let others = cluster.places().into_iter().skip(1).map(|place| (place, 0_i64.into())).collect();
+    for (_, altered) in admin.alter_group_offsets(group, others).await? {
+        altered?;
+    }
+    cluster.fetch_offset(admin, group).await
 }
 
 /// One transaction, to its end.
