@@ -23,7 +23,8 @@ use headwater_protocol::view::{PartitionProduceView, ProduceRequestView, TopicPr
 use headwater_records::BatchHeader;
 use headwater_runtime::Tick;
 use headwater_storage::partition::{
-    Acks, AppendResult, DeferredAppends, Partition, PendingAppend, ProduceTerms, Refused, TransactionalBatch,
+    Acks, AppendResult, DeferredAppends, Partition, PendingAppend, ProduceTerms, Refused, Role,
+    TransactionalBatch,
 };
 
 use super::topic_names::is_internal;
@@ -121,10 +122,14 @@ fn response(
             let Some(partition) = image.topics.partition(topic_id, PartitionIndex(answer.index)) else {
                 continue;
             };
-            let node_id = partition.leader.0;
-            answer.current_leader =
-                LeaderIdAndEpoch { leader_id: node_id, leader_epoch: partition.leader_epoch.0 };
-            if let Some(leader) = image.cluster.broker(partition.leader)
+            // A replica has its new role a moment before the image shows it.
+            let (leader, epoch) = match broker.replica_by_id(topic_id, answer.index).map(|it| it.role()) {
+                Ok(Role::Follower { epoch, leader }) => (leader, epoch),
+                _ => (partition.leader, partition.leader_epoch),
+            };
+            let node_id = leader.0;
+            answer.current_leader = LeaderIdAndEpoch { leader_id: node_id, leader_epoch: epoch.0 };
+            if let Some(leader) = image.cluster.broker(leader)
                 && let Some(endpoint) = leader.listeners.get(&*peer.listener)
                 && node_endpoints.iter().all(|named| named.node_id != node_id)
             {

@@ -28,8 +28,17 @@ struct Proposed {
 /// Runs as long as the node does.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let mut proposed: Vec<Proposed> = Vec::new();
+    let mut images = broker.quorum.images();
+    let mut brokers = images.get().cluster.clone();
     loop {
-        broker.runtime.sleep(INTERVAL).await;
+        // A broker that has gone holds high watermarks back until partitions hear that it is not eligible.
+        let changed = images.wait_for(|image| image.cluster != brokers);
+        match broker.runtime.timeout(INTERVAL, changed).await {
+            Ok(Ok(image)) => brokers = image.cluster.clone(),
+            // The node stops.
+            Ok(Err(_)) => return,
+            Err(_) => {}
+        }
         let (eligible, now_ms) = (eligible(&broker), broker.runtime.now().as_millis() as i64);
         for partition in broker.partitions.all() {
             if let Some((epoch, proposal)) = partition.propose_isr(&eligible, now_ms) {
