@@ -25,6 +25,8 @@ use headwater_link::{Answer, Link};
 const BY_NAME: i16 = 12;
 /// A pause after metadata was asked for in vain.
 const METADATA_PAUSE_MS: u64 = 50;
+/// The longest pause before a batch goes to the leader that the old one has named. That one may hear of it a moment later.
+const NEW_LEADER_PAUSE_MS: u64 = 20;
 
 /// What goes on beside the task.
 #[derive(Default)]
@@ -173,6 +175,7 @@ fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
                 Err(error) => {
                     tracing::debug!("node {node}: {error}");
                     forget_leaders(&core, node);
+                    core.wake.notify_one();
                     core.cluster.runtime().sleep(Duration::from_millis(METADATA_PAUSE_MS)).await;
                 }
             }
@@ -229,6 +232,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
             Ok(_) => {}
             Err(error) => tracing::debug!("metadata: {error}"),
         }
+        core.wake.notify_one();
         core.cluster.runtime().sleep(Duration::from_millis(METADATA_PAUSE_MS)).await;
         busy.borrow_mut().refreshing = false;
         core.wake.notify_one();
@@ -313,6 +317,7 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
             }
             Err(error) => {
                 forget_leaders(&core, node);
+                core.wake.notify_one();
                 settle_all(&core, &batches, &error);
             }
         }
@@ -442,7 +447,13 @@ fn settle(core: &Core, sent: &Sent, outcome: Outcome) {
     let random = core.cluster.runtime().random_u64();
     let place = (sent.topic.as_str(), sent.partition);
     let attempts = core.machine.borrow().attempts(place, sent.id).max(1);
-    let wait = core.config.client.retry_backoff.after(attempts, random);
+    let mut wait = core.config.client.retry_backoff.after(attempts, random);
+    // Such a refusal leaves a leader known only if it names a newer one (KIP-951).
+    if matches!(&outcome, Outcome::Refused { error, .. } if error.is(ErrorCode::NotLeaderOrFollower))
+        && core.cluster.known_leader(&sent.topic, sent.partition).is_some()
+    {
+        wait = wait.min(NEW_LEADER_PAUSE_MS);
+    }
     let retry_at_ms = core.cluster.now().as_millis() + wait;
     let settled = core.machine.borrow_mut().answered(place, sent.id, outcome, retry_at_ms);
     if let Some(settled) = settled {
