@@ -3,6 +3,7 @@
 
 mod clock;
 mod cores;
+mod failover_times;
 mod gaps;
 mod limits;
 mod moves;
