@@ -1,8 +1,6 @@
 //! `--list`.
 
-use headwater_base::ErrorCode;
-use headwater_client::{Admin, Error, ErrorKind, Target};
-use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
+use headwater_client::{Admin, ErrorKind};
 use headwater_protocol::messages::list_groups_response::ListedGroup;
 
 use super::given;
@@ -34,13 +32,7 @@ pub async fn all_groups(
     })?;
     let mut all: Vec<ListedGroup> = Vec::new();
     for broker in brokers.brokers {
-        let request = ListGroupsRequest { states_filter: states.to_vec(), types_filter: types.to_vec() };
-        let answer = admin.call(&Target::Node(broker.broker_id), &request).await?;
-        match ErrorCode::from_code(answer.error_code) {
-            ErrorCode::None => {}
-            code => return Err(Error::api(code, None).into()),
-        }
-        for group in answer.groups {
+        for group in admin.list_groups_of(broker.broker_id, states, types).await? {
             if !all.iter().any(|it| it.group_id == group.group_id) {
                 all.push(group);
             }

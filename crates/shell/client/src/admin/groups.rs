@@ -12,6 +12,7 @@ use headwater_protocol::messages::describe_groups_response as classic;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::list_groups_response::ListedGroup;
+use headwater_runtime::Tick;
 
 use super::{Admin, Each};
 use crate::error::{Error, ErrorKind, Result, check, check_with};
@@ -47,30 +48,51 @@ impl Admin {
         let deadline = self.api_deadline();
         let nodes = self.brokers(deadline).await?;
         let mut groups: BTreeMap<String, ListedGroup> = BTreeMap::new();
-        let asked = together(nodes.into_iter().map(async |node| {
-            self.cluster
-                .attempts("listGroups", deadline, async || {
-                    let link = self.cluster.route(&Target::Node(node), deadline).await?;
-                    let lowest = if !types.is_empty() {
-                        5
-                    } else if !states.is_empty() {
-                        4
-                    } else {
-                        0
-                    };
-                    let version = link.ready().await?.pick(ApiKey::ListGroups, lowest, i16::MAX)?;
-                    let request =
-                        ListGroupsRequest { states_filter: states.to_vec(), types_filter: types.to_vec() };
-                    let response = self.cluster.exchange(&link, version, &request, deadline).await?;
-                    check(response.error_code).map(|()| response)
-                })
-                .await
-        }))
-        .await;
-        for response in asked {
-            groups.extend(response?.groups.into_iter().map(|group| (group.group_id.clone(), group)));
+        let asked =
+            together(nodes.into_iter().map(|node| self.groups_of(node, states, types, deadline))).await;
+        for listed in asked {
+            groups.extend(listed?.into_iter().map(|group| (group.group_id.clone(), group)));
         }
         Ok(groups.into_values().collect())
+    }
+
+    /// The same of one broker, in the order in which it gives them.
+    ///
+    /// # Errors
+    /// When it does not answer in time, or its coordinators load for as long.
+    pub async fn list_groups_of(
+        &self,
+        broker: i32,
+        states: &[String],
+        types: &[String],
+    ) -> Result<Vec<ListedGroup>> {
+        self.groups_of(broker, states, types, self.api_deadline()).await
+    }
+
+    async fn groups_of(
+        &self,
+        node: i32,
+        states: &[String],
+        types: &[String],
+        deadline: Tick,
+    ) -> Result<Vec<ListedGroup>> {
+        self.cluster
+            .attempts("listGroups", deadline, async || {
+                let link = self.cluster.route(&Target::Node(node), deadline).await?;
+                let lowest = if !types.is_empty() {
+                    5
+                } else if !states.is_empty() {
+                    4
+                } else {
+                    0
+                };
+                let version = link.ready().await?.pick(ApiKey::ListGroups, lowest, i16::MAX)?;
+                let request =
+                    ListGroupsRequest { states_filter: states.to_vec(), types_filter: types.to_vec() };
+                let response = self.cluster.exchange(&link, version, &request, deadline).await?;
+                check(response.error_code).map(|()| response.groups)
+            })
+            .await
     }
 
     /// Describes classic groups. A group that does not exist is `Dead`, or GROUP_ID_NOT_FOUND from version 6 on.
