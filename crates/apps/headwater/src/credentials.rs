@@ -22,10 +22,10 @@ pub fn of(file: Option<&Path>, address: &str) -> Result<Properties, Failure> {
 /// The file of the secured node of this user that listens at `address`.
 pub fn file_for(address: &str) -> Option<String> {
     let (host, port) = address::split(address).ok()?;
-    let node = nodes::choose(Some(&port.to_string()), "list").ok()?;
     // A node that is forwarded to from elsewhere, or stands behind another name, is none of this machine as far as can be known.
-    let is_here = address::is_loopback(&host) || node.address().as_deref() == Some(address);
-    node.client_config.filter(|_| is_here)
+    let by_port =
+        || address::is_loopback(&host).then(|| nodes::choose(Some(&port.to_string()), "list").ok())?;
+    nodes::node_at(address).or_else(by_port)?.client_config
 }
 
 /// The arguments of one of Kafka's tools, with such a file where none is named.

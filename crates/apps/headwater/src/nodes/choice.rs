@@ -30,6 +30,11 @@ pub fn member(cluster_id: &str, node_id: i32) -> Option<Running> {
     })
 }
 
+/// The node whose clients connect to this very address.
+pub fn node_at(address: &str) -> Option<Running> {
+    run_files::all_running().ok()?.into_iter().find(|node| node.address().as_deref() == Some(address))
+}
+
 /// The node that uses a folder.
 pub fn node_on(folder: &Path) -> Result<Option<Running>, Failure> {
     let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;

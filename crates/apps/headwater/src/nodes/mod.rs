@@ -7,7 +7,7 @@ mod reset;
 mod run_files;
 mod stop;
 
-pub use choice::{choose, choose_in_cluster, member, node_on};
+pub use choice::{choose, choose_in_cluster, member, node_at, node_on};
 pub use list::run as list;
 pub use logs::{LOG_FILE, OLD_LOG_FILE, run as logs, tail};
 pub use reset::run as reset;

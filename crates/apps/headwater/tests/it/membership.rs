@@ -213,6 +213,19 @@ fn two_nodes_join_a_secured_one_at_the_same_time() {
 }
 
 #[test]
+fn a_cluster_in_a_terminal_outlives_a_node_and_ends_with_its_command() {
+    let user = User::new();
+    let command = user.spawn("start --cluster 3 --listen 0 --topic t");
+    user.status("1 of 1");
+    user.status(SAFE);
+    user.kill("node-2");
+    user.produce("t", "two are left");
+    headwater_runtime::terminate(command.id()).unwrap();
+    says(&succeeded(command), &["Ctrl-C stops them."]);
+    assert_eq!(user.ok("list"), "No node runs.\n");
+}
+
+#[test]
 fn a_folder_of_another_cluster_does_not_join() {
     let user = User::new();
     user.ok("start --background --data other --listen HOST:21031");
