@@ -91,7 +91,13 @@ fn delete(folder: &Path) -> io::Result<()> {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if entry.file_type()?.is_dir() {
-            if parse_folder_name(&name) != Folder::Other && is_partition(&entry.path())? {
+            let is_ours = match parse_folder_name(&name) {
+                Folder::Other => false,
+                Folder::Partition(_) => is_partition(&entry.path())?,
+                // Nobody else gives such names, and they may be empty.
+                Folder::Deleting(_) | Folder::Future(_) | Folder::Stray(_) => true,
+            };
+            if is_ours {
                 fs::remove_dir_all(entry.path())?;
             }
         } else if FILES.contains(&name.as_str()) || name.starts_with(OWN_PREFIX) {
@@ -132,6 +138,7 @@ mod tests {
             ".lock",
             "a-0/00000000000000000000.log",
             "b-1/partition.metadata",
+            "c-0.0123456789abcdef0123456789abcdef-delete/rest",
             LOG_FILE,
             OLD_LOG_FILE,
             ".headwater_boot",
