@@ -172,7 +172,8 @@ impl Exchange {
                     }
                 }
             }
-            (State::Refused(refusal), _) => Err(refusal),
+            (State::Refused(refusal), _) if message == [1] => Err(refusal),
+            (State::Refused(refusal), mechanism) => Err(Refusal::invalid(mechanism, refusal.to_string())),
             (State::First, mechanism) => {
                 let (challenge, answer) = scram::Challenge::new(mechanism, message, credentials, random)?;
                 self.state = State::ScramProof(Box::new(challenge));

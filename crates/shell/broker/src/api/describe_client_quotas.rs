@@ -35,7 +35,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let described = if request.allows(AclOperation::DescribeConfigs, Resource::Cluster) {
         filter(&message.components)
     } else {
-        Err(ApiError::with_default_message(Resource::Cluster.authorization_error()))
+        Err(ApiError::of(Resource::Cluster.authorization_error()))
     };
     let answer = match described {
         Ok(filter) => DescribeClientQuotasResponse {
