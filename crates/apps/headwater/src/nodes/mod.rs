@@ -11,5 +11,5 @@ pub use choice::{choose, choose_in_cluster, member, node_at, node_on};
 pub use list::run as list;
 pub use logs::{LOG_FILE, OLD_LOG_FILE, run as logs, tail};
 pub use reset::run as reset;
-pub use run_files::{RunFile, Running, find, folder as own_folder, running};
+pub use run_files::{RunFile, Running, all_running, find, folder as own_folder, running};
 pub use stop::{end, run as stop};

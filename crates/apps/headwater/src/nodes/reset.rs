@@ -14,7 +14,7 @@ use super::stop;
 use crate::cli::ResetArguments;
 use crate::data_directory;
 use crate::failure::Failure;
-use crate::start::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE};
+use crate::start::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE, METRICS_TOKEN_FILE};
 
 /// The files of a log directory, beside the partitions' folders.
 const FILES: &[&str] = &[
@@ -30,6 +30,7 @@ const FILES: &[&str] = &[
     AUTHORITY_FILE,
     CLIENT_FILE,
     LIBRDKAFKA_FILE,
+    METRICS_TOKEN_FILE,
 ];
 
 /// What the names of our own files begin with.

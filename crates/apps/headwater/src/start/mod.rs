@@ -30,7 +30,7 @@ use crate::storage;
 use configuration::configuration;
 use member::Member;
 use secure::Secured;
-pub use secure::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE};
+pub use secure::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE, METRICS_TOKEN_FILE};
 
 /// Runs the command.
 pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {

@@ -7,7 +7,8 @@ use crate::failure::Failure;
 
 /// Without authentication only this machine may connect.
 pub fn check(config: &NodeConfig) -> Result<(), Failure> {
-    if let Some(listener) = config.metrics_listener.as_ref().filter(|it| !address::is_loopback(&it.host)) {
+    let open_metrics = config.metrics_listener.as_ref().filter(|_| config.metrics_token().is_none());
+    if let Some(listener) = open_metrics.filter(|it| !address::is_loopback(&it.host)) {
         return Err(Failure(format!(
             "headwater.metrics.listener={listener} can be reached from other machines, and there is no authentication.\n\
              Listen on 127.0.0.1, or add --allow-public if everybody who can reach this address may read the metrics."

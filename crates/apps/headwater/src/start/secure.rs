@@ -10,8 +10,9 @@ use std::net::ToSocketAddrs as _;
 use std::path::{Path, PathBuf};
 
 use headwater_base::config::jaas;
-use headwater_base::config::node::NodeConfig;
+use headwater_base::config::node::{NodeConfig, SaslMechanism};
 use headwater_base::properties;
+use headwater_security::{base64, scram};
 
 use super::authority;
 use super::files::{self, PUBLIC, SECRET};
@@ -26,6 +27,8 @@ use crate::storage;
 pub const CLIENT_FILE: &str = "client.properties";
 pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
 pub const AUTHORITY_FILE: &str = "authority.pem";
+/// What readers of the metrics show.
+pub const METRICS_TOKEN_FILE: &str = "metrics.token";
 /// What only the node reads.
 const AUTHORITY_KEY_FILE: &str = ".headwater_authority.key";
 const NODE_FILE: &str = ".headwater_node.pem";
@@ -87,7 +90,7 @@ impl Secured {
         self.folder.join(CLIENT_FILE)
     }
 
-    /// Has the node's listeners ask for a login over TLS.
+    /// Has the node's listeners ask for a login over TLS, and its metrics for a token. Only the first user needs no ACLs.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
@@ -110,8 +113,16 @@ impl Secured {
             ("ssl.truststore.location", &authority_file),
             ("listener.name.sasl_ssl.plain.sasl.jaas.config", &module),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
+            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("super.users", &format!("User:{USER}")),
+            ("headwater.metrics.token", &self.metrics_token()),
         ];
         texts.extend(entries.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    }
+
+    /// The same on all nodes of a cluster. It travels without encryption, and does not give the password away.
+    fn metrics_token(&self) -> String {
+        base64::encode_url(&scram::salted_password(SaslMechanism::ScramSha256, &self.password, b"metrics", 1))
     }
 
     /// Makes what is not there yet, and the node's certificate.
@@ -127,6 +138,7 @@ impl Secured {
         if !self.folder.join(LIBRDKAFKA_FILE).exists() {
             self.write_librdkafka()?;
         }
+        self.put(METRICS_TOKEN_FILE, SECRET, &config.metrics_token().unwrap_or_default())?;
         let key = fs::read_to_string(&key_file).map_err(|error| Failure::about(key_file.display(), error))?;
         let node = authority::new_node(&key, &names(config))?;
         self.put(NODE_FILE, SECRET, &format!("{}{}", node.key, node.certificate))

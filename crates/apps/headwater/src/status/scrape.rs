@@ -5,6 +5,7 @@ use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
 use std::time::Duration;
 
+use crate::credentials;
 use crate::failure::Failure;
 
 /// The most that is read: a node with a million partitions has less.
@@ -86,8 +87,11 @@ pub fn read(address: &str, path: &str, timeout: Duration) -> Result<String, Fail
              (its log line `Kafka Server started` tells), or ask in Kafka's protocol with --bootstrap-server HOST:PORT."
         ))
     })?;
+    let token = credentials::metrics_token(address);
+    let authorization = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
     // HTTP/1.0, so that the text comes in one piece up to the end of the connection.
-    let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n\r\n");
+    let request =
+        format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n{authorization}\r\n");
     stream.write_all(request.as_bytes()).map_err(no_answer)?;
     let mut answer = Vec::new();
     stream.take(MAX_BYTES).read_to_end(&mut answer).map_err(no_answer)?;
@@ -96,6 +100,11 @@ pub fn read(address: &str, path: &str, timeout: Duration) -> Result<String, Fail
         .split_once("\r\n\r\n")
         .ok_or_else(|| Failure(format!("{address} gives no metrics: it does not speak HTTP")))?;
     let status = head.lines().next().unwrap_or_default();
+    if status.contains(" 401 ") {
+        return Err(Failure(format!(
+            "{address} wants its headwater.metrics.token: set HEADWATER_METRICS_TOKEN to it"
+        )));
+    }
     if !status.contains(" 200 ") {
         let what = if status.contains(" 503 ") { body.trim() } else { status };
         return Err(Failure(format!("{address} gives no metrics: {what}")));
