@@ -142,7 +142,8 @@ fn connection(address: &str, corpus: &Corpus, round: &mut u64) -> Result<u64, St
     }
 }
 
-fn is_gone(error: &io::Error) -> bool {
+/// Whether the broker has hung up.
+pub fn is_gone(error: &io::Error) -> bool {
     matches!(
         error.kind(),
         io::ErrorKind::BrokenPipe | io::ErrorKind::ConnectionReset | io::ErrorKind::NotConnected

@@ -121,7 +121,8 @@ impl Corpus {
     }
 }
 
-fn framed(body: &[u8]) -> Vec<u8> {
+/// Bytes behind their length.
+pub fn framed(body: &[u8]) -> Vec<u8> {
     let mut frame = (body.len() as u32).to_be_bytes().to_vec();
     frame.extend_from_slice(body);
     frame
@@ -213,7 +214,7 @@ fn requests() -> Result<BTreeMap<i16, Message>, String> {
 }
 
 /// Creates a topic of one partition, if it is not there.
-pub fn create_topic(stream: &mut TcpStream, name: &str) -> Result<(), String> {
+pub fn create_topic(stream: &mut impl wire::Socket, name: &str) -> Result<(), String> {
     let topic = CreatableTopic {
         name: name.to_owned(),
         num_partitions: 1,

@@ -86,8 +86,7 @@ pub struct Healthy {
 }
 
 impl Healthy {
-    pub fn start(address: &str) -> Result<Healthy, String> {
-        let mut stream = wire::connect(address)?;
+    pub fn start(mut stream: impl wire::Socket) -> Result<Healthy, String> {
         corpus::create_topic(&mut stream, "healthy")?;
         let (seen, stopping) = (Arc::new(Mutex::new(Seen::default())), Arc::new(AtomicBool::new(false)));
         let (into, until) = (Arc::clone(&seen), Arc::clone(&stopping));
@@ -136,7 +135,7 @@ impl Healthy {
 }
 
 /// Writes one record at acks=all and reads it back; `produced` is when the first was done.
-fn round(stream: &mut std::net::TcpStream, number: i64, produced: &mut Instant) -> Result<(), String> {
+fn round(stream: &mut impl wire::Socket, number: i64, produced: &mut Instant) -> Result<(), String> {
     let value = format!("round {number}");
     let mut builder = BatchBuilder::new(BatchOptions::default());
     // Now, or retention takes it away between the two.

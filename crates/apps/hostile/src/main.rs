@@ -8,6 +8,9 @@
 //! come requests that are good, and as large as they may be. A probe appends and syncs in DIR, on the broker's disk: what the
 //! disk keeps that waiting beside the frames, it may keep the client waiting too. Ends with `N passed, N failed`.
 //!
+//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]` the frames go to two listeners that ask for a
+//! login, from clients that have none: see [`strangers`].
+//!
 //! What it does not know: how the broker works. It measures from outside: answers, times, resident memory.
 
 #![allow(clippy::print_stdout)] // the output is the product
@@ -29,6 +32,7 @@ mod notation;
 #[allow(dead_code)]
 #[path = "../../../types/protocol/tests/it/random.rs"]
 mod random;
+mod strangers;
 mod wire;
 
 use std::path::PathBuf;
@@ -61,10 +65,13 @@ struct Options {
     longest_ms: u64,
     grown_mib: u64,
     seed: u64,
+    secured: strangers::Secured,
 }
 
 fn main() {
-    let outcome = Options::parse().and_then(|options| run(&options));
+    let outcome = Options::parse().and_then(|options| {
+        if options.secured.tls.is_empty() { run(&options) } else { strangers::run(&options) }
+    });
     match outcome {
         Ok(failed) => std::process::exit(i32::from(failed > 0)),
         Err(why) => {
@@ -88,22 +95,24 @@ impl Options {
             longest_ms,
             grown_mib: 64,
             seed: 1,
+            secured: strangers::Secured::default(),
         };
         while let Some(name) = words.next() {
-            let word = words.next();
-            if name == "--disk" {
-                options.disk = word.ok_or("--disk needs a folder")?.into();
-                continue;
-            }
-            let value = word.and_then(|value| value.parse::<u64>().ok());
-            let value = value.ok_or_else(|| format!("{name} needs a number"))?;
+            let word = words.next().ok_or_else(|| format!("{name} needs a value"))?;
+            let number = word.parse::<u64>().map_err(|_| format!("{name} needs a number"));
             match name.as_str() {
-                "--pid" => options.pid = u32::try_from(value).map_err(|_| "no such process")?,
-                "--frames" => options.frames = value,
-                "--p99-ms" => options.p99_ms = value,
-                "--longest-ms" => options.longest_ms = value,
-                "--grown-mib" => options.grown_mib = value,
-                "--seed" => options.seed = value,
+                "--disk" => options.disk = word.into(),
+                "--pid" => options.pid = u32::try_from(number?).map_err(|_| "no such process")?,
+                "--frames" => options.frames = number?,
+                "--p99-ms" => options.p99_ms = number?,
+                "--longest-ms" => options.longest_ms = number?,
+                "--grown-mib" => options.grown_mib = number?,
+                "--seed" => options.seed = number?,
+                "--sasl" => options.secured.sasl = word,
+                "--tls" => options.secured.tls = word,
+                "--authority" => options.secured.authority = word.into(),
+                "--crowd" => options.secured.crowd = number?,
+                "--linger-s" => options.secured.linger_s = number?,
                 other => return Err(format!("unknown option {other}")),
             }
         }
@@ -116,7 +125,7 @@ fn run(options: &Options) -> Result<u64, String> {
     let mut report = Report::default();
     let corpus = Arc::new(Corpus::of(&options.address)?);
     println!("  {} APIs, {} versions", corpus.apis(), corpus.versions());
-    let healthy = Healthy::start(&options.address)?;
+    let healthy = Healthy::start(wire::connect(&options.address)?)?;
     std::thread::sleep(QUIET);
     let quiet = healthy.take();
     println!("  alone:  {quiet}");

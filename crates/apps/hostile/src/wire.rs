@@ -12,6 +12,11 @@ use headwater_protocol::{ApiKey, Message, Reader, Writer};
 /// Nothing that a test waits for takes longer.
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
+/// A connection, encrypted or not.
+pub trait Socket: Read + Write + Send + 'static {}
+
+impl<S: Read + Write + Send + 'static> Socket for S {}
+
 /// Connects; tried again for a while, because the system's ports come back only after a moment.
 pub fn connect(address: &str) -> Result<TcpStream, String> {
     let mut tries = 0;
@@ -43,7 +48,7 @@ pub fn frame(key: ApiKey, version: i16, correlation_id: i32, body: &impl Message
 }
 
 /// The next frame; `None` at the end of the stream.
-pub fn receive(stream: &mut TcpStream) -> io::Result<Option<Vec<u8>>> {
+pub fn receive(stream: &mut impl Socket) -> io::Result<Option<Vec<u8>>> {
     let mut length = [0; 4];
     if let Err(error) = stream.read_exact(&mut length) {
         return match error.kind() {
@@ -66,7 +71,7 @@ pub fn receive(stream: &mut TcpStream) -> io::Result<Option<Vec<u8>>> {
 
 /// Asks and waits for the answer.
 pub fn call<M: Message>(
-    stream: &mut TcpStream,
+    stream: &mut impl Socket,
     key: ApiKey,
     version: i16,
     body: &impl Message,
@@ -79,7 +84,7 @@ pub fn call<M: Message>(
 
 /// Asks and waits for the answer, which stays as it is.
 pub fn call_raw(
-    stream: &mut TcpStream,
+    stream: &mut impl Socket,
     key: ApiKey,
     version: i16,
     body: &impl Message,
@@ -90,7 +95,7 @@ pub fn call_raw(
 }
 
 /// What the broker serves.
-pub fn api_versions(stream: &mut TcpStream) -> Result<ApiVersionsResponse, String> {
+pub fn api_versions(stream: &mut impl Socket) -> Result<ApiVersionsResponse, String> {
     let request = ApiVersionsRequest {
         client_software_name: "hostile".to_owned(),
         client_software_version: "1".to_owned(),

@@ -1,0 +1,87 @@
+//! Clients that never log in, at a listener with SASL and at one with SASL over TLS. None of them is served, each costs little and
+//! not for long, and a healthy client logs in and works beside them.
+
+mod frames;
+mod half_open;
+mod ports;
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use crate::corpus::Corpus;
+use crate::healthy::Healthy;
+use crate::{ATTACKERS, Options, QUIET, Report, judge_healthy, resident_kib};
+use half_open::{Crowd, KINDS};
+use ports::Ports;
+
+/// What the command line says.
+#[derive(Default)]
+pub struct Secured {
+    /// The listener with SASL_PLAINTEXT.
+    pub sasl: String,
+    /// The one with SASL_SSL.
+    pub tls: String,
+    /// Who vouches for it.
+    pub authority: PathBuf,
+    /// How many half-open connections there are.
+    pub crowd: u64,
+    /// Within how many seconds the broker must have closed them; with 0 that is not waited for.
+    pub linger_s: u64,
+}
+
+/// What was found, as lines; the number of failures.
+pub fn run(options: &Options) -> Result<u64, String> {
+    let mut report = Report::default();
+    let (corpus, ports) = (Corpus::of(&options.address)?, Ports::new(&options.secured)?);
+    let healthy = Healthy::start(ports.logged_in()?)?;
+    report.result("who logs in is seen to be served", frames::is_served_with_password(&ports)?);
+    std::thread::sleep(QUIET);
+    let quiet = healthy.take();
+
+    let (mut crowd, count) = (Crowd::default(), options.secured.crowd.div_ceil(KINDS.len() as u64).max(1));
+    for kind in KINDS {
+        let before = resident_kib(options.pid)?;
+        crowd.add(&ports, kind, count)?;
+        // Those before this one have been accepted.
+        ports.logged_in()?;
+        let each = resident_kib(options.pid)?.saturating_sub(before) / count;
+        let name = format!("{count} that {} cost {each} KiB each, at most {}", kind.name, kind.most_kib);
+        report.result(&name, each <= kind.most_kib);
+    }
+    let (gathered, open) = (Instant::now(), crowd.trickle());
+    report.result(&format!("{open} connections are half open"), open == count * KINDS.len() as u64);
+
+    let before = resident_kib(options.pid)?;
+    let (served, logins) = std::thread::scope(|scope| {
+        let (ports, corpus, each) = (&ports, &corpus, options.frames.div_ceil(ATTACKERS as u64));
+        let firsts = (0..ATTACKERS as u64).map(|thread| (options.seed << 40) + (thread << 32));
+        let threads: Vec<_> = firsts
+            .map(|first| scope.spawn(move || frames::send(ports, corpus, first..first + each)))
+            .collect();
+        let (end, mut logins) = (gathered + Duration::from_secs(options.secured.linger_s), 0);
+        while (crowd.trickle() > 0 && Instant::now() < end) || threads.iter().any(|it| !it.is_finished()) {
+            ports.logged_in()?;
+            logins += 1;
+            std::thread::sleep(Duration::from_millis(500));
+        }
+        let served = threads.into_iter().map(|it| it.join().map_err(|_| "a stranger panicked".to_owned())?);
+        served.sum::<Result<u64, String>>().map(|served| (served, logins))
+    })?;
+    report.result(
+        &format!("of {} connections with bad frames {served} were served", options.frames),
+        served == 0,
+    );
+    report.result(&format!("{logins} new clients logged in meanwhile"), logins > 0);
+    if options.secured.linger_s > 0 {
+        let (left, seconds) = (crowd.trickle(), gathered.elapsed().as_secs());
+        report.result(&format!("{left} are half open after {seconds} s"), left == 0);
+    }
+    let grown = resident_kib(options.pid)?.saturating_sub(before) / 1024;
+    report.result(&format!("resident memory grew by {grown} MiB"), grown <= options.grown_mib);
+    let beside = healthy.take();
+    println!("  alone:  {quiet}\n  beside: {beside}");
+    judge_healthy(options, &mut report, &quiet, &beside);
+    healthy.finish()?;
+    println!("{} passed, {} failed", report.passed, report.failed);
+    Ok(report.failed)
+}
