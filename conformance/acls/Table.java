@@ -25,6 +25,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.CreateDelegationTokenOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -50,6 +51,7 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
@@ -62,6 +64,7 @@ public class Table {
         .enable(JsonReadFeature.ALLOW_UNQUOTED_FIELD_NAMES).enable(JsonReadFeature.ALLOW_SINGLE_QUOTES).build();
     static final Map<String, Uuid> TOPICS = new TreeMap<>();
     static Admin admin;
+    static byte[] hmac;
 
     /** A connection on which a user has logged in. */
     static final class Connection implements AutoCloseable {
@@ -150,6 +153,7 @@ public class Table {
 
     static Object scalar(Class<?> type, JsonNode value) {
         if (type == String.class) return value.asText();
+        if (type == byte[].class) return hmac;
         if (type == boolean.class) return value.asBoolean();
         if (type == byte.class || type == Byte.class) return (byte) value.asInt();
         if (type == short.class || type == Short.class) return (short) value.asInt();
@@ -159,7 +163,7 @@ public class Table {
         return MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(System.currentTimeMillis(), null, value.asText().getBytes(StandardCharsets.UTF_8)));
     }
 
-    static final List<String> NAMES = List.of("name", "topic", "topicName", "groupId", "key", "transactionalId", "resourceName", "user", "producerId");
+    static final List<String> NAMES = List.of("name", "topic", "topicName", "groupId", "key", "transactionalId", "resourceName", "user", "principalName", "producerId");
 
     /** What an answer says about rights: names, errors, and the operations that it allows. Lists are in order, what says nothing is left out. */
     static String said(JsonNode answer) {
@@ -232,6 +236,10 @@ public class Table {
             }
             users.put("random-" + seed, acls);
         }
+        for (AclOperation operation : List.of(AclOperation.CREATE_TOKENS, AclOperation.DESCRIBE_TOKENS, AclOperation.DESCRIBE, AclOperation.ALL)) {
+            users.put("USER:" + operation, List.of(acl(ResourceType.USER, "User:owner", PatternType.PREFIXED, operation, AclPermissionType.ALLOW)));
+            users.put("TOKEN:" + operation, List.of(acl(ResourceType.DELEGATION_TOKEN, "*", PatternType.LITERAL, operation, AclPermissionType.ALLOW)));
+        }
         return users;
     }
 
@@ -246,7 +254,10 @@ public class Table {
         login.put("sasl.mechanism", "PLAIN");
         login.put("sasl.jaas.config", "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"admin-secret\";");
         admin = Admin.create(login);
+        hmac = admin.createDelegationToken(new CreateDelegationTokenOptions().owner(new KafkaPrincipal("User", "owner"))).delegationToken().get().hmac();
         admin.createTopics(List.of("orders", "secret", "removed").stream().map(name -> new NewTopic(name, 1, (short) 1)).toList()).all().get();
+        // The controller answers before the broker knows.
+        while (admin.listTopics().names().get().size() < 3) Thread.sleep(50);
         admin.describeTopics(List.of("orders", "secret")).allTopicNames().get().forEach((name, it) -> TOPICS.put(name, it.topicId()));
         for (String group : List.of("readers", "payers"))
             admin.alterConsumerGroupOffsets(group, Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(1), new TopicPartition("secret", 0), new OffsetAndMetadata(1))).all().get();
@@ -266,6 +277,7 @@ public class Table {
                 all.add(new AclBinding(acl.pattern(), new AccessControlEntry(principal, "*", acl.entry().operation(), acl.entry().permissionType())));
         }
         admin.createAcls(all).all().get();
+        while (admin.describeAcls(all.get(all.size() - 1).toFilter()).values().get().isEmpty()) Thread.sleep(50);
     }
 
     public static void main(String[] arguments) throws Exception {
