@@ -76,6 +76,22 @@ const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "strangers",
+        what: "clients that never log in, at listeners with SASL and TLS, until the node has closed them all",
+        build: RELEASE,
+        parts: Parts::Counted {
+            total: 200_000,
+            count: 20_000,
+            run: "conformance/hostile/strangers $count 6000 70 $((from + 1))",
+        },
+    },
+    Area {
+        name: "security",
+        what: "tokens, every client with every credential, secured directories and clusters; ours and the reference",
+        build: RELEASE,
+        parts: Parts::Named { names: &["headwater", "apache"], run: "conformance/security/run $part" },
+    },
+    Area {
         name: "soak",
         what: "the native client over kills and stops, two minutes a part",
         build: RELEASE,

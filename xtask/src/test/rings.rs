@@ -236,6 +236,13 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     Ring { name: "logins", budget_s: 90, again: true, run: "conformance/logins/run headwater", ..RING },
+    Ring {
+        name: "security",
+        budget_s: 90,
+        again: true,
+        run: "conformance/security/run headwater bearer delegation",
+        ..RING
+    },
     Ring { name: "acls", budget_s: 90, again: true, run: "conformance/acls/run headwater", ..RING },
     // The pages' commands as they stand, in a home and a network of their own.
     Ring { name: "docs", run: "conformance/docs/run", ..RING },
