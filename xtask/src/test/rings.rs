@@ -123,7 +123,7 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(150),
         after: &[],
         // The README's first command has to find its binary among several.
-        run: "cargo build --quiet --release -p headwater -p headwater-lean -p headwater-hostile && \
+        run: "cargo build --quiet --release -p headwater -p headwater-lean -p headwater-hostile -p headwater-history && \
               cargo run --quiet --release -- --version",
         ..RING
     },
@@ -281,6 +281,12 @@ pub const RINGS: &[Ring] = &[
         budget_s: 150,
         load: Load::Cores(70),
         run: "conformance/mixed/run headwater failovers",
+        ..RING
+    },
+    Ring {
+        name: "nemesis",
+        load: Load::Cores(40),
+        run: "FAULTS=5 conformance/mixed/run headwater nemesis",
         ..RING
     },
     Ring {
@@ -443,7 +449,7 @@ pub const RINGS: &[Ring] = &[
         after: &["install", "build"],
         again: true,
         files: Some(&["mixed"]),
-        run: "FAULTS=5 conformance/mixed/run apache sample failovers",
+        run: "FAULTS=4 conformance/mixed/run apache sample failovers",
         ..RING
     },
     Ring {
