@@ -31,7 +31,7 @@ def choose(what, path):
     tests = read_list(path)[0].items()
     if what == "pattern":
         return "|".join(sorted({re.split(r"[./]", test)[1] for test, section in tests if section == "passes"}))
-    return ",".join(sorted({test[:4] for test, section in tests if section.startswith("waits") and section != "waits for security"}))
+    return ",".join(sorted({test[:4] for test, section in tests if section.startswith("waits")}))
 
 
 def main():
