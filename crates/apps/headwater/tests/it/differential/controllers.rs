@@ -46,6 +46,7 @@ pub fn chapter(target: &mut Target) {
     partitions(target);
     features(target);
     of_nodes(target);
+    super::voters::ask_all(target, described.topics[0].partitions[0].leader_epoch);
     not_served(target);
     target.redirect(broker);
 }
@@ -158,7 +159,6 @@ fn features(target: &mut Target) {
     }
 }
 
-/// What brokers do ends the connection here.
 /// What nodes of the cluster ask, from one that nobody knows.
 fn of_nodes(target: &mut Target) {
     const STRANGER: i32 = 7;
@@ -219,6 +219,7 @@ fn of_nodes(target: &mut Target) {
     );
 }
 
+/// What brokers do ends the connection here.
 fn not_served(target: &mut Target) {
     target.ask_raw("Metadata", ApiKey::Metadata, 12, &body(&MetadataRequest::default(), 12));
     target.ask_raw("Produce", ApiKey::Produce, 9, &body(&ProduceRequest::default(), 9));

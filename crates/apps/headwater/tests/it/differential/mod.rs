@@ -35,6 +35,7 @@ mod reference_node;
 mod sessions;
 mod state;
 mod target;
+mod voters;
 mod topics;
 mod transactions;
 mod users;
