@@ -37,6 +37,12 @@ pub struct Roles {
 }
 
 impl Roles {
+    /// Whether the cluster survives that a node loses its disks.
+    #[must_use]
+    pub fn can_replace(&self, id: i32) -> bool {
+        !self.voters.contains(&id) || (self.voters.len() > 2 && !self.static_voters)
+    }
+
     /// The key by which nodes find the quorum, with its value.
     fn quorum(&self) -> (&'static str, String) {
         let listed = |entry: fn(&i32) -> String| self.voters.iter().map(entry).collect::<Vec<_>>().join(",");
@@ -119,7 +125,7 @@ impl Server {
         server
     }
 
-    /// Gives a broker that is off empty disks, freshly formatted. Their directories have ids that no other `number` has.
+    /// Gives a node that is off empty disks, freshly formatted. Their directories have ids that no other `number` has.
     pub fn replace_disks(&self, roles: &Roles, number: u64) {
         for (index, root) in self.roots.iter().enumerate() {
             self.sim.replace_disk(self.node, root);
@@ -258,6 +264,10 @@ fn config(id: i32, roles: &Roles, roots: &[String], overrides: &BTreeMap<String,
         ("listeners", listeners.join(",")),
         ("controller.listener.names", "CONTROLLER".to_owned()),
         roles.quorum(),
+        (
+            "controller.quorum.auto.join.enable",
+            (roles.voters.contains(&id) && roles.can_replace(id)).to_string(),
+        ),
         ("log.dirs", roots.join(",")),
         ("headwater.metrics.listener", "off".to_owned()),
     ]

@@ -1,8 +1,10 @@
 //! What is committed in one log. Whoever first calls a batch committed enters it, and everybody later must agree.
 
 use std::collections::BTreeMap;
+use std::io;
 
-use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_base::{LeaderEpoch, NodeId, Offset, ProducerId};
+use headwater_log::disk::{Disk, MemDisk, read_whole};
 use headwater_records::BatchHeader;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -10,6 +12,7 @@ struct Batch {
     base: Offset,
     end: Offset,
     epoch: LeaderEpoch,
+    producer: ProducerId,
     /// None where compaction may rewrite the batch.
     crc: Option<u32>,
 }
@@ -21,6 +24,12 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
+    /// Who wrote the record at an offset, if that is entered.
+    pub(super) fn producer_at(&self, offset: Offset) -> Option<ProducerId> {
+        let (_, (batch, _)) = self.batches.range(..=offset).next_back()?;
+        (offset < batch.end).then_some(batch.producer)
+    }
+
     /// `node` calls a batch committed. The error says who has called another one so at one of its offsets.
     pub(super) fn enter(
         &mut self,
@@ -32,6 +41,7 @@ impl Ledger {
             base: header.base_offset,
             end: header.next_offset(),
             epoch: header.leader_epoch,
+            producer: header.producer_id,
             crc: (!compacted).then_some(header.crc),
         };
         match self.batches.range(..batch.end).next_back() {
@@ -45,4 +55,12 @@ impl Ledger {
             }
         }
     }
+}
+
+/// The bytes of all segments in a folder.
+pub(super) fn segments(disk: &MemDisk, folder: &str) -> io::Result<Vec<Vec<u8>>> {
+    let files = disk.list(folder)?.into_iter().filter(|file| file.name.ends_with(".log"));
+    files
+        .filter_map(|file| read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).transpose())
+        .collect()
 }

@@ -10,13 +10,14 @@
 //! | file | |
 //! |---|---|
 //! | `plan.rs` | what a seed draws: nodes, roles, configuration, kinds of faults, clients |
-//! | `nemesis.rs` | the faults, and their ends |
+//! | `fault.rs`, `nemesis.rs` | the faults, and their ends |
 //! | `clients.rs` | starts the workloads, and keeps their routes up to date |
 //! | `ledger.rs` | what anybody has called committed |
 //! | `replicas.rs`, `quorum.rs` | the invariants of partitions, and of the metadata log |
 //! | `whole.rs` | what a cluster comes to when it is left alone |
 
 mod clients;
+mod fault;
 mod ledger;
 mod nemesis;
 mod plan;
@@ -36,7 +37,7 @@ use crate::story;
 use clients::Clients;
 use world::World;
 
-pub use nemesis::Fault;
+pub use fault::Fault;
 pub use plan::Plan;
 
 /// Time for clients to make their topics before the first fault, and to work after the last.

@@ -1,10 +1,11 @@
-//! What goes wrong in a cluster, and how it is mended.
+//! Brings faults about, and mends them.
 
 use std::time::Duration;
 
 use headwater_log::disk::FaultKind;
 use headwater_runtime::sim::Node;
 
+use super::fault::Fault;
 use super::world::World;
 use crate::faults::disk_error;
 use crate::invariants::Violation;
@@ -13,70 +14,10 @@ use crate::server::{Phase, Server};
 /// A fault lasts up to one of these times: too short to be noticed, about a timeout, or several.
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
 
+/// Time in which a voter with a new disk has to join; afterwards another may fail.
+const REJOIN: Duration = Duration::from_secs(4);
 /// The segments of one partition.
 const LIED_ABOUT: &str = "steady0-0/0";
-
-/// A kind of fault. It falls on one node, unless it says otherwise.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fault {
-    /// The process is killed.
-    Kill,
-    /// It is told to stop.
-    Stop,
-    /// It stands still, and goes on later.
-    Freeze,
-    /// The power goes.
-    PowerLoss,
-    /// The power of all nodes goes.
-    Blackout,
-    /// It reaches no other node, but its clients.
-    Isolation,
-    /// Some directions of its links carry nothing, also of that to the clients.
-    OneWayCuts,
-    /// Its connections break.
-    Resets,
-    /// Its disks take up to two seconds.
-    SlowDisk,
-    /// Writes or syncs of a disk fail until the node is restarted.
-    DiskErrors,
-    /// Its wall clock jumps by up to half an hour.
-    ClockJump,
-    /// In a cluster that is whole the power of one node goes. Memory mode has to bear that.
-    LonePowerLoss,
-    /// The same after its disks have lied for a while about the syncs of one log's end.
-    LyingDisk,
-    /// The same, and a node that does not vote comes back with empty disks.
-    LostDisk,
-}
-
-impl Fault {
-    pub(super) const ALL: [Self; 14] = [
-        Self::Kill,
-        Self::Stop,
-        Self::Freeze,
-        Self::PowerLoss,
-        Self::Blackout,
-        Self::Isolation,
-        Self::OneWayCuts,
-        Self::Resets,
-        Self::SlowDisk,
-        Self::DiskErrors,
-        Self::ClockJump,
-        Self::LonePowerLoss,
-        Self::LyingDisk,
-        Self::LostDisk,
-    ];
-
-    /// Whether the last replica in sync may lose what it has not synced.
-    pub(super) fn loses_memory(self) -> bool {
-        matches!(self, Self::PowerLoss | Self::Blackout | Self::DiskErrors)
-    }
-
-    /// Whether only the other replicas can make up for it.
-    fn comes_alone(self) -> bool {
-        matches!(self, Self::LonePowerLoss | Self::LyingDisk | Self::LostDisk)
-    }
-}
 
 /// A fault that lasts.
 pub(super) struct Outage {
@@ -130,8 +71,13 @@ async fn alone(world: &mut World, outage: Outage, lasts: Duration) -> Result<(),
     let outage = outage.begin(world);
     disks.iter().for_each(|disk| disk.honor_syncs());
     world.pass(lasts).await?;
+    let rejoins = outage.fault == Fault::LostDisk && world.plan.roles.voters.contains(&outage.server.id().0);
     outage.mend(world);
-    world.become_whole().await
+    world.become_whole().await?;
+    if rejoins {
+        world.pass(REJOIN).await?;
+    }
+    Ok(())
 }
 
 /// Takes a node out that the others can do without, if there is one.
@@ -156,7 +102,7 @@ impl Outage {
             Fault::Stop if server.phase() == Phase::Serving => server.stop(),
             Fault::Stop => server.kill(),
             Fault::Freeze => sim.set_frozen(node, true),
-            Fault::LostDisk if !world.plan.roles.voters.contains(&server.id().0) => {
+            Fault::LostDisk if world.plan.roles.can_replace(server.id().0) => {
                 server.power_loss();
                 server.replace_disks(&world.plan.roles, counts.faults);
             }

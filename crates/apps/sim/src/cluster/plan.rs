@@ -7,7 +7,7 @@ use headwater_controller::features;
 use headwater_runtime::Random;
 use headwater_runtime::sim::SimConfig;
 
-use super::nemesis::Fault;
+use super::fault::Fault;
 use crate::faults::{self, Swarm};
 use crate::server::{Roles, Shape};
 use crate::workload::topics::NewTopic;

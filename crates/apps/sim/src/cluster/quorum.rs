@@ -8,17 +8,15 @@
 //! | `one_controller_an_epoch` | all nodes that know the leader of an epoch know the same |
 
 use std::collections::BTreeMap;
-use std::io;
 use std::sync::{Arc, Weak};
 
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_broker::broker::Broker;
-use headwater_log::disk::{Disk, MemDisk, read_whole};
 use headwater_metadata::Image;
 use headwater_raft::METADATA_DIR;
 use headwater_records::batches;
 
-use super::ledger::Ledger;
+use super::ledger::{Ledger, segments};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
@@ -58,7 +56,7 @@ impl QuorumWatch {
         }
         require("image_never_goes_back", last > before, || format!("node {node}: from {before} to {last}"))?;
         // A disk that fails shows nothing.
-        for segment in segments(&server.disks()[0]).unwrap_or_default() {
+        for segment in segments(&server.disks()[0], METADATA_DIR).unwrap_or_default() {
             for batch in batches(&segment)
                 .map_while(Result::ok)
                 .filter(|it| it.base_offset > before && it.base_offset <= last)
@@ -73,11 +71,4 @@ impl QuorumWatch {
             format!("node {node} at {last}: {:?}", image.changes_since(first))
         })
     }
-}
-
-fn segments(disk: &MemDisk) -> io::Result<Vec<Vec<u8>>> {
-    let files = disk.list(METADATA_DIR)?.into_iter().filter(|file| file.name.ends_with(".log"));
-    files
-        .filter_map(|file| read_whole(disk, &format!("{METADATA_DIR}/{}", file.name), u64::MAX).transpose())
-        .collect()
 }

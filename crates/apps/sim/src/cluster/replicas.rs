@@ -6,17 +6,21 @@
 //! | `one_leader_an_epoch` | no two brokers lead in the same epoch |
 //! | `leader_has_committed` | a leader has all that was committed up to its epoch |
 //! | `in_sync_have_committed` | so has each replica that both its leader and the controller hold for in sync |
+//! | `committed_is_on_disk` | in disk mode each of them would have it after a power loss at this moment; a sample is looked at |
+//! | `producers_match_log` | the batches that a replica remembers of a producer are that producer's |
 //! | `watermark_never_falls` | in the life of a replica its high watermark only rises |
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition};
+use headwater_log::disk::MemDisk;
 use headwater_metadata::Image;
 use headwater_records::batches;
+use headwater_runtime::Random;
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
 
-use super::ledger::Ledger;
+use super::ledger::{Ledger, segments};
 use super::whole::{Replicas, newest_image, replicas};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
@@ -96,7 +100,24 @@ impl Known {
             .compare(node, replica, before.max(standing.log_start_offset), watermark)
             .map_err(|what| Violation { invariant: "committed_stays", what })?;
         self.compared.insert(node, (same, reached.min(watermark)));
+        if reached > before {
+            self.compare_producers(replica, watermark)?;
+        }
         Ok(())
+    }
+
+    fn compare_producers(&self, replica: &Partition, watermark: Offset) -> Result<(), Violation> {
+        let wrong = replica.with_producers(|producers| {
+            let mut remembered = producers
+                .iter()
+                .flat_map(|(id, entry)| entry.batches().iter().map(move |batch| (id, batch.last_offset)));
+            remembered.find(|(id, offset)| {
+                *offset < watermark && self.ledger.producer_at(*offset).is_some_and(|known| known != *id)
+            })
+        });
+        require("producers_match_log", !matches!(wrong, Ok(Some(_))), || {
+            format!("{wrong:?} is another producer's")
+        })
     }
 
     /// Holds a range of a replica against the ledger; gives how far it could be read.
@@ -144,19 +165,59 @@ fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(), Violation> {
+/// The replicas that must have what `leader` has committed, each with that offset; none unless it leads in the image's epoch.
+fn holders<'a>(
+    leader: &Partition,
+    replicas: &'a Replicas,
+    image: &Image,
+) -> Vec<(NodeId, &'a Partition, Offset)> {
     let Some(registered) = image.topics.partition(leader.id.topic_id, leader.id.partition) else {
-        return Ok(());
+        return Vec::new();
     };
-    let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Ok(()) };
-    let (isr, committed) = (leader.isr(), offsets.high_watermark);
-    for (node, replica) in
-        replicas.iter().filter(|(node, _)| isr.contains(node) && registered.isr.contains(node))
-    {
+    let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Vec::new() };
+    let isr = leader.isr();
+    let in_sync = replicas.iter().filter(|(node, _)| isr.contains(node) && registered.isr.contains(node));
+    in_sync.map(|(node, replica)| (*node, &**replica, offsets.high_watermark)).collect()
+}
+
+fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(), Violation> {
+    holders(leader, replicas, image).into_iter().try_for_each(|(node, replica, committed)| {
         let end = replica.extent().1;
         require("in_sync_have_committed", end >= committed, || {
             format!("{committed} is committed, and node {node} ends at {end}")
-        })?;
+        })
+    })
+}
+
+/// Cuts the power of a copy of one node's disks, and looks there for the last committed batch of each partition.
+pub(super) fn look_at_disks(servers: &[Server], random: &mut Random) -> Result<(), Violation> {
+    let Some(image) = newest_image(servers) else { return Ok(()) };
+    let server = &servers[random.below(servers.len() as u64) as usize];
+    let disks: Vec<MemDisk> = server.disks().iter().map(MemDisk::fork).collect();
+    disks.iter().for_each(|disk| disk.power_loss(random.next_u64()));
+    for replicas in replicas(servers).values() {
+        for (node, replica, committed) in
+            replicas.values().flat_map(|leader| holders(leader, replicas, &image))
+        {
+            let settings = replica.settings();
+            if node != server.id()
+                || !settings.acks_on_disk()
+                || settings.topic.cleanup_compact
+                || replica.extent().0 >= committed
+            {
+                continue;
+            }
+            let name = replica.name.to_string();
+            let mut found = disks.iter().flat_map(|disk| segments(disk, &name).unwrap_or_default());
+            let is_there = found.any(|bytes| {
+                batches(&bytes)
+                    .map_while(Result::ok)
+                    .any(|it| it.next_offset() == committed && it.verify_crc().is_ok())
+            });
+            require("committed_is_on_disk", is_there, || {
+                format!("{name}: {committed} is committed, and node {node} would lose it")
+            })?;
+        }
     }
     Ok(())
 }

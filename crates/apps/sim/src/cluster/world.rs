@@ -9,9 +9,10 @@ use headwater_base::NodeId;
 use headwater_runtime::Random;
 use headwater_runtime::sim::{Node, Sim};
 
+use super::fault::Fault;
 use super::plan::Plan;
 use super::quorum::QuorumWatch;
-use super::replicas::ReplicaWatch;
+use super::replicas::{ReplicaWatch, look_at_disks};
 use super::whole;
 use crate::client::Client;
 use crate::history::History;
@@ -21,6 +22,8 @@ use crate::server::{Phase, Server};
 
 /// Time between two looks at all replicas.
 const LOOK: Duration = Duration::from_millis(20);
+/// One look in so many goes to the disks too.
+const DISKS_ONE_IN: u64 = 12;
 /// Time in which whatever is waited for must happen.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// Clocks run faster or slower by up to so many millionths.
@@ -111,7 +114,11 @@ impl World {
         self.sim.driver().sleep(LOOK).await;
         self.supervise()?;
         self.quorum.look(&self.servers)?;
-        self.replicas.look(&self.servers)
+        self.replicas.look(&self.servers)?;
+        if self.random.chance(DISKS_ONE_IN) && !self.plan.faults.contains(&Fault::LyingDisk) {
+            look_at_disks(&self.servers, &mut self.random)?;
+        }
+        Ok(())
     }
 
     /// Does what a service manager does.

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod clock;
+mod clusters;
 mod cores;
 mod failover_times;
 mod gaps;
@@ -11,6 +12,7 @@ mod named_cases;
 mod native;
 mod native_calls;
 mod planted;
+mod planted_replication;
 mod planted_transactions;
 mod seeds;
 mod sequences;

@@ -1,0 +1,104 @@
+//! Bugs that are planted in the replication of whole nodes. Those in its rules are found by the simulation of `core/replica`.
+
+use headwater_base::PlantedBug;
+use headwater_sim::cluster::{self, Fault, Plan};
+use headwater_sim::seeds::run_caught;
+
+use crate::clusters::only;
+
+/// Any change of the product shifts all schedules, so this is many times what any of the bugs takes.
+const SEARCH: u64 = 300;
+/// A play ends with the first of these that sees replicas disagree about what is committed.
+const REPLICAS: &[&str] =
+    &["committed_stays", "leader_has_committed", "in_sync_have_committed", "watermark_never_falls"];
+/// Replicas agree, and a producer was told something else.
+const TOLD: &[&str] = &["no_acknowledged_record_lost", "acknowledged_where_told"];
+
+/// Plays seeds until one of the invariants fails with the bug, and none without it.
+fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Plan)) {
+    let play = |seed, planted| {
+        run_caught(seed, |seed| {
+            cluster::run_with(seed, |plan| {
+                only(fault, plan);
+                change(plan);
+                plan.ground.planted = planted;
+            })
+        })
+        .violations
+    };
+    let found = (0..SEARCH).find(|seed| {
+        play(*seed, bug).iter().any(|it| invariants.contains(&it.invariant))
+            && play(*seed, PlantedBug::Nothing).is_empty()
+    });
+    println!("{bug:?}: seed {found:?}");
+    assert!(found.is_some(), "{invariants:?} do not find {bug:?} in {SEARCH} seeds");
+}
+
+#[test]
+fn leaders_that_commit_alone() {
+    finds(REPLICAS, PlantedBug::CommitsAlone, Fault::Isolation, |_| {});
+}
+
+#[test]
+fn followers_that_fetch_on_before_the_disk_has_it() {
+    finds(&["committed_is_on_disk"], PlantedBug::FetchesBeforeSync, Fault::SlowDisk, |plan| {
+        plan.ground.slow_job_one_in = 1;
+    });
+}
+
+#[test]
+fn followers_that_do_not_name_their_last_epoch() {
+    finds(REPLICAS, PlantedBug::EpochUnsaid, Fault::Isolation, |_| {});
+}
+
+#[test]
+fn restarts_that_truncate_to_their_high_watermark() {
+    finds(REPLICAS, PlantedBug::TruncatesToWatermark, Fault::Blackout, |plan| {
+        plan.ground.slow_job_one_in = 1;
+    });
+}
+
+#[test]
+fn sequences_that_outlive_a_truncation() {
+    finds(&["producers_match_log"], PlantedBug::ProducersOutliveTruncation, Fault::Isolation, |plan| {
+        plan.reassignments = true;
+    });
+}
+
+#[test]
+fn restarts_that_commit_everything() {
+    finds(REPLICAS, PlantedBug::RestartCommitsAll, Fault::Blackout, |plan| {
+        plan.ground.slow_job_one_in = 1;
+    });
+}
+
+#[test]
+fn elections_that_commit_everything() {
+    finds(REPLICAS, PlantedBug::ElectionCommitsAll, Fault::Isolation, |plan| {
+        plan.reassignments = true;
+    });
+}
+
+#[test]
+fn followers_that_commit_alone() {
+    finds(REPLICAS, PlantedBug::FollowerCommitsAlone, Fault::Isolation, |_| {});
+}
+
+#[test]
+fn deposed_leaders_that_acknowledge() {
+    finds(TOLD, PlantedBug::DeposedAcknowledges, Fault::Isolation, |_| {});
+}
+
+#[test]
+fn reassigned_replicas_that_stay() {
+    finds(&["converges"], PlantedBug::ReassignedStays, Fault::Resets, |plan| {
+        (plan.roles.brokers, plan.reassignments) = (vec![1, 2, 3, 4], true);
+    });
+}
+
+#[test]
+fn flushes_that_count_as_commits() {
+    finds(TOLD, PlantedBug::FlushForCommit, Fault::Isolation, |plan| {
+        plan.topics[0].configs.insert("flush.messages".to_owned(), "1".to_owned());
+    });
+}
