@@ -4,6 +4,10 @@ use headwater_sim::cluster::{self, Fault, Plan};
 use headwater_sim::history::Counts;
 use headwater_sim::seeds::run_many;
 
+use crate::seeds::from_environment;
+
+const USUALLY: u64 = 12;
+
 fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     let sums = run_many(
         1,
@@ -30,6 +34,29 @@ pub fn only(fault: Fault, plan: &mut Plan) {
 }
 
 #[test]
+fn all_invariants_hold_in_clusters() {
+    let seeds = from_environment("HEADWATER_SEEDS").unwrap_or(USUALLY);
+    let counts = hold(seeds, |_| {});
+    let each = [counts.failovers, counts.reassignments, counts.commits, counts.transactions];
+    assert!(each.iter().all(|count| *count >= seeds / 2), "{counts:?}");
+}
+
+#[test]
+fn x1_nodes_are_killed_again_and_again() {
+    hold(1, |plan| only(Fault::Kill, plan));
+}
+
+#[test]
+fn x2_leaders_stand_still_and_go_on() {
+    hold(1, |plan| only(Fault::Freeze, plan));
+}
+
+#[test]
+fn x6_nodes_are_restarted_under_load() {
+    hold(1, |plan| only(Fault::Stop, plan));
+}
+
+#[test]
 fn d2_all_nodes_lose_their_power() {
     hold(1, |plan| only(Fault::Blackout, plan));
 }
@@ -47,4 +74,22 @@ fn n2_links_fail_in_one_direction() {
 #[test]
 fn n6_connections_are_reset() {
     hold(1, |plan| only(Fault::Resets, plan));
+}
+
+#[test]
+fn b2_partitions_are_reassigned_while_brokers_are_killed() {
+    let counts = hold(1, |plan| {
+        only(Fault::Kill, plan);
+        plan.roles.brokers = vec![1, 2, 3, 4];
+        plan.reassignments = true;
+    });
+    assert!(counts.reassignments > 0);
+}
+
+#[test]
+fn voters_and_brokers_come_back_with_empty_disks() {
+    hold(1, |plan| {
+        only(Fault::LostDisk, plan);
+        (plan.roles.voters, plan.roles.static_voters, plan.count) = (vec![1, 2, 3], false, 3);
+    });
 }
