@@ -14,6 +14,7 @@ import joining
 import markers
 import moves
 import nemesis
+import quorums
 import replicas
 from cluster import ARCHIVE, Cluster, archive_classes
 from network import Namespaces
@@ -35,6 +36,8 @@ PARTS: dict[str, tuple[Callable[[Checks, Cluster, str], None], dict[str, Any]]] 
     "nemesis": (nemesis.combined, {"quorum": "dynamic", "network": Namespaces}),
     "markers": (markers.combined, {"quorum": "dynamic", "network": Namespaces}),
     "markers-beside": (markers.beside_apache, {"quorum": "dynamic", "voters": 1, "network": Namespaces}),
+    "one-voter": (quorums.one_of_ours, {"quorum": "static", "options": quorums.CONTROLLERS}),
+    "two-voters": (quorums.two_of_ours, {"quorum": "static", "options": quorums.CONTROLLERS}),
     "exchange": (exchange.exchange, {"quorum": "dynamic", "features": []}),
     "exchange-static": (exchange.exchange, {"quorum": "static", "features": []}),
 }
