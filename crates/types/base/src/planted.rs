@@ -103,10 +103,6 @@ pub enum PlantedBug {
     LaggardsStay,
     /// A replica that starts cuts its log at its own high watermark, as before KIP-101.
     TruncatesToWatermark,
-    /// A leader's log knows of its epoch only with the first record.
-    EpochStartUnnoted,
-    /// A follower keeps an epoch in which it has led without a record.
-    EmptyEpochStays,
     /// A log knows the sequences of batches that were cut off.
     ProducersOutliveTruncation,
     /// A replica that starts takes all of its log for committed.

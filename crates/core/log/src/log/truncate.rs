@@ -39,9 +39,7 @@ impl Log {
         if offset >= self.log_end_offset {
             // Whoever has led here without a record has noted an epoch at the end. The next leader does not know it, and would say for
             // ever that the logs part (`UnifiedLog.truncateTo`).
-            if self.config.planted != PlantedBug::EmptyEpochStays {
-                self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
-            }
+            self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
             return Ok(());
         }
         if self.segments.first().is_none_or(|first| first.base() > offset) {

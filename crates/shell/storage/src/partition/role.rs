@@ -72,9 +72,7 @@ impl Partition {
             }
             Role::Offline { .. } => Wakes::default(),
             _ if leads => {
-                if settings.planted != PlantedBug::EpochStartUnnoted {
-                    state.log.assign_epoch(epoch);
-                }
+                state.log.assign_epoch(epoch);
                 if settings.planted == PlantedBug::ElectionCommitsAll {
                     state.high_watermark = state.log.log_end_offset();
                 }
