@@ -114,7 +114,8 @@ impl Deletion {
             Err(error) => Err(error),
         };
         match waited.and_then(|()| look()) {
-            Ok((low_watermark, _)) => Outcome { low_watermark, error: ErrorCode::None },
+            // A replica that has come to life since has not said where its log begins.
+            Ok((lowest, _)) => Outcome { low_watermark: lowest.max(self.start), error: ErrorCode::None },
             Err(error) => error.into(),
         }
     }
