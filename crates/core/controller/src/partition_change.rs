@@ -190,7 +190,8 @@ impl<'a> PartitionChange<'a> {
         let stays = |replica: &&NodeId| !self.target_removing.contains(replica);
         let isr: Vec<NodeId> = self.target_isr.iter().filter(stays).copied().collect();
         let replicas: Vec<NodeId> = self.target_replicas.iter().filter(stays).copied().collect();
-        let has_all = |wanted: &[NodeId]| wanted.iter().all(|replica| isr.contains(replica));
+        // A later reassignment may take away what an earlier one still adds. Kafka waits for that replica for ever.
+        let has_all = |wanted: &[NodeId]| wanted.iter().filter(stays).all(|replica| isr.contains(replica));
         let emptied = !self.target_removing.is_empty() && (isr.is_empty() || replicas.is_empty());
         let shrinks = self.target_adding.len() < self.target_removing.len();
         if emptied || !has_all(&self.target_adding) || (shrinks && !has_all(&replicas)) {
