@@ -57,7 +57,11 @@ impl ReplicaFetcher {
     /// Fetches until the task is ended.
     pub(super) async fn run(mut self) {
         loop {
-            self.assigned = self.changes.get_and_update();
+            let before = std::mem::replace(&mut self.assigned, self.changes.get_and_update());
+            if self.assigned.adds_to(&before) {
+                // A session tells a high watermark once, and a partition in a new epoch has forgotten or dropped it.
+                self.machine.given_up();
+            }
             self.endpoint.move_to(&self.assigned.leader);
             let epochs = self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
             self.machine.assign(&epochs);
