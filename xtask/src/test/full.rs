@@ -139,6 +139,8 @@ const AREAS: &[Area] = &[
                 "moves",
                 "markers",
                 "markers-beside",
+                "one-voter",
+                "two-voters",
                 "exchange",
                 "exchange-static",
             ],

@@ -35,10 +35,10 @@ mod reference_node;
 mod sessions;
 mod state;
 mod target;
-mod voters;
 mod topics;
 mod transactions;
 mod users;
+mod voters;
 
 use std::collections::BTreeSet;
 use std::time::Instant;

@@ -13,7 +13,8 @@ use super::target::{Target, body};
 const STRANGER: i32 = 7;
 
 fn ask<R: Request>(target: &mut Target, name: &str, request: &R) {
-    target.ask_each(&format!("{:?} {name}", R::API), R::API, versions::<R>(), |version| body(request, version));
+    target
+        .ask_each(&format!("{:?} {name}", R::API), R::API, versions::<R>(), |version| body(request, version));
 }
 
 /// On a controller's listener. `epoch` is the leader's.
@@ -28,11 +29,23 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
         let cluster = || cluster.map(str::to_owned);
         let partitions = vec![begin::PartitionData { leader_id, leader_epoch, ..Default::default() }];
         let topics = vec![begin::TopicData { topic_name: topic.to_owned(), partitions }];
-        ask(target, name, &begin::BeginQuorumEpochRequest { cluster_id: cluster(), topics, ..Default::default() });
+        ask(
+            target,
+            name,
+            &begin::BeginQuorumEpochRequest { cluster_id: cluster(), topics, ..Default::default() },
+        );
         let partitions = vec![end::PartitionData { leader_id, leader_epoch, ..Default::default() }];
         let topics = vec![end::TopicData { topic_name: topic.to_owned(), partitions }];
-        ask(target, name, &end::EndQuorumEpochRequest { cluster_id: cluster(), topics, ..Default::default() });
-        ask(target, name, &vote::VoteRequest { cluster_id: cluster(), ..vote_request(topic, leader_id, leader_epoch) });
+        ask(
+            target,
+            name,
+            &end::EndQuorumEpochRequest { cluster_id: cluster(), topics, ..Default::default() },
+        );
+        ask(
+            target,
+            name,
+            &vote::VoteRequest { cluster_id: cluster(), ..vote_request(topic, leader_id, leader_epoch) },
+        );
         let update = update::UpdateRaftVoterRequest {
             cluster_id: cluster(),
             current_leader_epoch: leader_epoch,
@@ -46,11 +59,22 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
     ask(target, "of a rival", &rival);
     ask(target, "for another voter", &vote::VoteRequest { voter_id: 8, ..rival });
     let (cluster_id, voter_id) = (None, STRANGER);
-    ask(target, "without directory", &add::AddRaftVoterRequest { cluster_id: None, voter_id, ..Default::default() });
-    ask(target, "without directory", &remove::RemoveRaftVoterRequest { cluster_id, voter_id, ..Default::default() });
+    ask(
+        target,
+        "without directory",
+        &add::AddRaftVoterRequest { cluster_id: None, voter_id, ..Default::default() },
+    );
+    ask(
+        target,
+        "without directory",
+        &remove::RemoveRaftVoterRequest { cluster_id, voter_id, ..Default::default() },
+    );
 }
 
 fn vote_request(topic: &str, replica_id: i32, replica_epoch: i32) -> vote::VoteRequest {
     let partitions = vec![vote::PartitionData { replica_id, replica_epoch, ..Default::default() }];
-    vote::VoteRequest { topics: vec![vote::TopicData { topic_name: topic.to_owned(), partitions }], ..Default::default() }
+    vote::VoteRequest {
+        topics: vec![vote::TopicData { topic_name: topic.to_owned(), partitions }],
+        ..Default::default()
+    }
 }
