@@ -23,7 +23,7 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
         ("of another cluster", Some("another"), METADATA_TOPIC, STRANGER, epoch),
         ("of another topic", None, "plain", STRANGER, epoch),
         ("of nobody", None, METADATA_TOPIC, -1, epoch),
-        ("of an old epoch", None, METADATA_TOPIC, STRANGER, epoch - 1),
+        ("of an old epoch", None, METADATA_TOPIC, STRANGER, 0),
     ];
     for (name, cluster, topic, leader_id, leader_epoch) in cases {
         let cluster = || cluster.map(str::to_owned);
