@@ -208,7 +208,11 @@ impl ReplicaFetcher {
                 };
                 Change::Append { from: position.offset, records, leader }
             }
-            Step::Truncate(diverging) => Change::Truncate(diverging),
+            Step::Truncate(diverging) => {
+                // The high watermark of this answer says nothing of this log, and only a new session tells it again.
+                self.machine.given_up();
+                Change::Truncate(diverging)
+            }
             Step::FindOffsets => match self.reset(&partition, position).await {
                 Ok(reset) => Change::Reset(reset),
                 Err(why) => {
