@@ -116,7 +116,10 @@ impl Known {
             })
         });
         require("producers_match_log", !matches!(wrong, Ok(Some(_))), || {
-            format!("{wrong:?} is another producer's")
+            let (start, end) = replica.extent();
+            format!(
+                "{wrong:?} is another producer's; the log has {start}..{end}, committed up to {watermark}"
+            )
         })
     }
 

@@ -76,6 +76,10 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
         // Retention goes on between the two, and each replica has its own.
         let moves_on =
             history.retention(*place) != Retention::All && (after.start > before.start || history.replicated);
+        // A deletion that was never acknowledged may have reached one replica and not another.
+        let is_in_doubt = |start| (partition.deletions.told..=partition.deletions.asked).contains(&start);
+        let moves_on =
+            moves_on || history.replicated && is_in_doubt(before.start) && is_in_doubt(after.start);
         let contents = |records: &[Seen]| -> Vec<(i64, u32)> {
             let left = records.iter().filter(|seen| seen.offset >= after.start.max(before.start));
             left.map(|seen| (seen.offset, seen.checksum)).collect()
