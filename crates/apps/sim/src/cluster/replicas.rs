@@ -107,16 +107,18 @@ impl Known {
     }
 
     fn compare_producers(&self, replica: &Partition, watermark: Offset) -> Result<(), Violation> {
+        // A leader cannot see that logs part among records that it has deleted, so a follower may remember a batch from there.
+        let (start, end) = replica.extent();
         let wrong = replica.with_producers(|producers| {
             let mut remembered = producers
                 .iter()
                 .flat_map(|(id, entry)| entry.batches().iter().map(move |batch| (id, batch.last_offset)));
             remembered.find(|(id, offset)| {
-                *offset < watermark && self.ledger.producer_at(*offset).is_some_and(|known| known != *id)
+                (start..watermark).contains(offset)
+                    && self.ledger.producer_at(*offset).is_some_and(|known| known != *id)
             })
         });
         require("producers_match_log", !matches!(wrong, Ok(Some(_))), || {
-            let (start, end) = replica.extent();
             format!(
                 "{wrong:?} is another producer's; the log has {start}..{end}, committed up to {watermark}"
             )
