@@ -35,6 +35,7 @@ mod reference_node;
 mod sessions;
 mod state;
 mod target;
+mod tokens;
 mod topics;
 mod transactions;
 mod users;
@@ -74,6 +75,7 @@ const CORPUS: &[(&str, Chapter)] = &[
     ("consumer groups", consumer_groups::chapter),
     ("transactions", transactions::chapter),
     ("users", users::chapter),
+    ("tokens", tokens::chapter),
     ("acls", acls::chapter),
     ("quotas", quotas::chapter),
 ];
