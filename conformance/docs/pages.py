@@ -14,6 +14,7 @@ A page is read from its top to its end as one person would type it:
 Then links between all pages of the repository, and the table of APIs against what a node tells.
 """
 import codecs
+import difflib
 import fcntl
 import json
 import os
@@ -48,10 +49,11 @@ CHANGING = [
     # Kafka's advice, which its consumer prints each time.
     (r"(?m)^The consumer rebalance protocol \(KIP-848\).*\n", ""),
 ]
-# `headwater status` shows figures: only its words are compared.
-FIGURES = [(r"[█░#.]{5,}", "BAR"), (r"\d[\d.,]*", "N"), (r"\b[KMGT]?i?B\b", "B"), (r" +", " ")]
+# `headwater status` shows figures: only its words are compared. A machine that is nearly full or busy also gets warnings.
+FIGURES = [(r"(?m)^  warning (.* has \d+ % free|the threads for connections are \d+ % busy)\n", ""), (", with warnings", ""),
+           (r"[█░#.]{5,}", "BAR"), (r"\d[\d.,]*", "N"), (r"\b[KMGT]?i?B\b", "B"), (r" +", " ")]
 # What bash says of jobs, in a terminal or without one.
-JOBS = re.compile(r"^(\[\d+\][-+ ].*|\[\d+\] \d+|.*: line \d+: +\d+ (Killed|Terminated).*)\n", re.M)
+JOBS = re.compile(r"^(\[\d+\][-+ ].*|\[\d+\] \d+|.*: line \d+: +\d+ (Killed|Terminated).*)\n", re.MULTILINE)
 # Builds and tests are rings of their own.
 CARGO = f"""#!/bin/bash
 case "$*" in
@@ -162,7 +164,8 @@ class Terminal:
                 self.busy = code is None
                 return None
             time.sleep(0.01)
-        return f"printed\n{settled(output, command)}\n  and the page shows\n{settled(expected or '', command)}"
+        shown, printed = (settled(text, command).split("\n") for text in (expected or "", output))
+        return "printed something else\n" + "\n".join(difflib.unified_diff(shown, printed, "the page", "printed", lineterm="", n=1))
 
     def interrupt(self):
         """Ctrl-C; None, or what is wrong."""
