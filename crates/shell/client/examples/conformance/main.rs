@@ -64,6 +64,8 @@ impl World {
         let mut topic = headwater_client::admin::NewTopic::new(&name);
         topic.partitions = Some(partitions);
         topic.replication_factor = Some(1);
+        // Some records are of 1970, and retention looks several times a second.
+        topic.configs.push(("retention.ms".to_owned(), Some("-1".to_owned())));
         let results = self.admin().create_topics(vec![topic], false).await.map_err(text)?;
         results.into_iter().next().ok_or("no result")?.1.map_err(text)?;
         // A broker may hear of it a little after the controller has answered.
