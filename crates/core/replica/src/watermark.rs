@@ -20,6 +20,14 @@ impl Leader {
         in_sync < needed
     }
 
+    /// Whether all followers that are in sync, or may be held for it, have the records below `end`. With too few in sync this can be
+    /// true of records that are not committed.
+    #[must_use]
+    pub fn is_replicated_to(&self, end: Offset) -> bool {
+        let mut in_sync = self.followers.iter().filter(|(node, _)| self.is_maybe_in_sync(**node));
+        end <= self.high_watermark || in_sync.all(|(_, follower)| follower.end_offset >= Some(end))
+    }
+
     /// Moves the high watermark as far as all hold the records who are in sync or may be held for it; true if it moved.
     ///
     /// With too few in sync it stands still: a consumer would else read what the next leader may not have. A replica that has caught up

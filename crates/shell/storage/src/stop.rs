@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_base::TopicPartition;
 use headwater_log::{LogError, dir};
@@ -14,11 +15,33 @@ use crate::{Storage, moves};
 
 /// Threads that close logs.
 const STOP_THREADS: usize = 16;
+/// How long a leader that stops waits for its followers. One that is frozen stays in sync for much longer.
+const DRAIN_WAIT: Duration = Duration::from_secs(3);
+/// Pause between two looks at them.
+const DRAIN_LOOK: Duration = Duration::from_millis(2);
 
 /// Where the closed logs end, by log directory.
 pub struct StoppedLogs(BTreeMap<String, BTreeMap<TopicPartition, Stopped>>);
 
 impl Storage {
+    /// Waits until the followers in sync have all that this node has acknowledged as their leader, for a bounded time. Whichever of
+    /// them leads next then has it, also what was written with acks=1.
+    pub async fn drain(&self) {
+        let deadline = self.runtime.now() + DRAIN_WAIT;
+        let mut behind: Vec<_> = self.partitions.all().into_iter().map(|it| (it.drain(), it)).collect();
+        loop {
+            behind.retain(|(end, partition)| !partition.is_replicated_to(*end));
+            if behind.is_empty() {
+                return;
+            }
+            if self.runtime.now() >= deadline {
+                tracing::warn!(partitions = behind.len(), "followers have not caught up; stopping anyway");
+                return;
+            }
+            self.runtime.sleep(DRAIN_LOOK).await;
+        }
+    }
+
     /// Closes all logs, many at the same time: a log that was written since its last checkpoint takes a handful of syncs, and
     /// syncs that run together share a commit of the file system's journal. A log that cannot be closed takes its directory
     /// offline, and no other.

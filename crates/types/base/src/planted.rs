@@ -117,6 +117,8 @@ pub enum PlantedBug {
     ReassignedStays,
     /// In memory mode the sync that `flush.messages` asks for ends the wait for the other replicas.
     FlushForCommit,
+    /// A leader that stops does not wait for its followers.
+    StopsUndrained,
     /// A follower fetches on before what came is on disk.
     FetchesBeforeSync,
     /// A follower does not say of which epoch its last record is, so nobody sees that its log parts from the leader's.

@@ -22,5 +22,6 @@ pub fn is_passing(code: ErrorCode) -> bool {
             | ErrorCode::UnknownLeaderEpoch
             | ErrorCode::OffsetNotAvailable
             | ErrorCode::NotEnoughReplicas
+            | ErrorCode::NotEnoughReplicasAfterAppend
     )
 }

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_base::PlantedBug;
 use headwater_client::admin::NewTopic;
 use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Producer, Record};
@@ -44,7 +45,11 @@ fn start(node: &Server) {
 impl Three {
     /// Nodes that start. `of_third` is what the third one has in its file.
     fn new(seed: u64, of_third: &[(&str, &str)]) -> Self {
-        let sim = Sim::with_config(seed, SimConfig { slow_job_delay: LOOK, ..SimConfig::default() });
+        Self::with_bug(seed, of_third, PlantedBug::Nothing)
+    }
+
+    fn with_bug(seed: u64, of_third: &[(&str, &str)], planted: PlantedBug) -> Self {
+        let sim = Sim::with_config(seed, SimConfig { slow_job_delay: LOOK, planted, ..SimConfig::default() });
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);
         let roles = Roles { voters: vec![1, 2, 3], brokers: vec![1, 2, 3], static_voters: false, features };
         let node = |id| {
@@ -65,9 +70,16 @@ impl Three {
     /// Nodes with a topic that is written to.
     fn under_load(seed: u64) -> Self {
         let three = Self::new(seed, &[]);
-        three.until(Self::all_serve);
-        let (clients, config) = (three.clients.clone(), three.client());
-        three.sim.run_until(async move {
+        three.create_topic();
+        (0..3).for_each(|partition| three.write(partition));
+        three.pause_ms();
+        three
+    }
+
+    fn create_topic(&self) {
+        self.until(Self::all_serve);
+        let (clients, config) = (self.clients.clone(), self.client());
+        self.sim.run_until(async move {
             let admin = Admin::from_properties(&clients, &config).unwrap();
             let mut topic = NewTopic::new(TOPIC);
             (topic.partitions, topic.replication_factor) = (Some(3), Some(3));
@@ -75,9 +87,6 @@ impl Three {
             assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
             admin.close();
         });
-        (0..3).for_each(|partition| three.write(partition));
-        three.pause_ms();
-        three
     }
 
     fn client(&self) -> Properties {
@@ -187,6 +196,41 @@ fn a_stop_is_hardly_seen() {
         );
         three.pause_ms()
     });
+}
+
+/// Whether a record is lost that a leader has acknowledged to acks=1 before its stop: the next leader gives its offset to another one.
+fn a_stop_loses_records(seed: u64, planted: PlantedBug) -> bool {
+    let three = Three::with_bug(seed, &[], planted);
+    three.create_topic();
+    let mut config = three.client();
+    config.extend(properties([("acks", "1"), ("enable.idempotence", "false"), ("linger.ms", "0")]));
+    let offsets = Rc::new(RefCell::new(Vec::new()));
+    let (runtime, told) = (three.clients.clone(), offsets.clone());
+    let writing = async move {
+        let producer = Producer::from_properties(&runtime, &config).unwrap();
+        loop {
+            let sent = producer.send(Record::new(TOPIC, "value").with_partition(0)).await.unwrap();
+            told.borrow_mut().push(sent.offset);
+        }
+    };
+    let clients = three.clients.clone();
+    three.sim.run_until(async move { clients.spawn_detached("writer", writing) });
+    three.until(|_| offsets.borrow().len() > 50);
+    let image = three.image().unwrap();
+    let leader = image.topics.by_name(TOPIC).unwrap().partitions().next().unwrap().1.leader;
+    let node = three.nodes.iter().find(|node| node.id() == leader).unwrap();
+    node.stop();
+    three.until(|_| node.phase() == Phase::Stopped);
+    let before = offsets.borrow().len();
+    three.until(|_| offsets.borrow().len() > before + 5);
+    !offsets.borrow().is_sorted_by(|earlier, later| earlier < later)
+}
+
+#[test]
+fn a_stop_loses_nothing_at_acks_1() {
+    let seeds = 0..from_environment("HEADWATER_SEEDS").unwrap_or(10);
+    assert_eq!(seeds.clone().find(|seed| a_stop_loses_records(*seed, PlantedBug::Nothing)), None);
+    assert!((0..100).any(|seed| a_stop_loses_records(seed, PlantedBug::StopsUndrained)));
 }
 
 #[test]

@@ -1,4 +1,6 @@
-//! The stop of a node: no more requests, controlled shutdown, logs closed, quorum closed, directories marked as clean.
+//! The stop of a node: followers catch up, no more connections, controlled shutdown, logs closed, quorum closed, directories marked as clean.
+
+use headwater_base::PlantedBug;
 
 use super::{Node, NodeError};
 use crate::controller_calls::heartbeat;
@@ -11,11 +13,16 @@ impl Node {
     /// What the disk says; the directory is left as after a kill then.
     pub async fn stop(self) -> Result<(), NodeError> {
         self.metrics.endpoint.enter(NodePhase::Stopping);
+        let config = self.broker.config.file();
+        let is_controlled = config.roles.broker && config.controlled_shutdown_enable();
+        if is_controlled && self.broker.runtime.planted() != PlantedBug::StopsUndrained {
+            // While followers can still connect, and this node still follows others.
+            self.broker.storage.drain().await;
+        }
         for task in &self.tasks {
             task.abort();
         }
-        let config = self.broker.config.file();
-        if config.roles.broker && config.controlled_shutdown_enable() {
+        if is_controlled {
             heartbeat::controlled_shutdown(&self.broker).await;
         }
         let storage = &self.broker.storage;

@@ -21,6 +21,7 @@ use headwater_runtime::{Runtime, Tick};
 
 use super::leader::Leading;
 use super::transactions::{TransactionalBatch, Verification};
+use super::waiters::Waiter;
 use super::{Committed, Partition, State, Wakes};
 use crate::committer::Urgency;
 
@@ -359,6 +360,9 @@ impl Partition {
         if options.acks == Acks::All && state.leading.as_ref().is_some_and(Leading::is_under_min_isr) {
             return (Err(Refused::code(ErrorCode::NotEnoughReplicas).at(log_start_offset)), Wakes::default());
         }
+        if options.acks == Acks::Leader && state.is_draining() {
+            return (Err(Refused::code(ErrorCode::NotLeaderOrFollower)), Wakes::default());
+        }
         if !self.directory().take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
         }
@@ -411,12 +415,13 @@ impl Partition {
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
+        let waiter = if options.origin == Origin::Client { Waiter::Producer } else { Waiter::Patient };
         let ticket = match acks {
             Acks::All if flush && settings.planted != PlantedBug::FlushForCommit => {
-                Some(state.waiters.wait_for_flush_and_commit(end))
+                Some(state.waiters.wait_for_flush_and_commit(end, waiter))
             }
             Acks::All | Acks::Leader if flush => Some(state.waiters.wait_for_flush(end)),
-            Acks::All => (end > state.high_watermark).then(|| state.waiters.wait_for(end)),
+            Acks::All => (end > state.high_watermark).then(|| state.waiters.wait_for(end, waiter)),
             Acks::Leader | Acks::None => None,
         };
         (ticket, wakes)

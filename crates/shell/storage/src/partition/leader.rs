@@ -59,6 +59,11 @@ impl Leading {
 }
 
 impl State {
+    /// The node stops, and another replica will lead: a record that this one acknowledges alone would be lost.
+    pub(super) fn is_draining(&self) -> bool {
+        self.is_stopping && self.leading.as_ref().is_some_and(|leading| leading.strength().in_sync > 1)
+    }
+
     /// Where the logs of all replicas at work begin.
     fn low_watermark(&self) -> Offset {
         let start = self.log.log_start_offset();
@@ -196,6 +201,20 @@ impl Partition {
             }
             _ => Verdict::Settled,
         }
+    }
+
+    /// Takes no more records with acks=1 where another replica can lead. Gives the offset that the followers have to reach.
+    pub fn drain(&self) -> Offset {
+        let mut state = self.state();
+        state.is_stopping = true;
+        state.log.log_end_offset()
+    }
+
+    /// Whether each replica that may lead next has the records below `end`. True where this one does not lead.
+    #[must_use]
+    pub fn is_replicated_to(&self, end: Offset) -> bool {
+        let state = self.state();
+        state.is_offline() || state.leading.as_ref().is_none_or(|it| it.rules.is_replicated_to(end))
     }
 
     /// The replicas in sync, as last confirmed; none where this one is alone or does not lead.

@@ -90,6 +90,8 @@ struct State {
     /// What this leader knows of the other replicas, if there are any.
     leading: Option<Leading>,
     role: Role,
+    /// The node is about to stop.
+    is_stopping: bool,
     sync: SyncState,
     /// When the oldest record was appended that is not synced, wall clock in milliseconds.
     unflushed_since_ms: Option<i64>,
@@ -153,6 +155,7 @@ impl Partition {
             leader,
             leading: None,
             role: Role::UNREGISTERED,
+            is_stopping: false,
             sync: SyncState::Clean,
             unflushed_since_ms: None,
             waiters: Waiters::default(),

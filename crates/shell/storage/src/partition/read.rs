@@ -12,6 +12,7 @@ use headwater_log::{
 };
 use headwater_runtime::sync::oneshot;
 
+use super::waiters::Waiter;
 use super::{Committed, ParkedFetch, Partition, State};
 
 /// How often a read looks again because its segment was replaced meanwhile, which takes a compaction each time.
@@ -274,7 +275,7 @@ impl Partition {
             return None;
         }
         self.hurry(&mut state);
-        Some(state.waiters.wait_for(end))
+        Some(state.waiters.wait_for(end, Waiter::Patient))
     }
 
     /// The first record that is not older than `timestamp_ms`. May wait for the disk.

@@ -6,6 +6,7 @@ use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_log::{LogError, SyncKind, SyncPlan};
 
+use super::leader::Leading;
 use super::{Partition, State, Wakes};
 use crate::committer::{Committer, SyncState, SyncedLog, Urgency};
 
@@ -193,6 +194,10 @@ impl State {
             self.log.on_high_watermark(end);
         }
         self.follow_log_start();
-        if moved { self.waiters.advanced(end) } else { Wakes::default() }
+        let mut wakes = if moved { self.waiters.advanced(end) } else { Wakes::default() };
+        if self.leading.as_ref().is_some_and(Leading::is_under_min_isr) {
+            self.waiters.too_few_in_sync(&mut wakes);
+        }
+        wakes
     }
 }

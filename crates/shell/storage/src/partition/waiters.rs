@@ -21,15 +21,31 @@ pub struct ParkedFetch {
     pub of_replica: bool,
 }
 
+/// Who waits for a commit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Waiter {
+    /// A client's producer. It is told when too few replicas are left in sync.
+    Producer,
+    /// A coordinator or a reader. It waits on: a coordinator has applied its records, and they are committed when replicas return.
+    Patient,
+}
+
+#[derive(Debug)]
+struct Commit {
+    end: Offset,
+    waiter: Waiter,
+    sender: oneshot::Sender<Committed>,
+}
+
 /// The waiters of one partition.
 #[derive(Debug, Default)]
 pub struct Waiters {
     /// In the order of their offsets, because appends come in that order.
-    producers: VecDeque<(Offset, oneshot::Sender<Committed>)>,
+    producers: VecDeque<Commit>,
     /// Those who wait for a sync, in the order of their offsets.
     flushes: VecDeque<(Offset, oneshot::Sender<Committed>)>,
     /// The same for those who go on to wait for the commit.
-    flushes_before_commits: VecDeque<(Offset, oneshot::Sender<Committed>)>,
+    flushes_before_commits: VecDeque<Commit>,
     /// Those who wait until all replicas have deleted what lies before an offset.
     deletions: Vec<(Offset, oneshot::Sender<Committed>)>,
     fetches: Vec<Arc<ParkedFetch>>,
@@ -64,16 +80,16 @@ impl Waiters {
     }
 
     /// Waits until everything below `end` is committed.
-    pub fn wait_for(&mut self, end: Offset) -> oneshot::Receiver<Committed> {
+    pub fn wait_for(&mut self, end: Offset, waiter: Waiter) -> oneshot::Receiver<Committed> {
         let (sender, receiver) = oneshot::channel();
-        self.add_producer(end, sender);
+        self.add_producer(Commit { end, waiter, sender });
         receiver
     }
 
-    fn add_producer(&mut self, end: Offset, sender: oneshot::Sender<Committed>) {
+    fn add_producer(&mut self, commit: Commit) {
         // Only a wait for an older end, as that of a duplicate, is not the last.
-        let at = self.producers.partition_point(|(other, _)| *other <= end);
-        self.producers.insert(at, (end, sender));
+        let at = self.producers.partition_point(|other| other.end <= commit.end);
+        self.producers.insert(at, commit);
     }
 
     /// Waits until everything below `end` is synced.
@@ -84,21 +100,21 @@ impl Waiters {
     }
 
     /// Waits until everything below `end` is synced here and committed; in memory mode neither follows from the other.
-    pub fn wait_for_flush_and_commit(&mut self, end: Offset) -> oneshot::Receiver<Committed> {
+    pub fn wait_for_flush_and_commit(&mut self, end: Offset, waiter: Waiter) -> oneshot::Receiver<Committed> {
         let (sender, receiver) = oneshot::channel();
-        self.flushes_before_commits.push_back((end, sender));
+        self.flushes_before_commits.push_back(Commit { end, waiter, sender });
         receiver
     }
 
     /// Adds those whose wait ends with this sync.
     pub fn flushed(&mut self, durable: Offset, high_watermark: Offset, wakes: &mut Wakes) {
-        let reached = self.flushes_before_commits.partition_point(|(end, _)| *end <= durable);
+        let reached = self.flushes_before_commits.partition_point(|commit| commit.end <= durable);
         let synced: Vec<_> = self.flushes_before_commits.drain(..reached).collect();
-        for (end, sender) in synced {
-            if end <= high_watermark {
-                wakes.producers.push((sender, Ok(())));
+        for commit in synced {
+            if commit.end <= high_watermark {
+                wakes.producers.push((commit.sender, Ok(())));
             } else {
-                self.add_producer(end, sender);
+                self.add_producer(commit);
             }
         }
 
@@ -145,20 +161,29 @@ impl Waiters {
 
     /// Takes those out whose wait ends at this high watermark.
     pub fn advanced(&mut self, high_watermark: Offset) -> Wakes {
-        let reached = self.producers.partition_point(|(end, _)| *end <= high_watermark);
-        let producers = self.producers.drain(..reached).map(|(_, sender)| (sender, Ok(()))).collect();
+        let reached = self.producers.partition_point(|commit| commit.end <= high_watermark);
+        let producers = self.producers.drain(..reached).map(|commit| (commit.sender, Ok(()))).collect();
         Wakes { producers, fetches: std::mem::take(&mut self.fetches) }
+    }
+
+    /// Adds the producers of clients, because the high watermark stands still.
+    pub fn too_few_in_sync(&mut self, wakes: &mut Wakes) {
+        for commit in std::mem::take(&mut self.producers) {
+            match commit.waiter {
+                Waiter::Producer => {
+                    wakes.producers.push((commit.sender, Err(ErrorCode::NotEnoughReplicasAfterAppend)));
+                }
+                Waiter::Patient => self.producers.push_back(commit),
+            }
+        }
     }
 
     /// Takes everybody out, because the partition cannot serve any more.
     pub fn failed(&mut self, why: ErrorCode) -> Wakes {
-        let waiting = self
-            .producers
-            .drain(..)
-            .chain(self.flushes.drain(..))
-            .chain(self.flushes_before_commits.drain(..))
-            .chain(self.deletions.drain(..));
-        let producers = waiting.map(|(_, sender)| (sender, Err(why))).collect();
+        let commits = self.producers.drain(..).chain(self.flushes_before_commits.drain(..));
+        let others = self.flushes.drain(..).chain(self.deletions.drain(..));
+        let waiting = commits.map(|commit| commit.sender).chain(others.map(|(_, sender)| sender));
+        let producers = waiting.map(|sender| (sender, Err(why))).collect();
         Wakes { producers, fetches: std::mem::take(&mut self.fetches) }
     }
 }

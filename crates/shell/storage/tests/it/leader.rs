@@ -11,7 +11,7 @@ use headwater_storage::partition::{
     Acks, EligibleBrokers, FetchBound, ParkedFetch, Partition, ReadRequest, sample,
 };
 
-use crate::support::{One, fetch, now, with_one};
+use crate::support::{One, batch, fetch, now, with_one};
 
 const OTHERS: [NodeId; 2] = [NodeId(2), NodeId(3)];
 
@@ -133,17 +133,40 @@ fn the_controller_is_asked_for_who_has_caught_up() {
     });
 }
 
-/// As in the reference, whose high watermark does not pass a record either that too few have in sync.
 #[test]
-fn a_producer_that_waits_while_the_isr_shrinks_waits_until_its_time_is_up() {
+fn a_producer_that_waits_while_the_isr_shrinks_is_told_and_a_coordinator_waits_on() {
     with_one(&[("min.insync.replicas", "2")], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         let append = one.append(Acks::All);
+        let own = one.partition.append_as_coordinator(&one.runtime, &mut batch("key", "value"), -1, None);
+        let mut own = own.made().await.expect("appended").commit.expect("a ticket");
         lead(&one, 2, &[sample::NODE]);
         let deadline = one.runtime.now() + Duration::from_secs(5);
         let refused = append.committed(&one.runtime, deadline).await.expect_err("one replica is too few");
-        assert_eq!(refused.code, ErrorCode::RequestTimedOut);
+        assert_eq!(refused.code, ErrorCode::NotEnoughReplicasAfterAppend);
+        assert!(one.partition.checkpoint().expect("synced"));
         assert_eq!(high_watermark(&one.partition), 0);
+        assert!(now(&mut own).await.is_none());
+        lead(&one, 3, &[sample::NODE, OTHERS[0]]);
+        fetched(&one, OTHERS[0], 2);
+        assert!(matches!(now(own).await, Some(Ok(Ok(())))));
+    });
+}
+
+#[test]
+fn a_leader_that_drains_acknowledges_nothing_alone() {
+    with_one(&[("min.insync.replicas", "3")], |one| async move {
+        lead(&one, 1, &[sample::NODE, OTHERS[0]]);
+        one.append(Acks::Leader).made().await.expect("appended");
+        let end = one.partition.drain();
+        let refused = one.append(Acks::Leader).made().await.expect_err("the next leader would not have it");
+        assert_eq!((refused.code, end), (ErrorCode::NotLeaderOrFollower, Offset(1)));
+        fetched(&one, OTHERS[0], 0);
+        assert!(!one.partition.is_replicated_to(end));
+        fetched(&one, OTHERS[0], 1);
+        assert!(one.partition.is_replicated_to(end), "also where too few are in sync for a commit");
+        lead(&one, 2, &[sample::NODE]);
+        one.append(Acks::Leader).made().await.expect("nobody else will lead");
     });
 }
 
