@@ -124,14 +124,16 @@ pub(super) struct SyncState {
     sealed: Vec<Sealed>,
     sealed_since_checkpoint: Vec<Sealed>,
     seals: u64,
-    /// Bytes since the last plan to sync records, and whether those before it were few.
+    /// Bytes since the last plan to sync records, and those of the plans before it on average.
     appended: u64,
-    small_steps: bool,
+    usual_step: Option<u64>,
 }
 
 /// A sync of up to so many bytes is a small one: to write that much twice costs less than a commit of the file system's
 /// journal.
 const SMALL_STEP: u64 = 128 << 10;
+/// A sync counts for no more than this in the average, so that one large one is soon forgotten.
+const LARGE_STEP: u64 = 8 * SMALL_STEP;
 
 /// A sealed segment, and how many were sealed before it and with it.
 type Sealed = (u64, Arc<Segment>);
@@ -145,9 +147,18 @@ impl SyncState {
         self.appended += bytes;
     }
 
-    /// Whether the last sync of records had few bytes to sync.
+    /// Whether the last syncs of records had few bytes to sync. One small sync among large ones does not count: the large ones behind
+    /// it would be written twice.
     pub(super) fn is_in_small_steps(&self) -> bool {
-        self.small_steps
+        self.usual_step.is_some_and(|bytes| bytes <= SMALL_STEP)
+    }
+
+    /// Gives the bytes that were appended since the last call.
+    fn take_step(&mut self) -> u64 {
+        let bytes = std::mem::take(&mut self.appended);
+        let step = bytes.min(LARGE_STEP);
+        self.usual_step = Some(self.usual_step.map_or(step, |usual| (3 * usual + step) / 4));
+        bytes
     }
 
     pub(super) fn names_changed(&mut self) {
@@ -274,11 +285,7 @@ impl Log {
         if kind == SyncKind::Checkpoint && self.lacks_topic_id() {
             self.write_topic_id()?;
         }
-        let mut bytes = 0;
-        if kind == SyncKind::Data {
-            bytes = std::mem::take(&mut self.sync.appended);
-            self.sync.small_steps = bytes <= SMALL_STEP;
-        }
+        let bytes = if kind == SyncKind::Data { self.sync.take_step() } else { 0 };
         let sync = &self.sync;
         let mut plan = SyncPlan {
             kind,

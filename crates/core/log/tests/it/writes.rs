@@ -408,12 +408,16 @@ fn large_syncs_write_nothing_twice() {
     let config = LogConfig { headroom_bytes: 1 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();
     let mut log = create(&disk, config);
-    for _ in 0..3 {
-        append(&mut log, records(2).long(100_000));
+    let mut writes_zeros = |bytes| {
+        append(&mut log, records(2).long(bytes));
         let (len, size) = lengths(&disk, &log);
-        assert_eq!(len, size);
         synced(&disk, &mut log);
+        len > size
+    };
+    for bytes in [100_000, 100_000, 100, 100_000, 100_000] {
+        assert!(!writes_zeros(bytes), "one small sync among them changes nothing");
     }
+    assert!((0..5).any(|_| writes_zeros(100)), "several do");
 }
 
 #[test]
