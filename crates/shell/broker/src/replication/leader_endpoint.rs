@@ -1,13 +1,13 @@
 //! The connection to one leader, and what is asked there (`RemoteLeaderEndPoint`).
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::ReplicaFetchValues;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition, TopicPartition};
-use headwater_link::{Backoff, Destination, LinkConfig, Security};
+use headwater_link::{Answer, Backoff, Destination, LinkConfig, Security};
 use headwater_metadata::MetadataVersion;
-use headwater_protocol::Request;
 use headwater_protocol::messages::fetch_request::{
     FetchPartition, FetchRequest, FetchTopic, ForgottenTopic, ReplicaState,
 };
@@ -15,6 +15,7 @@ use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_protocol::messages::list_offsets_request::{
     ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
 };
+use headwater_protocol::{Message as _, Reader, Request};
 use headwater_replica::Ask;
 use headwater_runtime::Runtime;
 
@@ -30,6 +31,13 @@ pub(super) enum LogBound {
     Latest = -1,
     /// Its start.
     Earliest = -2,
+}
+
+/// A leader's answer. Its records stay in the frame in which they came, and are written to the logs from there.
+pub(super) struct Fetched {
+    /// With `Records::InPlace`, counted from where the body begins.
+    pub response: FetchResponse,
+    pub answer: Arc<Answer>,
 }
 
 /// See the module. There is one question at a time.
@@ -82,7 +90,7 @@ impl LeaderEndpoint {
         broker_epoch: i64,
         values: &ReplicaFetchValues,
         version: MetadataVersion,
-    ) -> Result<FetchResponse, String> {
+    ) -> Result<Fetched, String> {
         let mut topics: Vec<FetchTopic> = Vec::new();
         for (id, position) in ask.changed {
             if topics.last().is_none_or(|topic| topic.topic_id != id.topic_id) {
@@ -110,7 +118,11 @@ impl LeaderEndpoint {
             forgotten_topics_data: forgotten(ask.forgotten),
             ..FetchRequest::default()
         };
-        self.ask(version.fetch_version(), request, values).await
+        let answer = self.ask(version.fetch_version(), request, values).await?;
+        let mut reader = Reader::new(&answer.frame[answer.body..]).records_in_place();
+        let response = FetchResponse::decode_message(&mut reader, answer.version)
+            .map_err(|error| format!("Fetch response: {error}"))?;
+        Ok(Fetched { response, answer: Arc::new(answer) })
     }
 
     /// Where the log of a partition begins or ends at the leader, in the epoch in which it is followed.
@@ -133,6 +145,7 @@ impl LeaderEndpoint {
             ..ListOffsetsRequest::default()
         };
         let answer = self.ask(version.list_offsets_version(), request, values).await?;
+        let answer = answer.decode::<ListOffsetsRequest>().map_err(|error| error.to_string())?;
         let mut partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
         let told = partitions.next().ok_or_else(|| "the answer names no partition".to_owned())?;
         match ErrorCode::from_code(told.error_code) {
@@ -146,7 +159,7 @@ impl LeaderEndpoint {
         version: i16,
         request: R,
         values: &ReplicaFetchValues,
-    ) -> Result<R::Response, String> {
+    ) -> Result<Answer, String> {
         // Whoever fetches pauses after a failure.
         let link = self.destination.link(&self.runtime, &self.link, Backoff::new(0, 0));
         let link = link.map_err(|_| "not connected".to_owned())?;
@@ -154,7 +167,7 @@ impl LeaderEndpoint {
         let answer = async {
             link.ready().await?;
             let answer = link.send(version, &request, &[], deadline)?;
-            answer.await.map_err(|_| headwater_link::LinkError::closed())??.decode::<R>()
+            answer.await.map_err(|_| headwater_link::LinkError::closed())?
         };
         answer.await.map_err(|error| error.to_string())
     }

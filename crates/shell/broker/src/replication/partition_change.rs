@@ -1,15 +1,17 @@
 //! What a leader's answer does to one log. Runs on an I/O thread of its directory.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
+use headwater_link::Answer;
 use headwater_replica::{LogEnd, Reset, truncation_offset};
 use headwater_storage::partition::{FollowError, LeaderOffsets, Partition};
 
 /// What is to be done with a log.
 pub(super) enum Change {
-    /// These records continue it, from `from` on.
-    Append { from: Offset, records: Vec<u8>, leader: LeaderOffsets },
+    /// The records at this place of the answer's body continue it, from `from` on.
+    Append { from: Offset, answer: Arc<Answer>, records: Range<usize>, leader: LeaderOffsets },
     /// It parts from the leader's.
     Truncate(LogEnd),
     /// The leader's log has other bounds.
@@ -29,9 +31,13 @@ impl PartitionChange {
         let Self { partition, epoch, change } = self;
         let log_end = partition.extent().1;
         match change {
-            Change::Append { from, records, leader } => {
-                partition.append_as_follower(epoch, from, &records, leader, now_ms)
-            }
+            Change::Append { from, answer, records, leader } => partition.append_as_follower(
+                epoch,
+                from,
+                &answer.frame[answer.body..][records],
+                leader,
+                now_ms,
+            ),
             Change::Truncate(diverging) => {
                 let known = partition.end_of_known_epoch(diverging.epoch);
                 let local = known.map(|(epoch, offset)| LogEnd { offset, epoch });

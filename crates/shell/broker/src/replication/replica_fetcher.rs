@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use headwater_base::config::node::ReplicaFetchValues;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
+use headwater_link::Answer;
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::Records;
-use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData};
+use headwater_protocol::messages::fetch_response::PartitionData;
 use headwater_replica::{Ask, Fetcher, LogEnd, Position, Step, reset};
 use headwater_runtime::sync::{Either, select2, watch};
 use headwater_runtime::{LineLimit, Tick};
@@ -19,7 +20,7 @@ use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partition};
 
 use super::Assignment;
-use super::leader_endpoint::{LeaderEndpoint, LogBound};
+use super::leader_endpoint::{Fetched, LeaderEndpoint, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use crate::broker::Broker;
 
@@ -74,10 +75,10 @@ impl ReplicaFetcher {
             let Some(outcome) = self.fetch(ask).await else { continue };
             let now_ms = self.now_ms();
             match outcome {
-                Ok(answer) => {
-                    let error = ErrorCode::from_code(answer.error_code);
-                    if self.machine.answered(error, answer.session_id, now_ms) {
-                        self.take(answer, &positions).await;
+                Ok(fetched) => {
+                    let error = ErrorCode::from_code(fetched.response.error_code);
+                    if self.machine.answered(error, fetched.response.session_id, now_ms) {
+                        self.take(fetched, &positions).await;
                     } else if error != ErrorCode::FetchSessionIdNotFound {
                         self.complain(error.name());
                     }
@@ -91,7 +92,7 @@ impl ReplicaFetcher {
     }
 
     /// Fetches, or gives that up for partitions that have come since: their producers wait for this replica.
-    async fn fetch(&mut self, ask: Ask) -> Option<Result<FetchResponse, String>> {
+    async fn fetch(&mut self, ask: Ask) -> Option<Result<Fetched, String>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
         let max_wait_ms = self.machine.max_wait_ms(self.values.max_wait_ms, self.now_ms());
         let values = ReplicaFetchValues { max_wait_ms, ..self.values };
@@ -163,14 +164,14 @@ impl ReplicaFetcher {
         select2(self.changes.changed(), pause).await;
     }
 
-    async fn take(&mut self, answer: FetchResponse, positions: &Positions) {
+    async fn take(&mut self, fetched: Fetched, positions: &Positions) {
         let mut changes = Vec::new();
-        for topic in answer.responses {
+        for topic in fetched.response.responses {
             for data in topic.partitions {
                 let partition = PartitionIndex(data.partition_index);
                 let id = TopicIdPartition { topic_id: topic.topic_id, partition };
                 if let Some(position) = positions.get(&id)
-                    && let Some(change) = self.change(&id, position, data).await
+                    && let Some(change) = self.change(&id, position, data, &fetched.answer).await
                 {
                     changes.push((id, change));
                 }
@@ -185,6 +186,7 @@ impl ReplicaFetcher {
         id: &TopicIdPartition,
         position: &Position,
         data: PartitionData,
+        answer: &Arc<Answer>,
     ) -> Option<PartitionChange> {
         let partition = Arc::clone(&self.assigned.partitions.get(id)?.1);
         let (error, epoch) = (ErrorCode::from_code(data.error_code), position.leader_epoch);
@@ -195,8 +197,8 @@ impl ReplicaFetcher {
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => {
                 let records = match data.records {
-                    Records::Bytes(bytes) => bytes,
-                    _ => Vec::new(),
+                    Records::InPlace { start, len } => start..start + len,
+                    _ => 0..0,
                 };
                 if !records.is_empty() {
                     let (bytes, is_throttled) = (records.len() as u64, self.is_throttled(&partition));
@@ -206,7 +208,7 @@ impl ReplicaFetcher {
                     high_watermark: Offset(data.high_watermark),
                     log_start_offset: Offset(data.log_start_offset),
                 };
-                Change::Append { from: position.offset, records, leader }
+                Change::Append { from: position.offset, answer: Arc::clone(answer), records, leader }
             }
             Step::Truncate(diverging) => {
                 // The high watermark of this answer says nothing of this log, and only a new session tells it again.
