@@ -5,6 +5,7 @@
 //! it.
 
 use std::cell::RefCell;
+use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::task::{Context, Poll};
 
@@ -95,6 +96,39 @@ impl Transport {
                 first.map_or(Ok(0), |part| stream.borrow_mut().try_write(part))
             }
         }
+    }
+
+    /// Waits for bytes and appends them to `buffer`, at most `limit`; 0 once the peer has closed the connection.
+    ///
+    /// # Errors
+    /// The socket's, and those of a handshake.
+    pub async fn read_vec(&self, buffer: &mut Vec<u8>, limit: usize) -> io::Result<usize> {
+        loop {
+            match self.try_read_vec(buffer, limit) {
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    poll_fn(|context| self.poll_readable(context)).await?;
+                }
+                read => return read,
+            }
+        }
+    }
+
+    /// Writes all bytes.
+    ///
+    /// # Errors
+    /// The socket's, and `WriteZero` for more than TLS keeps while keys are agreed on.
+    pub async fn write_all(&self, mut bytes: &[u8]) -> io::Result<()> {
+        while !bytes.is_empty() {
+            match self.try_write_vectored(&[IoSlice::new(bytes)], false) {
+                Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
+                Ok(written) => bytes = &bytes[written..],
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    poll_fn(|context| self.poll_writable(context)).await?;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(())
     }
 
     /// Sends a prefix of `len` bytes of the file from `offset` on; the bytes of a plain transport stay in the kernel.

@@ -3,8 +3,7 @@
 //! An error of the kind `InvalidData` would be the same the next time.
 
 use std::cell::RefCell;
-use std::future::poll_fn;
-use std::io::{self, ErrorKind, IoSlice};
+use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::time::Duration;
 
@@ -122,37 +121,21 @@ struct Connection {
 }
 
 impl Connection {
-    async fn send(&self, mut bytes: &[u8]) -> io::Result<()> {
-        while !bytes.is_empty() {
-            match self.transport.try_write_vectored(&[IoSlice::new(bytes)], false) {
-                // TLS keeps only so much while keys are agreed on.
-                Ok(0) => return Err(invalid("the request is too long")),
-                Ok(written) => bytes = &bytes[written..],
-                Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                    poll_fn(|context| self.transport.poll_writable(context)).await?;
-                }
-                Err(error) => return Err(error),
-            }
+    async fn send(&self, bytes: &[u8]) -> io::Result<()> {
+        match self.transport.write_all(bytes).await {
+            Err(error) if error.kind() == ErrorKind::WriteZero => Err(invalid("the request is too long")),
+            written => written,
         }
-        Ok(())
     }
 
     /// Waits for more bytes; `UnexpectedEof` when none will come.
     async fn receive(&mut self) -> io::Result<()> {
-        loop {
-            match self.transport.try_read_vec(&mut self.unread, CHUNK_BYTES) {
-                Ok(0) => return Err(io::Error::new(ErrorKind::UnexpectedEof, "the answer is cut short")),
-                Ok(count) if self.received + count > MAX_BYTES => {
-                    return Err(invalid("the answer is too long"));
-                }
-                Ok(count) => {
-                    self.received += count;
-                    return Ok(());
-                }
-                Err(error) if error.kind() == ErrorKind::WouldBlock => {
-                    poll_fn(|context| self.transport.poll_readable(context)).await?;
-                }
-                Err(error) => return Err(error),
+        match self.transport.read_vec(&mut self.unread, CHUNK_BYTES).await? {
+            0 => Err(io::Error::new(ErrorKind::UnexpectedEof, "the answer is cut short")),
+            count if self.received + count > MAX_BYTES => Err(invalid("the answer is too long")),
+            count => {
+                self.received += count;
+                Ok(())
             }
         }
     }
