@@ -176,6 +176,7 @@ const LAYERS: &[Row] = &[
             "security",
             "controller",
             "runtime",
+            "tls",
             "broker",
             "client",
             "tools",

@@ -2,14 +2,13 @@
 
 use std::path::Path;
 
-use headwater_broker::metrics_endpoint;
-
 use crate::nodes::Running;
 use crate::start::LIBRDKAFKA_FILE;
+use crate::status::Endpoint;
 
 /// The text for `node`; `ending` says how it is stopped.
 pub fn text(node: &Running, program: &str, ending: &str) -> String {
-    let metrics = node.metrics.as_ref().and_then(|address| address.parse().ok()).map(metrics_endpoint::url);
+    let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
     let text = format!(
         "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n  cluster id  {}\n",
         env!("CARGO_PKG_VERSION"),

@@ -372,7 +372,7 @@ pub struct StatusArguments {
     /// The node's port, or its data folder; not needed when only one runs.
     #[arg(conflicts_with_all = ["metrics", "bootstrap_server"])]
     pub node: Option<String>,
-    /// Where a node gives its metrics, such as 127.0.0.1:9404.
+    /// Where a node gives its metrics, such as 127.0.0.1:9404, or https://localhost:9404 with TLS.
     #[arg(long, value_name = "HOST:PORT")]
     pub metrics: Option<String>,
     /// A broker to ask in Kafka's protocol: alone, for what can be known of any broker; with --metrics, to see that
@@ -409,7 +409,7 @@ pub enum WhyCommand {
         /// The node's port, or its data folder; not needed when only one runs.
         #[arg(conflicts_with = "metrics")]
         node: Option<String>,
-        /// Where a node gives its metrics, such as 127.0.0.1:9404.
+        /// Where a node gives its metrics, such as 127.0.0.1:9404, or https://localhost:9404 with TLS.
         #[arg(long, value_name = "HOST:PORT")]
         metrics: Option<String>,
     },

@@ -8,7 +8,6 @@ use crate::address;
 use crate::failure::Failure;
 use crate::nodes;
 use crate::settings;
-use crate::start::METRICS_TOKEN_FILE;
 
 /// What a file says; without one what a secured node of this machine has for its clients, if that is the one at `address`.
 pub fn of(file: Option<&Path>, address: &str) -> Result<Properties, Failure> {
@@ -27,16 +26,6 @@ pub fn file_for(address: &str) -> Option<String> {
     let by_port =
         || address::is_loopback(&host).then(|| nodes::choose(Some(&port.to_string()), "list").ok())?;
     nodes::node_at(address).or_else(by_port)?.client_config
-}
-
-/// What is shown for the metrics at `address`: the token of this user's secured node there, or that of the environment.
-pub fn metrics_token(address: &str) -> Option<String> {
-    let of_node = || {
-        let node =
-            nodes::all_running().ok()?.into_iter().find(|it| it.metrics.as_deref() == Some(address))?;
-        std::fs::read_to_string(Path::new(&node.client_config?).with_file_name(METRICS_TOKEN_FILE)).ok()
-    };
-    of_node().or_else(|| std::env::var("HEADWATER_METRICS_TOKEN").ok()).map(|token| token.trim().to_owned())
 }
 
 /// The arguments of one of Kafka's tools, with such a file where none is named.

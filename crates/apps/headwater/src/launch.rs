@@ -188,7 +188,8 @@ fn complete(this: &mut Running, node: &Node) {
     let mut bound: Vec<_> = node.bound().iter().collect();
     bound.sort_by_key(|bound| bound.scope != Scope::Broker);
     this.listeners = bound.iter().map(|bound| format!("{}://{}", bound.name, bound.address)).collect();
-    this.metrics = node.metrics_address().map(|address| address.to_string());
+    let scheme = if node.encrypts_metrics() { "https://" } else { "" };
+    this.metrics = node.metrics_address().map(|address| format!("{scheme}{address}"));
     this.cluster_id = node.cluster_id().to_owned();
 }
 

@@ -1,7 +1,7 @@
 //! The client's side: which servers are trusted, and what is shown of the client.
 
 use std::fmt;
-use std::io;
+use std::io::{self, Read, Write};
 use std::sync::Arc;
 
 use headwater_link::{Encrypted, Encryption};
@@ -11,7 +11,8 @@ use rustls::client::{ClientConnection, verify_server_cert_signed_by_trust_anchor
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
-use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
+use rustls::time_provider::{DefaultTimeProvider, TimeProvider};
+use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme, StreamOwned};
 
 use crate::stream::TlsStream;
 use crate::trust::{Role, check_name, tls13_signature, verify_signature};
@@ -47,13 +48,45 @@ impl Connector {
     /// A connector on these terms.
     #[must_use]
     pub fn new(runtime: &Runtime, terms: &ClientTerms) -> Self {
+        Self::with_clock(Arc::new(Clock(runtime.clone())), terms)
+    }
+
+    /// Encrypts a socket that blocks, for a command without a runtime. Returns when the handshake is done.
+    ///
+    /// # Errors
+    /// The socket's, and `InvalidData` with the cause where the handshake fails.
+    pub fn connect_blocking<S: Read + Write>(
+        terms: &ClientTerms,
+        host: &str,
+        mut socket: S,
+    ) -> io::Result<impl Read + Write + use<S>> {
+        let connector = Self::with_clock(Arc::new(DefaultTimeProvider), terms);
+        let mut connection = connector.begin(host)?;
+        while connection.is_handshaking() {
+            connection.complete_io(&mut socket).map_err(|error| {
+                match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+                    Some(cause) => io::Error::new(io::ErrorKind::InvalidData, (connector.told)(cause)),
+                    None => error,
+                }
+            })?;
+        }
+        Ok(StreamOwned::new(connection, socket))
+    }
+
+    fn begin(&self, host: &str) -> io::Result<ClientConnection> {
+        let name = ServerName::try_from(host.to_owned()).map_err(|_| {
+            io::Error::new(io::ErrorKind::InvalidInput, format!("{host} is no name of a host"))
+        })?;
+        ClientConnection::new(Arc::clone(&self.config), name).map_err(io::Error::other)
+    }
+
+    fn with_clock(clock: Arc<dyn TimeProvider>, terms: &ClientTerms) -> Self {
         let verifier = Servers {
             authorities: terms.authorities.clone(),
             checks_names: terms.checks_names,
             algorithms: provider().signature_verification_algorithms,
         };
         let protocols = &terms.protocols;
-        let clock = Arc::new(Clock(runtime.clone()));
         let config = ClientConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
             .with_protocol_versions(&protocols.versions)
             .expect("there is a version, and every version has its cipher suites")
@@ -71,11 +104,7 @@ impl Connector {
 
 impl Encryption for Connector {
     fn connect(&self, host: &str, stream: Stream) -> io::Result<Box<dyn Encrypted>> {
-        let name = ServerName::try_from(host.to_owned()).map_err(|_| {
-            io::Error::new(io::ErrorKind::InvalidInput, format!("{host} is no name of a host"))
-        })?;
-        let connection = ClientConnection::new(Arc::clone(&self.config), name).map_err(io::Error::other)?;
-        Ok(Box::new(TlsStream::new(stream, connection.into(), self.told)))
+        Ok(Box::new(TlsStream::new(stream, self.begin(host)?.into(), self.told)))
     }
 }
 

@@ -29,7 +29,7 @@ pub struct Running {
     pub listeners: Vec<String>,
     /// `log.dirs`.
     pub data: Vec<String>,
-    /// Where it gives its metrics.
+    /// Where it gives its metrics: `HOST:PORT`, behind `https://` where they are encrypted.
     pub metrics: Option<String>,
     /// Its cluster; empty while it starts.
     pub cluster_id: String,

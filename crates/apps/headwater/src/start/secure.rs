@@ -90,7 +90,7 @@ impl Secured {
         self.folder.join(CLIENT_FILE)
     }
 
-    /// Has the node's listeners ask for a login over TLS, and its metrics for a token. Only the first user needs no ACLs.
+    /// Has the node's listeners ask for a login over TLS, and its metrics for a token over TLS. Only the first user needs no ACLs.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
@@ -115,12 +115,13 @@ impl Secured {
             ("listener.name.controller.plain.sasl.jaas.config", &module),
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
             ("super.users", &format!("User:{USER}")),
+            ("headwater.metrics.security.protocol", "SSL"),
             ("headwater.metrics.token", &self.metrics_token()),
         ];
         texts.extend(entries.map(|(key, value)| (key.to_owned(), value.to_owned())));
     }
 
-    /// The same on all nodes of a cluster. It travels without encryption, and does not give the password away.
+    /// The same on all nodes of a cluster. It does not give the password away.
     fn metrics_token(&self) -> String {
         base64::encode_url(&scram::salted_password(SaslMechanism::ScramSha256, &self.password, b"metrics", 1))
     }
@@ -201,6 +202,7 @@ fn names(config: &NodeConfig) -> Vec<String> {
     names.push(address::host_name());
     let listeners = config.listeners.bound.iter().chain(&config.listeners.advertised);
     names.extend(listeners.map(|it| it.address.host.clone()));
+    names.extend(config.metrics_listener.iter().map(|it| it.host.clone()));
     // Commands on this machine know the node by the address that it is bound to.
     let bound =
         config.listeners.bound.iter().filter_map(|it| (it.address.host.as_str(), 0).to_socket_addrs().ok());

@@ -10,18 +10,18 @@ use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, Request, Target};
 
+use super::endpoint::connect;
 use super::health::Health;
 use super::rows::cluster::Cluster;
 use super::rows::directories::Directory;
 use super::rows::quorum::Quorum;
-use super::scrape;
 use crate::cluster::View;
 use crate::failure::Failure;
 
 /// Asks the broker at `HOST:PORT` for all that can be known from outside. `given` says how to encrypt and log in.
 pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<Health, Failure> {
     // A client would try again for as long as it may.
-    scrape::connect(bootstrap, timeout)?;
+    connect(bootstrap, timeout)?;
     let mut given = given.clone();
     given.insert("bootstrap.servers".to_owned(), bootstrap.to_owned());
     for key in ["default.api.timeout.ms", "request.timeout.ms"] {

@@ -8,6 +8,7 @@
 //!
 //! The exit code is 0 for a healthy node, 1 for one that needs somebody, 2 when nothing answers.
 
+mod endpoint;
 mod health;
 mod json;
 mod kafka;
@@ -29,9 +30,9 @@ use crate::cli::{StatusArguments, StatusFormat};
 use crate::credentials;
 use crate::failure::Failure;
 use crate::nodes;
+pub use endpoint::{Endpoint, connect, read};
 use health::Health;
 use paint::Paint;
-pub use scrape::{connect, read};
 
 /// Nobody answered.
 const NO_ANSWER: u8 = 2;

@@ -1,15 +1,10 @@
 //! Asks a node for its metrics, and reads them.
 
 use std::collections::BTreeMap;
-use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
 use std::time::Duration;
 
-use crate::credentials;
+use super::endpoint::read;
 use crate::failure::Failure;
-
-/// The most that is read: a node with a million partitions has less.
-const MAX_BYTES: u64 = 1 << 30;
 
 /// Labels and value.
 type Sample = (BTreeMap<String, String>, f64);
@@ -50,24 +45,6 @@ impl Samples {
     }
 }
 
-/// Opens a connection to `HOST:PORT`.
-pub fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Failure> {
-    let failed = |error: &dyn std::fmt::Display| Failure(format!("{address} does not answer: {error}"));
-    let addresses: Vec<SocketAddr> = address.to_socket_addrs().map_err(|error| failed(&error))?.collect();
-    let mut outcome = Err(failed(&"the name has no address"));
-    for address in addresses {
-        match TcpStream::connect_timeout(&address, timeout) {
-            Ok(stream) => {
-                let limits = stream.set_read_timeout(Some(timeout));
-                limits.and(stream.set_write_timeout(Some(timeout))).map_err(|error| failed(&error))?;
-                return Ok(stream);
-            }
-            Err(error) => outcome = Err(failed(&error)),
-        }
-    }
-    outcome
-}
-
 /// The metrics of a node.
 pub fn get(address: &str, timeout: Duration) -> Result<Samples, Failure> {
     let samples = parse(&read(address, "/metrics", timeout)?);
@@ -75,41 +52,6 @@ pub fn get(address: &str, timeout: Duration) -> Result<Samples, Failure> {
         return Err(Failure(format!("{address} gives metrics, but not those of a Headwater node")));
     }
     Ok(samples)
-}
-
-/// What a node tells at a path of the address that has its metrics.
-pub fn read(address: &str, path: &str, timeout: Duration) -> Result<String, Failure> {
-    let address = address.trim_start_matches("http://").trim_end_matches('/').trim_end_matches("/metrics");
-    let no_answer = |error: std::io::Error| Failure(format!("{address} does not answer: {error}"));
-    let mut stream = connect(address, timeout).map_err(|failure| {
-        Failure(format!(
-            "{failure}\nIs a node running, with its metrics there? Say where with --metrics HOST:PORT \
-             (its log line `Kafka Server started` tells), or ask in Kafka's protocol with --bootstrap-server HOST:PORT."
-        ))
-    })?;
-    let token = credentials::metrics_token(address);
-    let authorization = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
-    // HTTP/1.0, so that the text comes in one piece up to the end of the connection.
-    let request =
-        format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n{authorization}\r\n");
-    stream.write_all(request.as_bytes()).map_err(no_answer)?;
-    let mut answer = Vec::new();
-    stream.take(MAX_BYTES).read_to_end(&mut answer).map_err(no_answer)?;
-    let text = String::from_utf8_lossy(&answer);
-    let (head, body) = text
-        .split_once("\r\n\r\n")
-        .ok_or_else(|| Failure(format!("{address} gives no metrics: it does not speak HTTP")))?;
-    let status = head.lines().next().unwrap_or_default();
-    if status.contains(" 401 ") {
-        return Err(Failure(format!(
-            "{address} wants its headwater.metrics.token: set HEADWATER_METRICS_TOKEN to it"
-        )));
-    }
-    if !status.contains(" 200 ") {
-        let what = if status.contains(" 503 ") { body.trim() } else { status };
-        return Err(Failure(format!("{address} gives no metrics: {what}")));
-    }
-    Ok(body.to_owned())
 }
 
 /// Reads Prometheus' text as this program writes it; lines of another form are passed over.

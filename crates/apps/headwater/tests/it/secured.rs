@@ -63,3 +63,22 @@ fn a_folder_that_is_secured_stays_secured_and_keeps_its_topics() {
     assert_eq!(home.run("reset --yes").0, 0);
     assert!(!home.path(FOLDER).exists(), "nothing is left");
 }
+
+#[test]
+fn metrics_of_a_secured_folder_are_encrypted() {
+    let home = Home::new();
+    let (code, banner) = home.run("start --background --secure --listen 127.0.0.1:0");
+    let url = banner.split_whitespace().find(|word| word.ends_with("/metrics"));
+    let url = url.unwrap_or_else(|| panic!("{code}: {banner}"));
+    let address = url.strip_prefix("https://").expect(url).trim_end_matches("/metrics");
+    for line in ["status".to_owned(), format!("status --metrics {url}")] {
+        let (code, said) = home.run(&line);
+        assert!(code == 0 && said.contains("latency"), "{line}: {said}");
+    }
+    let (code, said) = home.run(&format!("status --metrics {address}"));
+    assert!(code == 1 && said.contains(&format!("say --metrics https://{address}")), "{said}");
+    // Somebody else has neither the authority nor the token.
+    let (code, said) = Home::new().run(&format!("status --metrics {url}"));
+    assert!(code == 1 && said.contains("HEADWATER_METRICS_AUTHORITY"), "{said}");
+    stop(&home);
+}

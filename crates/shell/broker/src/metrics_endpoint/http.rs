@@ -8,7 +8,8 @@
 //! | `/health/ready` | 200 while the node serves, 503 before and after                      |
 //! | `/health`       | as `/health/ready`                                                   |
 //!
-//! With `headwater.metrics.token` the first two are 401 to who does not show it.
+//! With `headwater.metrics.token` the first two are 401 to who does not show it. With TLS the handshake counts as part of
+//! the head.
 //! Everything else is 404, other methods are 405. One request a connection, which then ends. Limits: [`MAX_CLIENTS`]
 //! connections, a head of [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it and [`ANSWER_TIME`] to take the answer.
 //!
@@ -17,17 +18,20 @@
 
 mod request;
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::io;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use arc_swap::ArcSwap;
+use headwater_link::Transport;
 use headwater_runtime::{Listener, Runtime, Stream};
 use headwater_security::is_same_secret;
 
 use super::report::text::Format;
 use super::report::{self, Observed, Sink};
+use crate::tls::Tls;
 use request::{Head, Refusal};
 
 /// Connections at a time; more are closed at once.
@@ -58,13 +62,16 @@ pub enum Phase {
 pub struct Endpoint {
     phase: Mutex<Phase>,
     token: Option<String>,
+    /// What encrypts its connections, if anything; certificates are renewed.
+    pub(crate) tls: Option<Arc<ArcSwap<Tls>>>,
 }
 
 impl Endpoint {
     /// The endpoint of a node that starts.
     #[must_use]
-    pub fn new(token: Option<String>) -> Arc<Self> {
-        Arc::new(Self { phase: Mutex::new(Phase::Starting), token })
+    pub(crate) fn new(token: Option<String>, tls: Option<Tls>) -> Arc<Self> {
+        let tls = tls.map(|tls| Arc::new(ArcSwap::from_pointee(tls)));
+        Arc::new(Self { phase: Mutex::new(Phase::Starting), token, tls })
     }
 
     /// The node goes on to another phase.
@@ -96,25 +103,33 @@ impl Endpoint {
             let (endpoint, of_task) = (Arc::clone(&self), runtime.clone());
             runtime.spawn_detached("metrics", async move {
                 let _place = place;
-                if let Err(error) = endpoint.answer(&of_task, &stream).await {
-                    tracing::debug!(peer = %stream.peer_addr(), %error, "metrics were not delivered");
+                let peer = stream.peer_addr();
+                if let Err(error) = endpoint.answer(&of_task, stream).await {
+                    tracing::debug!(%peer, %error, "metrics were not delivered");
                 }
             });
         }
     }
 
-    async fn answer(&self, runtime: &Runtime, stream: &Stream) -> io::Result<()> {
+    async fn answer(&self, runtime: &Runtime, stream: Stream) -> io::Result<()> {
+        let stream = &match &self.tls {
+            None => Transport::Plain(stream),
+            Some(tls) => Transport::Encrypted(RefCell::new(tls.load().acceptor.accept(stream)?)),
+        };
         let late = |_| io::Error::from(io::ErrorKind::TimedOut);
         let head = runtime.timeout(HEAD_TIME, request::read(stream)).await;
         let head = head.unwrap_or(Ok(Err(Refusal::TIMEOUT)))?;
         runtime.timeout(ANSWER_TIME, self.respond(stream, head)).await.map_err(late)??;
-        stream.shutdown()?;
-        // A close with bytes unread would take the answer away from the peer.
-        let _ = runtime.timeout(CLOSE_TIME, request::drain(stream)).await;
+        // TLS says by itself that the answer has ended.
+        if let Transport::Plain(stream) = stream {
+            stream.shutdown()?;
+            // A close with bytes unread would take the answer away from the peer.
+            let _ = runtime.timeout(CLOSE_TIME, request::drain(stream)).await;
+        }
         Ok(())
     }
 
-    async fn respond(&self, stream: &Stream, head: Result<Head, Refusal>) -> io::Result<()> {
+    async fn respond(&self, stream: &Transport, head: Result<Head, Refusal>) -> io::Result<()> {
         let head = match head {
             Ok(head) => head,
             Err(refusal) => return plain(stream, refusal.0, refusal.1, true).await,
@@ -158,7 +173,7 @@ impl Drop for Place {
     }
 }
 
-async fn plain(stream: &Stream, status: &str, body: &str, wants_body: bool) -> io::Result<()> {
+async fn plain(stream: &Transport, status: &str, body: &str, wants_body: bool) -> io::Result<()> {
     let hint = match &status[..3] {
         "401" => "WWW-Authenticate: Bearer\r\n",
         "405" => "Allow: GET, HEAD\r\n",
@@ -175,7 +190,7 @@ async fn plain(stream: &Stream, status: &str, body: &str, wants_body: bool) -> i
     stream.write_all(text.as_bytes()).await
 }
 
-async fn metrics(stream: &Stream, head: &Head, observed: &Observed) -> io::Result<()> {
+async fn metrics(stream: &Transport, head: &Head, observed: &Observed) -> io::Result<()> {
     let format = Format::of_accept(&head.accept);
     // The length is not known before; a client of HTTP/1.0 takes the end of the connection for that of the text.
     let coding = if head.chunks { "Transfer-Encoding: chunked\r\n" } else { "" };
@@ -193,7 +208,7 @@ async fn metrics(stream: &Stream, head: &Head, observed: &Observed) -> io::Resul
 }
 
 struct Body<'a> {
-    stream: &'a Stream,
+    stream: &'a Transport,
     chunks: bool,
 }
 

@@ -9,13 +9,5 @@
 pub mod http;
 pub mod report;
 
-use std::net::SocketAddr;
-
 pub use http::{Endpoint, Phase as NodePhase};
 pub use report::Observed;
-
-/// Where an endpoint listens.
-#[must_use]
-pub fn url(address: SocketAddr) -> String {
-    format!("http://{address}/metrics")
-}

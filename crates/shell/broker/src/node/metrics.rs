@@ -4,11 +4,12 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use headwater_base::config::host_port::HostPort;
-use headwater_base::config::node::NodeConfig;
+use headwater_base::config::node::{METRICS_LISTENER, NodeConfig};
 use headwater_runtime::{ListenOptions, Listener, Runtime, TaskHandle};
 
 use super::NodeError;
 use crate::metrics_endpoint::Endpoint;
+use crate::tls;
 
 /// Connections that may wait to be accepted.
 const BACKLOG: u32 = 64;
@@ -34,7 +35,8 @@ impl Drop for Serving {
 /// will do: nobody's second node shall fail for a port that he does not know of.
 pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Serving, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
-    let endpoint = Endpoint::new(config.metrics_token());
+    let tls = tls::of_listener(runtime, config, METRICS_LISTENER).map_err(NodeError::Certificate)?;
+    let endpoint = Endpoint::new(config.metrics_token(), tls);
     let Some(wanted) = &config.metrics_listener else {
         return Ok(Serving { endpoint, address: None, task: None });
     };

@@ -4,7 +4,7 @@
 //! start: directories → listeners bound → the controller's listeners accept
 //!   → quorum (loads the metadata, leads or catches up with the leader) → replicas follow
 //!   → broker registered and unfenced (new leader epochs) → partitions settled → the broker's listeners accept
-//! stop: no more connections → controlled shutdown → logs closed, checkpoints → quorum closed → marked clean
+//! stop: followers catch up → no more connections → controlled shutdown → logs closed, checkpoints → quorum closed → marked clean
 //! ```
 
 mod background;
@@ -71,6 +71,12 @@ impl Node {
     #[must_use]
     pub fn metrics_address(&self) -> Option<SocketAddr> {
         self.metrics.address
+    }
+
+    /// Whether metrics are served by HTTPS.
+    #[must_use]
+    pub fn encrypts_metrics(&self) -> bool {
+        self.metrics.endpoint.tls.is_some()
     }
 
     /// `cluster.id`.

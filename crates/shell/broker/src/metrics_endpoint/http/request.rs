@@ -2,6 +2,7 @@
 
 use std::io;
 
+use headwater_link::Transport;
 use headwater_runtime::Stream;
 
 use super::MAX_HEAD;
@@ -38,14 +39,12 @@ impl Refusal {
 ///
 /// # Errors
 /// The stream's; its end before a whole head is one.
-pub async fn read(stream: &Stream) -> io::Result<Result<Head, Refusal>> {
+pub async fn read(stream: &Transport) -> io::Result<Result<Head, Refusal>> {
     let mut bytes = Vec::with_capacity(512);
     loop {
-        let mut part = [0; 1024];
-        let room = part.len().min(MAX_HEAD + 1 - bytes.len());
-        match stream.read(&mut part[..room]).await? {
-            0 => return Err(io::ErrorKind::UnexpectedEof.into()),
-            n => bytes.extend_from_slice(&part[..n]),
+        let room = (MAX_HEAD + 1 - bytes.len()).min(1024);
+        if stream.read_vec(&mut bytes, room).await? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
         }
         if let Some(end) = bytes.windows(4).position(|four| four == b"\r\n\r\n") {
             return Ok(parse(&bytes[..end + 2]));

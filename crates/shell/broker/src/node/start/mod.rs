@@ -11,8 +11,8 @@ mod registration;
 
 use std::sync::Arc;
 
-use headwater_base::config::node::NodeConfig;
-use headwater_runtime::Runtime;
+use headwater_base::config::node::{METRICS_LISTENER, NodeConfig};
+use headwater_runtime::{Runtime, TaskHandle};
 use headwater_storage::{Storage, housekeeping};
 
 use super::{Bound, Node, NodeError, background, metrics};
@@ -22,7 +22,7 @@ use crate::client_quotas::{ClientQuotas, QuotaFollower};
 use crate::coordinator::{GroupCoordinators, TransactionCoordinators};
 use crate::dead_brokers;
 use crate::live_config::LiveConfig;
-use crate::metrics_endpoint::{NodePhase, Observed};
+use crate::metrics_endpoint::{Endpoint, NodePhase, Observed};
 use crate::quorum::Subscriber;
 use crate::shared_server::SharedServer;
 use crate::storage_follower::StorageFollower;
@@ -96,15 +96,21 @@ pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeEr
     broker.take_operations();
     tasks.0.extend(background::spawn(&broker, &config));
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
-    let shown: Shown = bound.iter().filter_map(|it| Some((Arc::clone(&it.name), it.tls.clone()?))).collect();
-    if !shown.is_empty() || broker.links.are_encrypted() {
-        let (live, links) = (Arc::clone(&broker.config), broker.links.clone());
-        let renewing = renewal::follow(runtime.clone(), live, shown, links);
-        tasks.0.push(runtime.spawn_local("certificates", renewing));
-    }
+    tasks.0.extend(renew_certificates(&broker, &bound, &metrics.endpoint));
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
     metrics.endpoint.enter(NodePhase::Serving(observed));
     let (tasks, quotas) = (std::mem::take(&mut tasks.0), acceptors.quotas);
     let controller_acceptors = std::mem::take(&mut of_controller.0);
     Ok(Node { broker, data, quorum, bound, tasks, controller_acceptors, quotas, metrics })
+}
+
+/// The task that puts new certificates in force, where anything is encrypted.
+fn renew_certificates(broker: &Broker, bound: &[Bound], metrics: &Endpoint) -> Option<TaskHandle<()>> {
+    let of_listeners = bound.iter().filter_map(|it| Some((Arc::clone(&it.name), it.tls.clone()?)));
+    let of_metrics = metrics.tls.clone().map(|it| (METRICS_LISTENER.into(), it));
+    let shown: Shown = of_listeners.chain(of_metrics).collect();
+    (!shown.is_empty() || broker.links.are_encrypted()).then(|| {
+        let (runtime, live, links) = (&broker.runtime, Arc::clone(&broker.config), broker.links.clone());
+        runtime.spawn_local("certificates", renewal::follow(runtime.clone(), live, shown, links))
+    })
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::listeners::{Listener, Listeners};
+use super::listeners::Listeners;
 use super::{Values, definition, support};
 use crate::config::stores::{Store, key_store, trust_store};
 use crate::config::value::{ConfigError, Value};
@@ -52,7 +52,10 @@ pub struct LinkEncryption {
     pub checks_names: bool,
 }
 
-/// By the listeners' names in capitals.
+/// What the endpoint for metrics is called among the listeners. Their names are in capitals, so none has this one.
+pub const METRICS_LISTENER: &str = "metrics";
+
+/// By the listeners' names.
 pub(super) type Encryptions = BTreeMap<String, Arc<ListenerEncryption>>;
 
 const CLIENT_AUTH: &str = "ssl.client.auth";
@@ -91,13 +94,16 @@ pub(super) fn read(
     listeners: &Listeners,
 ) -> Result<Encryptions, ConfigError> {
     let encrypted = listeners.bound.iter().filter(|it| it.protocol.is_encrypted());
-    let read = |it: &Listener| {
-        let prefix = format!("listener.name.{}.", it.name.to_lowercase());
-        let encryption = Keys { values, texts, prefix }.encryption(it.protocol.has_logins());
-        let encryption = encryption.map_err(|error| ConfigError(format!("listener {}: {error}", it.name)))?;
-        Ok((it.name.clone(), Arc::new(encryption)))
+    let encrypted = encrypted.map(|it| (it.name.as_str(), it.protocol.has_logins()));
+    // Its token counts as a login: only its own key makes it ask for certificates.
+    let has_https = values.maybe_text("headwater.metrics.security.protocol").is_some_and(|it| it == "SSL");
+    let read = |(name, has_logins): (&str, bool)| {
+        let prefix = format!("listener.name.{}.", name.to_lowercase());
+        let encryption = Keys { values, texts, prefix }.encryption(has_logins);
+        let encryption = encryption.map_err(|error| ConfigError(format!("listener {name}: {error}")))?;
+        Ok((name.to_owned(), Arc::new(encryption)))
     };
-    encrypted.map(read).collect()
+    encrypted.chain(has_https.then_some((METRICS_LISTENER, true))).map(read).collect()
 }
 
 /// How connections are encrypted to listeners of a name on other nodes.
@@ -131,12 +137,12 @@ pub(super) fn of_link(
 pub(super) fn without_effect(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
+    encryptions: &Encryptions,
     linked: Option<&str>,
 ) -> Vec<String> {
     let is_encrypted = |name: Option<&str>| {
         let is_named = |it: &str| name.is_none_or(|name| it.eq_ignore_ascii_case(name));
-        let mut encrypted = listeners.bound.iter().filter(|it| it.protocol.is_encrypted());
-        encrypted.any(|it| is_named(&it.name)) || linked.is_some_and(is_named)
+        encryptions.keys().any(|it| is_named(it)) || linked.is_some_and(is_named)
     };
     let mut warnings = Vec::new();
     for (name, text) in texts {

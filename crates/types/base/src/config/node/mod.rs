@@ -27,7 +27,7 @@ pub use authorizer::AuthorizerConfig;
 pub use cleaner::CleanerConfig;
 pub use dynamic::{base_name, dynamic_entries, same_keys};
 pub use dynamic_rules::{BrokerChange, check_broker_change};
-pub use encryption::{ClientCertificates, LinkEncryption, ListenerEncryption};
+pub use encryption::{ClientCertificates, LinkEncryption, ListenerEncryption, METRICS_LISTENER};
 pub use groups::{BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic};
 pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
@@ -199,7 +199,12 @@ impl NodeConfig {
         logins::check_nodes(&values, texts, &listeners, roles)?;
         let links = links::read(&values, texts, &listeners, roles, &quorum)?;
         let linked = links.controllers.encryption.as_ref().and(listeners.controller_names.first());
-        warnings.extend(encryption::without_effect(texts, &listeners, linked.map(String::as_str)));
+        warnings.extend(encryption::without_effect(
+            texts,
+            &listeners,
+            &encryptions,
+            linked.map(String::as_str),
+        ));
         let logins = logins::read(&values, texts, &listeners)?;
         let log_dirs = rules::log_dirs(&values);
         rules::cordoned_log_dirs(&values, &log_dirs)?;

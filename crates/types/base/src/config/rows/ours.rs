@@ -10,6 +10,8 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
     text("headwater.metrics.listener", is("127.0.0.1:9404")).used()
         .doc("Where the node serves metrics, as host:port, or off. If the port of the default is taken, a free one takes its place."),
+    text("headwater.metrics.security.protocol", is("PLAINTEXT")).check(OneOf(&["PLAINTEXT", "SSL"])).used()
+        .doc("With SSL the metrics are served by HTTPS. The keys of TLS hold as for a listener of the name metrics."),
     password("headwater.metrics.token", NULL).used()
         .doc("What has to be shown as a bearer token in order to read the metrics, and who was refused what."),
     int("headwater.metrics.partitions.max", is("20000")).at_least(0.0).used()
