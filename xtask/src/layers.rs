@@ -148,7 +148,7 @@ const LAYERS: &[Row] = &[
             "broker",
             "client",
         ],
-        others: &["tracing", "tracing-subscriber"],
+        others: &["clap", "tracing", "tracing-subscriber"],
     },
     // Asks clusters through the client only; `log` and what lies below it are for the tools that read a directory.
     // `comfy-table` lays columns out for a terminal; it takes nothing but tables of Unicode. `pbkdf2` and `sha2` make SCRAM credentials of

@@ -3,28 +3,28 @@
 use std::io::Write as _;
 use std::process::ExitCode;
 
+use clap::Parser;
 use headwater_sim::seeds::run_many;
 use headwater_sim::{Planted, cluster, run};
 
-const USAGE: &str = "headwater-sim [--clusters] [--seeds N] [--from SEED]";
+/// Plays seeds of the simulation, and tells of those that fail.
+#[derive(Parser)]
+struct Arguments {
+    /// Whole clusters instead of single nodes.
+    #[arg(long)]
+    clusters: bool,
+    /// How many seeds.
+    #[arg(long, default_value_t = 100)]
+    seeds: u64,
+    /// The first seed.
+    #[arg(long, default_value_t = 0)]
+    from: u64,
+}
 
 fn main() -> ExitCode {
-    let (mut count, mut first) = (100, 0);
-    let mut arguments = std::env::args().skip(1).peekable();
-    let clusters = arguments.next_if_eq("--clusters").is_some();
+    let Arguments { clusters, seeds, from } = Arguments::parse();
     let play = |seed| if clusters { cluster::run(seed) } else { run(seed, Planted::Nothing) };
-    while let Some(name) = arguments.next() {
-        let value = arguments.next().and_then(|text| text.parse().ok());
-        match (name.as_str(), value) {
-            ("--seeds", Some(value)) => count = value,
-            ("--from", Some(value)) => first = value,
-            _ => {
-                say(USAGE);
-                return ExitCode::from(2);
-            }
-        }
-    }
-    let sums = run_many(first, count, play, |report| {
+    let sums = run_many(from, seeds, play, |report| {
         for violation in &report.violations {
             say(&format!("FAIL seed {}: {violation}", report.seed));
         }
