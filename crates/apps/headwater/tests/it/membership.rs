@@ -162,6 +162,18 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
 }
 
 #[test]
+fn a_member_listens_where_an_earlier_build_wrote_down() {
+    let user = User::new();
+    let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
+    unpack(&released.join("ac9e3a4/start-clean.tar.zst"), user.folder.path());
+    let member = std::fs::read_to_string(released.join("030a092/headwater_member")).unwrap();
+    let file = user.folder.path().join("start-clean/.headwater_member");
+    std::fs::write(file, member.replace("127.0.0.1", &user.host)).unwrap();
+    let listeners = format!("PLAINTEXT://{0}:21051, CONTROLLER://{0}:21052", user.host);
+    says(&user.ok("start --background --data start-clean"), &[&listeners]);
+}
+
+#[test]
 fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
     let user = User::new();
     says(&user.ok("start --cluster 3 --background --listen HOST:21011 --topic t"), &["node 3", ":21013"]);
