@@ -22,7 +22,7 @@ Figures = dict[str, list[float]]
 LOADS = {
     "batches": ("--connections 6 --in-flight 5 --records 1200 --feed", 2400),
     "single": ("--connections 48", 15000),
-    "paced": ("--connections 6 --rate 1000", 1500),
+    "paced": ("--connections 6 --rate 300", 600),
 }
 ROUNDS = 3
 

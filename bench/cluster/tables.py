@@ -48,7 +48,7 @@ LOADS = [
     Row("… p50, µs", "single memory p50_us", most_ratio=1 / 2),
     Row("… p99, µs", "single memory p99_us", most_ratio=1 / 3),
     Row("… cores that other programs used meanwhile", "single memory others"),
-    Row("One record a request, 1,000 a second, synced: p50, µs", "paced synced p50_us"),
+    Row("One record a request, 300 a second, synced: p50, µs", "paced synced p50_us"),
     Row("… p99, µs", "paced synced p99_us"),
     Row("The same in memory: p50, µs", "paced memory p50_us", most_ratio=1 / 2),
     Row("… p99, µs", "paced memory p99_us", most_ratio=1 / 3),
