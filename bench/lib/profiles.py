@@ -9,7 +9,7 @@ import tempfile
 import time
 
 # A sample in the kernel belongs to the first of these that a frame of its stack matches, one outside to its own function.
-KERNEL = [
+KERNEL_PATTERNS = [
     ("switching threads", r"^(__schedule|try_to_wake_up|finish_task_switch|futex_|do_futex|wake_up_q|ep_poll_callback|eventfd_write)"),
     ("the disk's syncs and reads", r"(fdatasync|^ext4_sync_file|^jbd2_|^submit_bio|^do_writepages|^page_cache_ra|^filemap_read_folio)"),
     ("copies into the page cache", r"^(ext4_buffered_write|generic_perform_write|ext4_file_write|\w*sys_pwrite)"),
@@ -17,7 +17,7 @@ KERNEL = [
     ("epoll", r"(epoll|^ep_)"),
     ("copies out of the page cache", r"^(filemap_read|\w*sys_pread)"),
 ]
-BROKER = [
+BROKER_PATTERNS = [
     # Where a system call begins, which is as far as a stack goes whose sample came a moment too early.
     ("the rest of the kernel", r"^(epoll_wait|syscall|__(GI___)?libc_\w+|__(read|write|p?writev?|sendmsg))\b"),
     ("compression", r"(?i)(zstd|lz4|snappy|deflate|inflate|HUF_|FSE_)"),
@@ -25,8 +25,8 @@ BROKER = [
     ("checks of records", r"headwater_records|varint"),
     ("copies in memory", r"^_*mem(cpy|move|set|cmp)"),
 ]
-KERNEL = [(name, re.compile(pattern)) for name, pattern in KERNEL]
-BROKER = [(name, re.compile(pattern)) for name, pattern in BROKER]
+KERNEL = [(name, re.compile(pattern)) for name, pattern in KERNEL_PATTERNS]
+BROKER = [(name, re.compile(pattern)) for name, pattern in BROKER_PATTERNS]
 HERTZ = 997
 
 

@@ -4,7 +4,7 @@ A row is measured once a round. `{600}` in a load is a number that `--quick` div
 same run; what bounds a row is written down from profiles (`perf`, instruction counts), not from guesses.
 """
 from dataclasses import dataclass, field
-from typing import Callable, Optional
+from collections.abc import Callable
 
 QUICK_DIVISOR = 4
 
@@ -30,7 +30,7 @@ NONE = Promise("–")
 @dataclass
 class Target:
     text: str
-    reached: Callable[[float, Optional[float], dict], Optional[bool]]
+    reached: Callable[[float, float | None, dict], bool | None]
 
 
 def at_most(share, text=None):
@@ -60,7 +60,7 @@ class Figure:
     key: str
     value: Callable[[dict], float]
     higher: bool = False
-    target: Optional[Target] = None
+    target: Target | None = None
 
 
 def figure(label, key, value, higher=False):
@@ -91,13 +91,13 @@ class Row:
     name: str
     promise: Promise
     figures: list
-    load: Optional[str] = None
+    load: str | None = None
     # Partitions of a topic of its own; 0 for the topic of the row before.
     partitions: int = 1
     bound: str = ""
     config: dict = field(default_factory=dict)
     # Something that goes on beside it: "disk" (two writers past the page cache) or "backlog" (a reader of cold data).
-    beside: Optional[str] = None
+    beside: str | None = None
     # Whether a bare server is measured too, which says what of a figure the system takes.
     has_floor: bool = False
     floor: str = "a bare server"
@@ -129,7 +129,7 @@ WRITTEN = "the disk, to which everything is synced within 10 ms (Kafka leaves th
 
 def one_record():
     closed = "produce {t} --partitions {p} --connections {c} --requests {n} --acks {a}"
-    load = lambda p, c, n, a: (closed.replace("{p}", str(p)).replace("{c}", str(c)).replace("{n}", "{%d}" % n).replace("{a}", str(a)))
+    load = lambda p, c, n, a: (closed.replace("{p}", str(p)).replace("{c}", str(c)).replace("{n}", f"{{{n}}}").replace("{a}", str(a)))
     per_request = lambda: [cpu_per_request(at_most(1 / 8)), p50(at_most(1 / 2)), p99(at_most(1 / 3)), rate()]
     yield Row("one-1-leader", ONE, "1 connection, closed loop", LEADER, per_request(), load(1, 1, 20000, 1), bound=KERNEL, has_floor=True)
     yield Row("one-1-memory", ONE, "1 connection, closed loop", MEMORY, per_request(), load(1, 1, 20000, -1), bound=KERNEL, has_floor=True)
@@ -155,11 +155,11 @@ def batches():
         name = "leader" if first else "memory"
         to_disk = [speed_to_disk()] if first else []
         yield Row(f"batch-17k-{name}", BATCHES, "17 KB (160 records), 6 partitions, 4 connections", promise,
-                  [speed(want(at_least(3))), cpu_per_gb(want(at_most(1 / 6))), p99(), *to_disk], four + " --records 160 --requests {60000} --acks %d" % acks, 6, bound, has_floor=True)
+                  [speed(want(at_least(3))), cpu_per_gb(want(at_most(1 / 6))), p99(), *to_disk], four + " --records 160 --requests {60000} --acks " + str(acks), 6, bound, has_floor=True)
         yield Row(f"batch-70k-{name}", BATCHES, "70 KB (640 records), the same", promise,
-                  [speed(), cpu_per_gb(want(at_most(1 / 3.3))), p99(), *to_disk], four + " --records 640 --requests {32000} --acks %d" % acks, 6, bound, has_floor=True)
+                  [speed(), cpu_per_gb(want(at_most(1 / 3.3))), p99(), *to_disk], four + " --records 640 --requests {32000} --acks " + str(acks), 6, bound, has_floor=True)
         yield Row(f"batch-1m-{name}", BATCHES, "1 MB (9,000 records), the same", promise,
-                  [speed(want(at_least(1.6))), cpu_per_gb(want(at_most(1 / 2.2))), p99(), *to_disk], four + " --records 9000 --requests {1200} --acks %d" % acks, 6, bound, has_floor=True)
+                  [speed(want(at_least(1.6))), cpu_per_gb(want(at_most(1 / 2.2))), p99(), *to_disk], four + " --records 9000 --requests {1200} --acks " + str(acks), 6, bound, has_floor=True)
     yield Row("batch-17k-one", BATCHES, "17 KB, 1 partition, 1 connection, 5 in flight", MEMORY, [speed(), cpu_per_gb(), p99()],
               "produce {t} --in-flight 5 --feed --records 160 --requests {20000}", 1, COPIES)
     six = "produce {t} --partitions 6 --connections 6 --in-flight 5 --feed"

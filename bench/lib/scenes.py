@@ -7,8 +7,7 @@ import subprocess
 import time
 
 import profiles
-from brokers import (HEADWATER, KAFKA_LIBS, NAMES, ROOT, SERVER_JVM, Broker, Floor, Repeated, drop_from_cache, keep_time, lean, pairs,
-                     run_beside, say, sync_times_us)
+from brokers import (HEADWATER, KAFKA_LIBS, NAMES, ROOT, Broker, Floor, Repeated, drop_from_cache, keep_time, lean, run_beside, say, sync_times_us)
 from rows import LOADS, MEMORY, QUICK_DIVISOR, SCENES, offsets_config
 
 

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """What our tools draw on a terminal, and what they print as JSON, against the node at $BOOTSTRAP.
 
     screens.py PROGRAM FOLDER [PART]     FOLDER/*.txt: a screen each; UPDATE=1 writes them

@@ -93,9 +93,11 @@ def register(admin, create, send, read):
         topic = create("alter", retention_ms="77777", segment_ms="88888")
         resource = ConfigResource(ResourceType.TOPIC, topic, set_config={"retention.ms": "99999"})
         admin().alter_configs([resource])[resource].result(20)
-        eventually("what is not named has its default", lambda: (
-            lambda found: (found["retention.ms"].value, found["segment.ms"].value) == ("99999", "604800000")
-        )(describe(topic_resource(topic))))
+
+        def values():
+            found = describe(topic_resource(topic))
+            return found["retention.ms"].value, found["segment.ms"].value
+        eventually("what is not named has its default", lambda: values() == ("99999", "604800000"))
 
     @check
     def delete_records():

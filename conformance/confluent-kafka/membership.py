@@ -63,7 +63,7 @@ def register(admin, create, send):
     def code(futures):
         """The error code of the only future (0: none)."""
         try:
-            list(futures.values())[0].result(20)
+            next(iter(futures.values())).result(20)
             return 0
         except KafkaException as error:
             return error.args[0].code()

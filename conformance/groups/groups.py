@@ -91,7 +91,7 @@ class Scene:
         each = PARTITIONS // len(members)
         def holds():
             owned = [member.owned for member in members]
-            if any(owns is None or len(owns) != each for owns in owned) or sorted(sum(owned, [])) != list(range(PARTITIONS)):
+            if any(owns is None or len(owns) != each for owns in owned) or sorted(it for owns in owned for it in owns) != list(range(PARTITIONS)):
                 return False
             return self.described() == sorted(owned)
         try:

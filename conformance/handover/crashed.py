@@ -6,13 +6,14 @@
                same from Headwater as from Apache Kafka: librdkafka, the reference's console consumer, and Headwater's.
 """
 import glob
+import itertools
 import os
 import shutil
 import subprocess
 import time
 
 from nodes import CLASS_PATH, HERE, JAVA, LOWERED, Nodes
-from steps import START_MS, admin, create, difference, everything, producer, result, settled, write
+from steps import START_MS, create, difference, everything, producer, result, settled, write
 
 SEGMENT = 1 << 20
 OLD = os.path.join(HERE, "..", "..", "crates", "types", "records", "testdata")
@@ -63,7 +64,7 @@ def gaps(nodes):
     """Segments of the compacted topic that end before the next one begins, by the reference's rule for their names."""
     found = []
     files = segments(nodes, "table-0")
-    for file, following in zip(files, files[1:]):
+    for file, following in itertools.pairwise(files):
         try:
             end = next_offset(file)
         except FileNotFoundError:  # the cleaner has replaced it

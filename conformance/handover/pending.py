@@ -15,7 +15,7 @@ from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaExcepti
 from confluent_kafka.admin import AdminClient
 
 from nodes import LOWERED, Nodes
-from steps import admin, create, difference, producer, result
+from steps import create, difference, producer, result
 
 # What each group has: offsets that are committed, and those that the transaction will commit, of partitions of the topic.
 GROUPS = {"both": ({0: 10, 1: 11}, {0: 90, 2: 92}), "only-pending": ({}, {0: 70}), "old": ({0: 30, 1: 31}, {1: 71}), "none-pending": ({0: 50}, {})}

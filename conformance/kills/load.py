@@ -118,9 +118,9 @@ def verdict(judging, said=""):
     return ([] if judging.returncode == 0 else [wrong.strip() or "no word"]), out.strip()
 
 
-def create(bootstrap, topic, partitions, config={}):
+def create(bootstrap, topic, partitions, config=None):
     admin = AdminClient({"bootstrap.servers": bootstrap})
-    admin.create_topics([NewTopic(topic, partitions, 1, config=config)])[topic].result(30)
+    admin.create_topics([NewTopic(topic, partitions, 1, config=config or {})])[topic].result(30)
 
 
 class Results:

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 import time
+from typing import ClassVar
 
 from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic, ResourceType
@@ -65,7 +66,7 @@ def wait_for_end(pid):
 class Program:
     """A Java program whose output goes to a file."""
 
-    running = []
+    running: ClassVar[list["Program"]] = []
 
     def __init__(self, name, words, directory):
         self.name, self.log = name, os.path.join(directory, f"{name}.log")

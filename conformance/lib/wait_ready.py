@@ -2,7 +2,6 @@
 
 usage: wait_ready.py PORT PID [SECONDS]      exit 0 ready, 3 the process has ended, 4 too late
 """
-import os
 import socket
 import struct
 import sys

@@ -44,11 +44,11 @@ def main():
         expected = {line.strip() for line in file if line.strip()}
     with open(output_path, errors="replace") as file:
         output = file.read()
-    bad = {name.strip() for name in re.findall(r"^  failed: (.*?)(?: \(did not run\))?$", output, re.M)}
+    bad = {name.strip() for name in re.findall(r"^  failed: (.*?)(?: \(did not run\))?$", output, re.MULTILINE)}
     complaints = [f"stands in the list twice: {test}" for test in twice]
     complaints += [f"is in no section of the list: {test}" for test in sorted(expected - set(sections))]
     complaints += [f"does not pass on Apache Kafka either: {test}" for test in sorted(set(sections) - expected)]
-    ended = re.search(r"^PASS (\d+) FAIL (\d+) SKIP \d+$", output, re.M)
+    ended = re.search(r"^PASS (\d+) FAIL (\d+) SKIP \d+$", output, re.MULTILINE)
     if not ended or int(ended[1]) + int(ended[2]) != len(expected):
         complaints.append("the suite did not come to its sum")
         bad = expected

@@ -114,7 +114,7 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         after: &[],
         again: true,
-        run: "conformance/lib/install kafka kcat python go monitoring node java applications valgrind",
+        run: "conformance/lib/install kafka kcat python go monitoring node java applications valgrind linters",
         ..RING
     },
     Ring {
@@ -146,6 +146,7 @@ pub const RINGS: &[Ring] = &[
         run: "cargo fmt --all --check && cargo clippy --quiet --workspace --all-targets -- -D warnings",
         ..RING
     },
+    Ring { name: "lint-others", after: &["install"], run: "conformance/lint/run", ..RING },
     Ring {
         name: "unit",
         budget_s: 480,
