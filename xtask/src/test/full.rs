@@ -98,6 +98,22 @@ const AREAS: &[Area] = &[
         parts: Parts::Counted { total: 10, count: 1, run: "conformance/native/soak headwater 120" },
     },
     Area {
+        name: "native",
+        what: "the native client against Apache Kafka: its checks, and kills and stops",
+        build: RELEASE,
+        parts: Parts::Named {
+            names: &["checks", "soak"],
+            run: "if [ $part = checks ]; then conformance/run apache native transactions; \
+                  else conformance/native/soak apache 40; fi",
+        },
+    },
+    Area {
+        name: "handover",
+        what: "directories of Apache Kafka with all its default features, and with open transactions",
+        build: RELEASE,
+        parts: Parts::Named { names: &["full", "pending"], run: "conformance/handover/run $part" },
+    },
+    Area {
         name: "crowd",
         what: "10,000 groups, and one of 1,000 members",
         build: RELEASE,
@@ -108,7 +124,20 @@ const AREAS: &[Area] = &[
         what: "2,000 rounds of each seeded test, crate by crate",
         build: "true",
         parts: Parts::Named {
-            names: &["protocol", "records", "log", "raft", "controller", "group", "client", "broker"],
+            names: &[
+                "protocol",
+                "records",
+                "log",
+                "replica",
+                "raft",
+                "controller",
+                "group",
+                "transaction",
+                "security",
+                "quota",
+                "client",
+                "broker",
+            ],
             run: "HEADWATER_SEEDS=2000 cargo test --quiet -p headwater-$part -- --skip reference",
         },
     },
@@ -155,6 +184,16 @@ const AREAS: &[Area] = &[
             total: 100,
             count: 25,
             run: "FROM=$from FAULTS=$count conformance/mixed/run headwater failovers",
+        },
+    },
+    Area {
+        name: "controls",
+        what: "the clusters' faults and the history of transactions with Apache Kafka in our place",
+        build: RELEASE,
+        parts: Parts::Named {
+            names: &["replicas", "transactions", "moves", "markers", "failovers", "nemesis", "history"],
+            run: "if [ $part = history ]; then conformance/history/run apache 10; \
+                  else FAULTS=15 conformance/mixed/run apache $part; fi",
         },
     },
     Area {

@@ -210,17 +210,6 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/testing/run && conformance/container/run && conformance/packages/run",
         ..RING
     },
-    // The native client is ours: its control says something new with every change, so nothing is remembered of it.
-    Ring {
-        name: "control-native",
-        budget_s: 240,
-        load: Load::Cores(50),
-        when: When::Usually,
-        after: &["install", "unit"],
-        again: true,
-        run: "conformance/run apache native transactions",
-        ..RING
-    },
     Ring {
         name: "command-line",
         budget_s: 300,
@@ -327,27 +316,10 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     Ring {
-        name: "control-soak",
-        budget_s: 150,
-        when: When::Usually,
-        after: &["install", "unit"],
-        again: true,
-        run: "conformance/native/soak apache 40",
-        ..RING
-    },
-    Ring {
         name: "handover",
         budget_s: 240,
         again: true,
         run: "conformance/handover/run standalone $([ $quick ] || echo static refusal)",
-        ..RING
-    },
-    Ring {
-        name: "handover-full",
-        budget_s: 400,
-        when: When::Usually,
-        again: true,
-        run: "conformance/handover/run full pending",
         ..RING
     },
     Ring {
