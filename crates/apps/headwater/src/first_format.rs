@@ -34,7 +34,7 @@ pub fn if_new(
         ));
     }
     let voters = if begins_quorum { Some(vec![storage::standalone(config)?]) } else { None };
-    with_voters(config, cluster_id, voters, cluster_level)
+    with_voters(config, cluster_id, voters, Levels::LATEST, cluster_level)
 }
 
 /// Formats the directories of one of a dynamic quorum's first voters, or with `None` those of any other node.
@@ -42,6 +42,7 @@ pub fn with_voters(
     config: &NodeConfig,
     cluster_id: &str,
     initial_voters: Option<Vec<Voter>>,
+    levels: Levels,
     cluster_level: BTreeMap<String, String>,
 ) -> Result<(), Failure> {
     let plan = Plan {
@@ -51,7 +52,7 @@ pub fn with_voters(
         metadata_directory: config.metadata_log_dir.clone(),
         initial_voters,
         controller_listener: config.listeners.controller_names[0].clone(),
-        levels: Levels::LATEST,
+        levels,
         cluster_level,
         credentials: Vec::new(),
         ignore_formatted: false,

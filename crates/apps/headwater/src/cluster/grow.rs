@@ -1,8 +1,13 @@
 //! `headwater cluster grow`: three nodes become a cluster that survives the loss of any of them.
 
+use headwater_client::Target;
+use headwater_client::admin::FeatureUpdate;
+use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
+
 use super::defaults::{self, FACTORS, IN_SYNC};
 use super::replicas::replicate;
 use super::session::{CLAIM_PREFIX, Session};
+use super::view::View;
 use super::voters::{self, VOTERS};
 use crate::failure::Failure;
 use crate::words::{nodes, things};
@@ -11,13 +16,20 @@ const REPLICAS: usize = 3;
 const MIN_IN_SYNC: usize = 2;
 /// How often a broker is asked that does not know yet of a node that has joined.
 const LOOKS: usize = 100;
+/// The `upgrade_type` that raises a level.
+const UPGRADE: i8 = 1;
 
 /// Runs the command.
 pub async fn run(session: &Session) -> Result<(), Failure> {
-    let brokers = session.view().await?.brokers();
+    let view = session.view().await?;
+    let brokers = view.brokers();
     if brokers.len() < REPLICAS {
+        let way_out = match missing(&view) {
+            Some(down) => format!("Start {} first.", nodes(&down)),
+            None => "`headwater start --join HOST:PORT` adds one.".to_owned(),
+        };
         return Err(Failure(format!(
-            "This needs three brokers that are up, and there is only {}. `headwater start --join HOST:PORT` adds one.",
+            "This needs three brokers that are up, and there is only {}. {way_out}",
             nodes(&brokers)
         )));
     }
@@ -37,6 +49,8 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
     if let Some(count) = defaults::of_brokers(session, IN_SYNC, |it| it.max(MIN_IN_SYNC)).await? {
         session.say(format!("min.insync.replicas is {count}."));
     }
+    // Only now: a change of `min.insync.replicas` makes the controller forget who is eligible.
+    enable_eligible_leaders(session).await?;
     session.say(match voters.len() {
         VOTERS.. => "The cluster survives the loss of any one node.".to_owned(),
         _ => format!(
@@ -44,6 +58,32 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
             nodes(&voters)
         ),
     });
+    Ok(())
+}
+
+/// The brokers that are down, if there would be enough with them.
+fn missing(view: &View) -> Option<Vec<i32>> {
+    let down = view.those(|it| !it.is_up && it.broker.is_some());
+    (view.brokers().len() + down.len() >= REPLICAS).then_some(down)
+}
+
+/// Without eligible leader replicas, partitions wait for the node that stopped last.
+async fn enable_eligible_leaders(session: &Session) -> Result<(), Failure> {
+    let finalized = session.admin.api_versions(&Target::Any).await?.finalized_features;
+    if finalized.iter().any(|it| it.name == ELIGIBLE_LEADER_REPLICAS && it.max_version_level > 0) {
+        return Ok(());
+    }
+    let update =
+        FeatureUpdate { feature: ELIGIBLE_LEADER_REPLICAS.to_owned(), level: 1, upgrade_type: UPGRADE };
+    for (_, outcome) in session.admin.update_features(vec![update], false).await? {
+        session.say(match outcome {
+            Ok(()) => format!(
+                "{ELIGIBLE_LEADER_REPLICAS} is 1: partitions do not wait for the node that stopped last."
+            ),
+            // An old `metadata.version` does not have it, and the cluster survives a loss all the same.
+            Err(error) => format!("{ELIGIBLE_LEADER_REPLICAS} stays 0: {error}"),
+        });
+    }
     Ok(())
 }
 
@@ -71,6 +111,12 @@ pub async fn after_join(session: &Session, node: i32) -> Result<(), Failure> {
         }
     } else if view.brokers().len() >= REPLICAS {
         run(session).await?;
+    } else if let Some(down) = missing(&view) {
+        session.say(format!(
+            "The cluster depends on {} until three brokers are up. Start {}, and then type `headwater cluster grow`.",
+            nodes(&voters),
+            nodes(&down)
+        ));
     } else {
         session.say(format!(
             "The cluster depends on {} until a third node joins: two voters would stop when either does.",

@@ -73,7 +73,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         member.node_id = claim_id(&session, &view).await?;
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         member.save(folder)?;
-        first_format::with_voters(&config, &view.cluster_id, None, Properties::new())
+        first_format::with_voters(&config, &view.cluster_id, None, storage::Levels::LATEST, Properties::new())
     })
 }
 
@@ -102,26 +102,26 @@ fn reach(server: &str) -> Result<IpAddr, Failure> {
     let stream = connect(server, CONNECT_TIMEOUT).map_err(|failure| match address::split(server) {
         Ok((host, _)) if !address::is_loopback(&host) => Failure(format!(
             "{failure}\nA node that was started without --listen can only be reached on its own machine. {}",
-            reopening(server)
+            reopening(server, &[])
         )),
         _ => Failure(format!("{failure}\n`headwater list` shows the nodes of this machine.")),
     })?;
     Ok(stream.local_addr().map_err(|error| Failure::about(server, error))?.ip())
 }
 
-/// How the node at `server` is opened for other machines.
-fn reopening(server: &str) -> String {
+/// How the node at `server` is opened for other machines. `taken` are the ports that other nodes are known to have.
+fn reopening(server: &str, taken: &[u16]) -> String {
     let (host, port) = address::split(server).unwrap_or_default();
     let listen = if address::is_loopback(&host) {
         format!("{}:{port}", address::host_name())
     } else {
         server.to_owned()
     };
+    let controller_port = (port..=u16::MAX).skip(1).find(|it| !taken.contains(it)).unwrap_or(0);
     format!(
         "To open it, type there, with its --data:\n  headwater stop {port}\n  \
-         headwater start --listen {listen} --controller-port {} --secure\n\
-         --allow-public in place of --secure asks nobody for a password.",
-        port.wrapping_add(1)
+         headwater start --listen {listen} --controller-port {controller_port} --secure\n\
+         The controller can have any free port. --allow-public in place of --secure asks nobody for a password."
     )
 }
 
@@ -160,12 +160,16 @@ fn free_port(own: IpAddr, member: &Member, view: &View) -> Result<u16, Failure> 
 fn check_addresses(view: &View, server: &str, member: &Member) -> Result<(), Failure> {
     let is_private = address::is_loopback(&member.listen.host);
     let is_near = address::split(server).is_ok_and(|(host, _)| address::is_loopback(&host));
+    let brokers = view.members.values().filter_map(|it| it.broker.as_ref());
+    let known = brokers.chain(view.controllers().map(|(_, at)| at)).chain([&member.listen]);
+    let taken: Vec<u16> = known.map(|at| at.port).collect();
     for (id, node) in &view.members {
         let Some((_, at)) = &node.controller else { continue };
         match (address::is_loopback(&at.host), is_private) {
             (true, true) if is_near => {}
             (true, _) => {
-                let how = reopening(&node.broker.as_ref().map_or(server.to_owned(), ToString::to_string));
+                let how =
+                    reopening(&node.broker.as_ref().map_or(server.to_owned(), ToString::to_string), &taken);
                 return Err(Failure(format!(
                     "The controller of node {id} is at {at}, so it can only be reached on its own machine. {how}"
                 )));
@@ -254,5 +258,17 @@ mod tests {
             said.contains("\n  headwater start --listen host:9092 --controller-port 9093 --secure\n"),
             "{said}"
         );
+    }
+
+    #[test]
+    fn the_port_that_is_suggested_for_a_controller_is_no_other_nodes() {
+        let mut view = View::sample("vb", &[]);
+        for (_, at) in view.members.values_mut().filter_map(|it| it.controller.as_mut()) {
+            at.host = "127.0.0.1".to_owned();
+        }
+        let listen = headwater_base::config::host_port::HostPort { host: "host".to_owned(), port: 9094 };
+        let member = Member { node_id: 3, listen, controller_port: None, controllers: String::new() };
+        let said = check_addresses(&view, "host:9092", &member).expect_err("it is private").0;
+        assert!(said.contains("--listen host:9092 --controller-port 9095 "), "{said}");
     }
 }

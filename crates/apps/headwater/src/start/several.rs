@@ -28,7 +28,7 @@ use crate::failure::Failure;
 use crate::launch::{self, Ready};
 use crate::nodes::{self, Running};
 use crate::port_file::PortFile;
-use crate::storage::{self, Voter};
+use crate::storage::{self, Levels, Voter};
 use crate::{address, banner, data_directory, first_format, first_topics};
 
 /// How often nodes that serve are looked at.
@@ -83,10 +83,10 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<Pa
     for (index, folder) in (0..).zip(&folders) {
         let mut member = Member::of(folder, arguments)?;
         if (is_new || arguments.listen.is_some()) && member.listen.port > 0 {
-            member.listen.port = member
-                .listen
-                .port
-                .checked_add(index)
+            // By id: a node keeps its port when one before it is removed.
+            let offset = if is_new { Some(index) } else { u16::try_from(member.node_id - 1).ok() };
+            member.listen.port = offset
+                .and_then(|offset| member.listen.port.checked_add(offset))
                 .ok_or_else(|| Failure("--listen: the port is too high".to_owned()))?;
         }
         member.controller_port.get_or_insert(0);
@@ -123,6 +123,8 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
     let controllers: Vec<_> =
         voters.iter().map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string()).collect();
     let cluster_id = storage::random_uuid()?.to_string();
+    // Without eligible leader replicas, partitions wait for the node that stopped last.
+    let levels = Levels { eligible_leader_replicas: i16::from(folders.len() > 1), ..Levels::LATEST };
     for (id, (member, folder)) in (1..).zip(members.iter_mut().zip(folders)) {
         (member.node_id, member.controllers) = (id, controllers.join(","));
         let config = configuration(folder, member, arguments, Secured::of(folder, arguments)?.as_ref())?;
@@ -131,7 +133,7 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
         // They would win over what the command line says.
         defaults.retain(|key, _| !config.is_set(key));
         member.save(folder)?;
-        first_format::with_voters(&config, &cluster_id, own, defaults)?;
+        first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;
     }
     Ok(())
 }

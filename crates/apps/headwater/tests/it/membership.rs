@@ -11,6 +11,7 @@ use crate::released::{KEEP_OFFSETS, unpack};
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const SAFE: &str = "at risk   nothing if one more node is lost";
+const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 
 /// A user's folder and nodes. These are killed at the end.
 struct User {
@@ -142,7 +143,7 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
     user.status("without node 1, there would be no controller");
     user.refused("topics replicate 3", "cannot be reached because only 2 broker(s) are registered");
     let said = start("--data third --listen HOST:21003 --join HOST:21002");
-    says(&said, &["New topics get 3 replicas.", "min.insync.replicas is 2.", "survives the loss"]);
+    says(&said, &["New topics get 3 replicas.", "min.insync.replicas is 2.", ELIGIBLE, "survives the loss"]);
     user.status(SAFE);
     user.produce("new", "before");
 
@@ -192,6 +193,9 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
         &said,
         &["min.insync.replicas is 1.", "New topics get 2 replicas.", "Node 1 is removed and stopped."],
     );
+    user.ok("stop --all");
+    std::fs::remove_dir_all(user.folder.path().join("headwater-cluster/node-1")).unwrap();
+    says(&user.ok("start --cluster 2 --background --listen HOST:21011"), &[":21012", ":21013"]);
     user.produce("t", "two");
     let voter = if said.contains("depends on node 2 now") { 2 } else { 3 };
     says(&user.ok(&format!("cluster remove {voter}")), &[&format!("depends on node {} now", 5 - voter)]);
@@ -201,6 +205,36 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
     user.refused(&format!("cluster remove {}", 5 - voter), "last broker");
     user.ok("reset --data headwater-cluster --yes");
     assert_eq!(user.folder.path().join("headwater-cluster").read_dir().unwrap().count(), 0);
+}
+
+#[test]
+fn two_nodes_serve_without_the_one_that_stopped_last() {
+    let user = User::new();
+    user.ok("start --cluster 3 --background --listen HOST:21061 --topic t");
+    user.produce("t", "before");
+    user.status(SAFE);
+    user.ok("stop 21061");
+    user.ok("stop 21062");
+    // No controller has seen node 3 go.
+    user.kill("node-3");
+    let start = |id| user.spawn(&format!("start --background --data headwater-cluster/node-{id}"));
+    drop([1, 2].map(start).map(succeeded));
+    user.status("without node 1 or 2, 1 partition would refuse acks=all");
+    user.produce("t", "after");
+    assert_eq!(user.ok("consume t"), "before\nafter\n");
+}
+
+#[test]
+fn a_third_node_joins_while_the_second_is_down() {
+    let user = User::new();
+    user.ok("start --background --listen HOST:21081");
+    user.ok("start --background --data second --listen HOST:21082 --join HOST:21081");
+    user.ok("stop 21082");
+    let said = user.ok("start --background --data third --listen HOST:21083 --join HOST:21081");
+    says(&said, &["Start node 2, and then type `headwater cluster grow`."]);
+    user.refused("cluster grow", "Start node 2 first.");
+    user.ok("start --background --data second");
+    says(&user.until("cluster grow", "survives the loss"), &[ELIGIBLE]);
 }
 
 #[test]
