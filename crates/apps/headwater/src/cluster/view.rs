@@ -118,6 +118,19 @@ impl View {
         }
     }
 
+    /// Does to a broker what a controller would, except that nobody takes over its partitions.
+    pub fn mark_down(&mut self, id: i32) {
+        if let Some(member) = self.members.get_mut(&id) {
+            member.is_up = false;
+        }
+        for partition in &mut self.partitions {
+            partition.isr.retain(|it| *it != id);
+            if partition.leader == id {
+                partition.leader = -1;
+            }
+        }
+    }
+
     /// The ids of the nodes for which something holds.
     pub fn those(&self, holds: impl Fn(&Member) -> bool) -> Vec<i32> {
         self.members.iter().filter(|(_, member)| holds(member)).map(|(id, _)| *id).collect()

@@ -27,10 +27,34 @@ pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<He
     for key in ["default.api.timeout.ms", "request.timeout.ms"] {
         given.insert(key.to_owned(), timeout.as_millis().to_string());
     }
-    headwater_client::run(async |runtime| {
+    let mut health = headwater_client::run(async |runtime| {
         let broker = Broker { admin: Admin::from_properties(&runtime, &given)?, bootstrap };
         broker.health().await
-    })
+    })?;
+    if health.nodes.view.members.len() > 1 && health.quorum.as_ref().is_some_and(|it| !it.is_active) {
+        probe_brokers(&mut health, timeout);
+    }
+    Ok(health)
+}
+
+/// Without a controller nobody is fenced, and the metadata is of the past. A broker that accepts no connection is down.
+fn probe_brokers(health: &mut Health, timeout: Duration) {
+    let view = &mut health.nodes.view;
+    let down: Vec<i32> = std::thread::scope(|scope| {
+        let up = view.members.iter().filter(|(_, it)| it.is_up);
+        let probes: Vec<_> = up
+            .filter_map(|(id, it)| Some((*id, it.broker.as_ref()?.to_string())))
+            .map(|(id, address)| scope.spawn(move || connect(&address, timeout).is_err().then_some(id)))
+            .collect();
+        probes.into_iter().filter_map(|probe| probe.join().expect("connecting does not panic")).collect()
+    });
+    for id in down {
+        view.mark_down(id);
+    }
+    let (led, offline): (Vec<_>, Vec<_>) = view.partitions.iter().partition(|it| it.leader >= 0);
+    health.cluster.brokers = view.brokers().len() as u64;
+    health.cluster.offline = offline.len() as u64;
+    health.cluster.under_replicated = led.iter().filter(|it| it.isr.len() < it.replicas.len()).count() as u64;
 }
 
 fn of_metadata(metadata: &MetadataResponse) -> Health {

@@ -225,6 +225,19 @@ fn two_nodes_serve_without_the_one_that_stopped_last() {
 }
 
 #[test]
+fn killed_nodes_are_down_when_no_controller_is_left_to_say_so() {
+    let user = User::new();
+    user.ok("start --cluster 3 --background --listen HOST:21071 --topic t");
+    user.status("1 of 1");
+    user.status(SAFE);
+    user.kill("node-2");
+    user.kill("node-3");
+    let said =
+        user.until("status --interval-s 0 --timeout-s 2", "3    DOWN   unknown      -      0       0 of 1");
+    says(&said, &["1    up", "2    DOWN", "node 3 is down", "1 active"]);
+}
+
+#[test]
 fn a_third_node_joins_while_the_second_is_down() {
     let user = User::new();
     user.ok("start --background --listen HOST:21081");
