@@ -151,7 +151,7 @@ mod tests {
   topics    12   3,400 partitions   0 offline   0 under-replicated
   groups    1,200 classic   30 consumer   2 rebalancing   45,000 offsets
   lag       1,250 records, the oldest 1 min 30 s old, in billing
-  open      3 transactions
+  open      3 transactions, each counted once per partition
             orders-4 waits 1 min 15 s for billing-0 (producer 17)
   traffic   in 120,400 records/s, 114 MiB/s   out 2.4 MiB/s
             950 requests/s   0 errors/s

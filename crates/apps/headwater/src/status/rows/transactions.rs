@@ -14,6 +14,7 @@ const SHOWN: usize = 3;
 
 #[derive(Debug)]
 pub struct Transactions {
+    /// Each is counted in every partition that it has written to.
     pub open: u64,
     /// Partitions with one that is older than any may become.
     pub late: u64,
@@ -63,7 +64,8 @@ impl HeldBack {
 
 fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let Some(known) = health.transactions.as_ref().filter(|known| known.open > 0) else { return Vec::new() };
-    let mut lines = vec![line(paint, "open", &things(known.open, "transaction"))];
+    let how = if known.open > 1 { ", each counted once per partition" } else { "" };
+    let mut lines = vec![line(paint, "open", &format!("{}{how}", things(known.open, "transaction")))];
     lines.extend(known.held_back.iter().take(SHOWN).map(|it| line(paint, "", &it.text())));
     lines
 }
