@@ -316,6 +316,9 @@ pub struct ConsumeArguments {
     /// Show keys too, with a tab behind them.
     #[arg(long)]
     pub keys: bool,
+    /// Show the records of open and aborted transactions too.
+    #[arg(long)]
+    pub uncommitted: bool,
 }
 
 /// Arguments of `groups`.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::node::{Folder, Node};
 
 /// Runs a command with this input; gives its exit code, and what it said on both streams.
-fn run(server: &str, line: &str, input: &str) -> (i32, String) {
+pub fn run(server: &str, line: &str, input: &str) -> (i32, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(line.split_whitespace()).env("BOOTSTRAP_SERVERS", server).env_remove("HEADWATER_LOG");
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());

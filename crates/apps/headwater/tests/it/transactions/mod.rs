@@ -12,7 +12,9 @@ use headwater_protocol::messages::offset_fetch_request::{
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use crate::client::Client;
+use crate::everyday;
 use crate::node::{Folder, Node};
+use crate::released::unpack;
 use crate::status::{line, said, status};
 use producer::{NAME, Producer, Protocol, Step, committed};
 
@@ -205,4 +207,48 @@ fn n5_a_late_request_does_no_harm_to_the_next_transaction() {
     assert_eq!(producer.make(&mut client, Step::Commit, 2), ErrorCode::None);
     assert_eq!(late.write(&mut other, 100), ErrorCode::InvalidProducerEpoch);
     assert_eq!(committed(&mut client), [1, 2]);
+}
+
+#[test]
+fn consume_shows_what_is_committed_unless_told_otherwise() {
+    let folder = Folder::new();
+    let (node, mut client) = started(&folder, &[]);
+    client.create_topic(NAME, 1, &[]);
+    let mut producer = Producer::new(&mut client, Protocol::Second, 10 * MINUTE_MS);
+    assert_eq!(producer.make(&mut client, Step::Write, 1), ErrorCode::None);
+    assert_eq!(producer.end(&mut client, false), ErrorCode::None);
+    producer.transaction(&mut client, 2);
+    assert_eq!(committed(&mut client), [2]);
+    assert_eq!(producer.make(&mut client, Step::Write, 3), ErrorCode::None);
+    let run = |words| everyday::run(&node.address.to_string(), words, "");
+    assert_eq!(run("consume t"), (0, "2\n".to_owned()));
+    assert_eq!(run("consume t --uncommitted"), (0, "1\n2\n3\n".to_owned()));
+}
+
+#[test]
+fn a_released_node_is_raised_to_the_second_protocol() {
+    let folder = Folder::new();
+    let released = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4");
+    unpack(&released.join("start-clean.tar.zst"), folder.path());
+    std::fs::rename(folder.path().join("start-clean"), folder.path().join("data")).unwrap();
+    let (node, mut client) = started(&folder, &[]);
+    client.create_topic(NAME, 1, &[]);
+    Producer::new(&mut client, Protocol::First, MINUTE_MS).transaction(&mut client, 1);
+    let features = |node: &Node, words: &str| {
+        let (code, said) =
+            everyday::run("", &format!("kafka-features --bootstrap-server {} {words}", node.address), "");
+        assert_eq!(code, 0, "{said}");
+        said.lines().find(|line| line.contains("transaction.version")).unwrap().to_owned()
+    };
+    assert!(features(&node, "describe").contains("FinalizedVersionLevel: 0"));
+    features(&node, "upgrade --feature transaction.version=2");
+    let mut producer = Producer::new(&mut client, Protocol::Second, MINUTE_MS);
+    let epoch = producer.epoch;
+    producer.transaction(&mut client, 2);
+    assert_eq!(producer.epoch, epoch + 1, "each transaction has an epoch of its own");
+    node.kill();
+    let (node, mut client) = started(&folder, &[]);
+    assert!(features(&node, "describe").contains("FinalizedVersionLevel: 2"));
+    producer.transaction(&mut client, 3);
+    assert_eq!((committed(&mut client), offset(&mut client)), (vec![1, 2, 3], Some(3)));
 }
