@@ -109,7 +109,7 @@ impl Core {
         let number = core.commits.get();
         self.cluster.runtime().spawn_detached("consumer-commit", async move {
             if let Err(error) = core.send_commit(positions, by_member, Tick::NEVER, Some(number)).await {
-                tracing::warn!("committing offsets: {error}");
+                tracing::warn!(%error, "cannot commit offsets");
             }
         });
     }

@@ -139,7 +139,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
                 }
                 core.tell_refusals(&response);
             }
-            Err(error) => tracing::debug!("metadata: {error}"),
+            Err(error) => tracing::debug!(%error, "cannot refresh the metadata"),
         }
         core.cluster.runtime().sleep(positions::PAUSE).await;
         busy.borrow_mut().refreshing = false;
@@ -173,7 +173,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
         match outcome {
             Ok((answer, response)) => take_response(&core, &busy, node, answer, response, &questions),
             Err(error) => {
-                tracing::debug!("fetch from node {node}: {error}");
+                tracing::debug!(%node, %error, "fetch failed");
                 busy.borrow_mut().sessions.entry(node).or_default().lost();
                 failed(&core, node, &questions, error);
                 core.cluster.runtime().sleep(positions::PAUSE).await;
@@ -279,7 +279,7 @@ fn take_response(
         names
     };
     if code.is_error() {
-        tracing::debug!("fetch from node {node}: {code}");
+        tracing::debug!(%node, %code, "fetch refused");
         if code == ErrorCode::FetchSessionTopicIdError {
             // The ids are of the past, or the broker's are: metadata is asked for before the next fetch.
             for key in questions.keys() {

@@ -224,8 +224,10 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
         match answer {
             Some(Ok((end_epoch, end))) if end >= 0 && end < position.offset => {
                 tracing::warn!(
-                    "{key}: the log was truncated to {end}, before the position {}",
-                    position.offset
+                    partition = %key,
+                    end_offset = %end,
+                    position = %position.offset,
+                    "the log was truncated before the position"
                 );
                 if core.config.reset == ResetPolicy::None {
                     it.failed = true;

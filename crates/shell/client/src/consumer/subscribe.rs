@@ -109,12 +109,12 @@ impl Consumer {
     /// Commits, leaves and gives up what is read; for the first two there is time until the deadline.
     pub(super) async fn end_reading(&self, deadline: Tick) -> Result<()> {
         let outcome = self.core.commit_at_the_end(deadline).await;
-        let goodbye = self.core.end_membership();
+        let leave_request = self.core.end_membership();
         self.core.state.borrow_mut().assign(Vec::new());
-        if let Some(goodbye) = goodbye
-            && let Err(error) = self.core.leave(goodbye, deadline).await
+        if let Some(leave_request) = leave_request
+            && let Err(error) = self.core.leave(leave_request, deadline).await
         {
-            tracing::debug!("leaving the group: {error}");
+            tracing::debug!(%error, "cannot leave the group");
         }
         outcome
     }
@@ -128,11 +128,11 @@ impl Consumer {
     }
 
     pub(super) fn leave_soon(&self) {
-        let Some(goodbye) = self.core.end_membership() else { return };
+        let Some(leave_request) = self.core.end_membership() else { return };
         let core = self.core.clone();
         self.core.cluster.runtime().spawn_detached("consumer-leave", async move {
-            if let Err(error) = core.leave(goodbye, Tick::NEVER).await {
-                tracing::debug!("leaving the group: {error}");
+            if let Err(error) = core.leave(leave_request, Tick::NEVER).await {
+                tracing::debug!(%error, "cannot leave the group");
             }
         });
     }

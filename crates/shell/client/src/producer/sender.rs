@@ -173,7 +173,7 @@ fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
                     busy.borrow_mut().links.insert(node, link);
                 }
                 Err(error) => {
-                    tracing::debug!("node {node}: {error}");
+                    tracing::debug!(%node, %error, "cannot reach a leader");
                     forget_leaders(&core, node);
                     core.wake.notify_one();
                     core.cluster.runtime().sleep(Duration::from_millis(METADATA_PAUSE_MS)).await;
@@ -230,7 +230,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
         match outcome {
             Ok(_) if all => core.cluster.renewed(),
             Ok(_) => {}
-            Err(error) => tracing::debug!("metadata: {error}"),
+            Err(error) => tracing::debug!(%error, "cannot refresh the metadata"),
         }
         core.wake.notify_one();
         core.cluster.runtime().sleep(Duration::from_millis(METADATA_PAUSE_MS)).await;
@@ -270,7 +270,7 @@ async fn identify(core: Rc<Core>, busy: Shared) {
     busy.borrow_mut().identifying = false;
     match outcome {
         Ok(identity) => core.machine.borrow_mut().set_identity(identity),
-        Err(error) if error.retriable() => tracing::debug!("producer id: {error}"),
+        Err(error) if error.retriable() => tracing::debug!(%error, "cannot get a producer id"),
         Err(error) => {
             let failed = core.machine.borrow_mut().fail_all(&error);
             failed.into_iter().for_each(|settled| core.tell(settled));

@@ -95,7 +95,7 @@ impl Core {
             let deadline = self.cluster.after_ms(self.config.client.request_timeout_ms);
             let asked = Topics::Named(names.clone());
             if let Err(error) = self.cluster.refresh(&asked, self.config.create_topics, deadline).await {
-                tracing::debug!("topics of the group: {error}");
+                tracing::debug!(%error, "cannot look up the topics of the group");
                 return None;
             }
         }

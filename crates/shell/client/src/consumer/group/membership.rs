@@ -12,7 +12,7 @@ use headwater_runtime::{Runtime, Tick};
 use super::super::Core;
 use super::super::config::{ConsumerConfig, GroupProtocol};
 use super::super::subscribe::Subscription;
-use super::{Goodbye, RebalanceListener, task};
+use super::{LeaveRequest, RebalanceListener, task};
 use crate::machine::member::Todo;
 use crate::machine::member::classic::{self, ClassicMember};
 use crate::machine::member::consumer::{self, ConsumerMember, Interest};
@@ -76,10 +76,10 @@ impl Member {
         }
     }
 
-    pub(super) fn leave(&mut self) -> Option<Goodbye> {
+    pub(super) fn leave(&mut self) -> Option<LeaveRequest> {
         match self {
-            Member::Classic(it) => it.leave().map(Goodbye::Classic),
-            Member::Consumer(it) => it.leave().map(Goodbye::Modern),
+            Member::Classic(it) => it.leave().map(LeaveRequest::Classic),
+            Member::Consumer(it) => it.leave().map(LeaveRequest::Modern),
         }
     }
 }
@@ -234,7 +234,7 @@ impl Core {
         let core = self.clone();
         self.cluster.runtime().spawn_detached("consumer-commit", async move {
             if let Err(error) = core.commit(offsets, true, Tick::NEVER).await {
-                tracing::warn!("committing offsets of partitions that were given up: {error}");
+                tracing::warn!(%error, "cannot commit the offsets of revoked partitions");
             }
             if let Some(group) = &core.member {
                 group.borrow_mut().revoked(number);

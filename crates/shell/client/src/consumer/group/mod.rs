@@ -50,7 +50,7 @@ pub trait RebalanceListener {
 }
 
 /// What tells a coordinator that a member leaves.
-pub(super) enum Goodbye {
+pub(super) enum LeaveRequest {
     Classic(LeaveGroupRequest),
     Modern(ConsumerGroupHeartbeatRequest),
 }
@@ -77,21 +77,21 @@ impl Core {
     }
 
     /// Ends the membership; gives what tells the coordinator.
-    pub(super) fn end_membership(&self) -> Option<Goodbye> {
+    pub(super) fn end_membership(&self) -> Option<LeaveRequest> {
         self.membership.borrow_mut().subscription.take()?;
         let group = self.member.as_ref()?;
-        let goodbye = group.borrow_mut().leave();
+        let leave_request = group.borrow_mut().leave();
         group.wake();
-        goodbye
+        leave_request
     }
 
     /// Tells the coordinator, in one attempt.
-    pub(super) async fn leave(&self, goodbye: Goodbye, deadline: Tick) -> Result<()> {
+    pub(super) async fn leave(&self, leave_request: LeaveRequest, deadline: Tick) -> Result<()> {
         let soon = self.cluster.after_ms(self.config.client.request_timeout_ms.min(LEAVE_MS));
         let deadline = deadline.min(soon);
-        match goodbye {
-            Goodbye::Classic(request) => self.leave_classic(request, deadline).await,
-            Goodbye::Modern(request) => {
+        match leave_request {
+            LeaveRequest::Classic(request) => self.leave_classic(request, deadline).await,
+            LeaveRequest::Modern(request) => {
                 let response = self.heartbeat(&request, deadline).await?;
                 crate::error::check(response.error_code)
             }

@@ -50,12 +50,12 @@ pub(super) async fn beat(core: Rc<Core>, number: u64, request: ConsumerGroupHear
     let effect = match (&mut *group.borrow_mut(), outcome) {
         (Member::Consumer(it), Ok(response)) => {
             if let Some(message) = &response.error_message {
-                tracing::debug!("heartbeat: {} {message}", response.error_code);
+                tracing::debug!(code = response.error_code, reason = %message, "heartbeat refused");
             }
             it.answered(number, now, random, &response)
         }
         (Member::Consumer(it), Err(error)) => {
-            tracing::debug!("heartbeat: {error}");
+            tracing::debug!(%error, "heartbeat failed");
             it.unanswered(number, now, random, error)
         }
         (Member::Classic(_), _) => None,
@@ -86,7 +86,7 @@ async fn learn_names(core: &Rc<Core>, group: &Group) {
         }
         let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
         if let Err(error) = core.cluster.refresh(&Topics::Ids(ids), false, deadline).await {
-            tracing::debug!("names of assigned topics: {error}");
+            tracing::debug!(%error, "cannot look up the names of assigned topics");
         }
         core.arrived.notify_waiters();
         if nameless(core, group).is_empty() {

@@ -9,7 +9,7 @@ use headwater_runtime::sync::select2;
 use super::super::Core;
 use super::super::subscribe::Subscription;
 use super::membership::{Group, Member};
-use super::{Goodbye, classic, modern};
+use super::{LeaveRequest, classic, modern};
 use crate::machine::member::Effect;
 use crate::machine::member::classic::Due as ClassicDue;
 use crate::machine::member::consumer::Due as ConsumerDue;
@@ -22,7 +22,7 @@ const LEAST_LOOK_MS: u64 = 50;
 enum Next {
     WaitUntil(u64),
     Go,
-    Leave(Option<Goodbye>),
+    Leave(Option<LeaveRequest>),
 }
 
 /// Sends what is due until the consumer is closed.
@@ -42,10 +42,12 @@ pub(super) async fn heart(core: Rc<Core>) {
                 select2(woken, core.cluster.runtime().sleep(wait)).await;
             }
             Next::Go => {}
-            Next::Leave(goodbye) => {
+            Next::Leave(leave_request) => {
                 tracing::warn!("not polled within max.poll.interval.ms: leaving the group");
-                if let Some(goodbye) = goodbye {
-                    core.cluster.runtime().spawn_detached("consumer-leave", leave(core.clone(), goodbye));
+                if let Some(leave_request) = leave_request {
+                    core.cluster
+                        .runtime()
+                        .spawn_detached("consumer-leave", leave(core.clone(), leave_request));
                 }
                 core.arrived.notify_waiters();
             }
@@ -63,7 +65,7 @@ fn next(core: &Rc<Core>, group: &Group, now_ms: u64) -> Next {
                 runtime.spawn_detached("consumer-ask", classic::ask(core.clone(), number, ask));
                 Next::Go
             }
-            ClassicDue::Leave(request) => Next::Leave(request.map(Goodbye::Classic)),
+            ClassicDue::Leave(request) => Next::Leave(request.map(LeaveRequest::Classic)),
         },
         Member::Consumer(it) => match it.due(now_ms) {
             ConsumerDue::Nothing => Next::WaitUntil(u64::MAX),
@@ -72,14 +74,14 @@ fn next(core: &Rc<Core>, group: &Group, now_ms: u64) -> Next {
                 runtime.spawn_detached("consumer-beat", modern::beat(core.clone(), number, request));
                 Next::Go
             }
-            ConsumerDue::Leave(request) => Next::Leave(Some(Goodbye::Modern(request))),
+            ConsumerDue::Leave(request) => Next::Leave(Some(LeaveRequest::Modern(request))),
         },
     }
 }
 
-async fn leave(core: Rc<Core>, goodbye: Goodbye) {
-    if let Err(error) = core.leave(goodbye, Tick::NEVER).await {
-        tracing::debug!("leaving the group: {error}");
+async fn leave(core: Rc<Core>, leave_request: LeaveRequest) {
+    if let Err(error) = core.leave(leave_request, Tick::NEVER).await {
+        tracing::debug!(%error, "cannot leave the group");
     }
 }
 
@@ -133,7 +135,7 @@ fn look_at_topics(core: &Rc<Core>, group: &Group) {
                 }
             }
             Ok(_) => {}
-            Err(error) => tracing::debug!("subscribed topics: {error}"),
+            Err(error) => tracing::debug!(%error, "cannot look up the subscribed topics"),
         }
         if same {
             group.missed.set(if whole { 0 } else { group.missed.get().saturating_add(1) });
@@ -163,7 +165,7 @@ impl Core {
         if !others.is_empty() {
             let asked = Topics::Named(others);
             if let Err(error) = self.cluster.refresh(&asked, self.config.create_topics, deadline).await {
-                tracing::debug!("topics of the group: {error}");
+                tracing::debug!(%error, "cannot look up the topics of the group");
                 return false;
             }
         }
