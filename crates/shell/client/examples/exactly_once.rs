@@ -31,6 +31,8 @@ impl Copy {
             &properties([
                 ("bootstrap.servers", self.bootstrap.as_str()),
                 ("group.id", self.group.as_str()),
+                // After a crash the group does not wait for the session of the member that this one replaces.
+                ("group.instance.id", self.group.as_str()),
                 ("enable.auto.commit", "false"),
                 ("isolation.level", "read_committed"),
                 ("auto.offset.reset", "earliest"),
