@@ -3,11 +3,13 @@
     connect.py headwater|apache DIR
 
 Lines are numbered. In every step each line that was appended to the first file has to reach the second one, in order of its first
-appearance; twice only where something was killed ("at least once").
+appearance; twice only where something was killed ("at least once"). The source writes in transactions: a reader of committed
+records finds each line in the topic exactly once, whatever was killed.
 """
 import json
 import os
 import sys
+import time
 import urllib.error
 import urllib.request
 
@@ -106,6 +108,19 @@ class Files:
             return f"{len(found)} lines for {self.appended}, {before} before"
 
 
+def exactly_once(cluster, files):
+    """The committed records of the topic are the lines of the file; returns the offset behind the last."""
+    reader, found, end = cluster.reader(TOPIC), [], time.monotonic() + 60  # librdkafka reads committed records by default
+    numbers: list[int] = []
+    while files.appended - 1 not in numbers and time.monotonic() < end:
+        found += [each for each in reader.consume(10_000, 0.2) if not each.error()]
+        numbers = [int(each.value().split()[1]) for each in found]
+    reader.close()
+    if numbers != list(range(files.appended)):
+        raise AssertionError(f"the topic has {len(numbers)} records, {len(set(numbers))} different ones, for {files.appended} lines")
+    return found[-1].offset() + 1
+
+
 def running(worker, workers):
     """Waits until both connectors and their tasks run on these workers, on every one of them something."""
     ids = {f"127.0.0.1:{each.port}" for each in workers}
@@ -136,14 +151,13 @@ def offsets(cluster, worker, files):
         found = worker.ask("GET", "/connectors/from-file/offsets")["offsets"]
         return [each["offset"]["position"] for each in found] == [size]
     eventually("the source's offset is the file's size", source, 30)
+    written = {(TOPIC, 0): exactly_once(cluster, files)}
     def sink():
-        ends = {key: end for key, (_, end) in cluster.ends(TOPIC).items()}
         told = {(each["partition"]["kafka_topic"], each["partition"]["kafka_partition"]): each["offset"]["kafka_offset"]
                 for each in worker.ask("GET", "/connectors/to-file/offsets")["offsets"]}
         committed = cluster.committed("connect-to-file")
-        written = {key: end for key, end in ends.items() if end}
         return told == written == committed
-    eventually("the sink's offsets are the ends of the topic", sink, 30)
+    eventually("the sink's offsets are behind the last record", sink, 30)
 
 
 def run(report, kind, directory, clusters):
@@ -160,7 +174,8 @@ def run(report, kind, directory, clusters):
         files.append(1000)
         one.ask("POST", "/connectors", {"name": "from-file", "config": {
             "connector.class": "org.apache.kafka.connect.file.FileStreamSourceConnector", "tasks.max": "1", "topic": TOPIC,
-            "file": files.source, "topic.creation.default.replication.factor": "1", "topic.creation.default.partitions": "1",
+            "file": files.source, "exactly.once.support": "required",
+            "topic.creation.default.replication.factor": "1", "topic.creation.default.partitions": "1",
             "topic.creation.default.max.message.bytes": "123456"}})
         one.ask("POST", "/connectors", {"name": "to-file", "config": {
             "connector.class": "org.apache.kafka.connect.file.FileStreamSinkConnector", "tasks.max": "1", "topics": TOPIC,
@@ -190,6 +205,7 @@ def run(report, kind, directory, clusters):
         running(worker["a"], [worker["a"]])
         files.append(500)
         files.complete()
+        exactly_once(cluster, files)
 
     def killed_alone():
         files.append(500)
@@ -197,6 +213,7 @@ def run(report, kind, directory, clusters):
         files.append(500)
         running(start("a"), [worker["a"]])
         files.complete()
+        exactly_once(cluster, files)
 
     def killed_broker():
         for _ in range(3):
@@ -216,6 +233,7 @@ def run(report, kind, directory, clusters):
         one.ask("POST", "/connectors/from-file/restart?includeTasks=true")
         one.ask("PUT", "/connectors/to-file/resume")
         running(one, [one])
+        exactly_once(cluster, files)
         return files.each_once(before)
 
     def deleted():
@@ -231,9 +249,9 @@ def run(report, kind, directory, clusters):
     report.step("the internal topics are what Connect asked for", lambda: internal_topics(cluster, worker["a"]))
     report.step("a clean restart: each line once", clean_restart)
     report.step("a second worker takes its share, each line once", second_worker)
-    report.step("kill -9 of one of two workers: nothing lost", killed_worker)
-    report.step("kill -9 of the only worker: nothing lost", killed_alone)
-    report.step("kill -9 of the broker, three times: nothing lost", killed_broker)
+    report.step("kill -9 of one of two workers: nothing lost, each line once in the topic", killed_worker)
+    report.step("kill -9 of the only worker: nothing lost, each line once in the topic", killed_alone)
+    report.step("kill -9 of the broker, three times: nothing lost, each line once in the topic", killed_broker)
     report.step("pause, restart and resume", paused)
     report.step("the connectors are deleted", deleted)
 
