@@ -5,7 +5,8 @@
                  must treat them like Apache Kafka when groups and offsets are deleted and when they are too old.
 
 What Apache Kafka does with the same directory is what is expected of Headwater.
-Afterwards Apache Kafka takes the directory back and ends the transaction, and Headwater must know how it ended.
+Headwater's coordinator ends the transaction when a new producer comes, and another one when its time is up; readers go on.
+On a copy from before that, Apache Kafka takes the directory back and ends the transaction, and Headwater must know how it ended.
 """
 import os
 import shutil
@@ -15,12 +16,14 @@ from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaExcepti
 from confluent_kafka.admin import AdminClient
 
 from nodes import LOWERED, Nodes
-from steps import create, difference, producer, result
+from steps import START_MS, create, difference, producer, result, write
 
 # What each group has: offsets that are committed, and those that the transaction will commit, of partitions of the topic.
 GROUPS = {"both": ({0: 10, 1: 11}, {0: 90, 2: 92}), "only-pending": ({}, {0: 70}), "old": ({0: 30, 1: 31}, {1: 71}), "none-pending": ({0: 50}, {})}
 TOPIC, RETENTION_S = "in", 60
 ENDED_SECONDS = 60
+# A topic with records of open transactions: in partition 0 of the one with the offsets, in partition 1 of one that soon times out.
+HELD = "held"
 clients = {}
 
 
@@ -46,6 +49,47 @@ def fill_apache(nodes):
             offsets = [TopicPartition(TOPIC, p, offset, f"pending {p}") for p, offset in pending.items()]
             writer.send_offsets_to_transaction(offsets, group_metadata(nodes, group), 30)
     return writer
+
+
+def hold_back(nodes, writer):
+    """Leaves a record of an open transaction in each partition, and a plain one behind it. Returns the second producer."""
+    create(nodes, HELD, 2)
+    late = producer(nodes, transactional_id="times-out", transaction_timeout_ms="30000")
+    late.init_transactions(30)
+    late.begin_transaction()
+    for partition, each in enumerate([writer, late]):
+        each.produce(HELD, b"open", partition=partition)
+        if each.flush(30):
+            raise AssertionError("the record of a transaction is not written")
+        write(nodes, HELD, [(None, b"behind", None, START_MS)], partition)
+    return late
+
+
+def committed_values(nodes, partition, seconds):
+    """What a reader of committed records gets, up to the plain record."""
+    reader = Consumer({"bootstrap.servers": nodes.bootstrap, "group.id": "none", "enable.auto.commit": False,
+                       "isolation.level": "read_committed", "fetch.wait.max.ms": 50, "log_level": 0})
+    reader.assign([TopicPartition(HELD, partition, 0)])
+    found, end = [], time.monotonic() + seconds
+    while b"behind" not in found and time.monotonic() < end:
+        found += [one.value() for one in reader.consume(10, 0.1) if not one.error()]
+    reader.close()
+    return found
+
+
+def headwater_ends_them(nodes):
+    nodes.start_headwater()
+    found = committed_values(nodes, 1, ENDED_SECONDS)
+    result("pending: Headwater aborts a transaction whose time is up, and readers go on", found != [b"behind"] and f"{found}")
+    result("pending: readers wait for a transaction that has time left", committed_values(nodes, 0, 1))
+    producer(nodes, transactional_id="never-ends").init_transactions(30)
+    found = committed_values(nodes, 0, ENDED_SECONDS)
+    result("pending: Headwater aborts it for a new producer, and readers go on", found != [b"behind"] and f"{found}")
+    wanted, offsets, end = [(0, (10, "both 0")), (1, (11, "both 1")), (2, (-1001, None))], None, time.monotonic() + ENDED_SECONDS
+    while offsets != wanted and time.monotonic() < end:
+        offsets = settled(nodes, lambda nodes: fetched(nodes, "both", True, range(3)))
+    result("pending: its offsets are dropped", offsets != wanted and f"{offsets}")
+    nodes.stop()
 
 
 def fresh_admin(nodes):
@@ -177,6 +221,7 @@ def pending(work):
     wanted = [(0, "_UNSTABLE"), (1, (11, "both 1")), (2, "_UNSTABLE"), (3, (-1001, None))]
     told = [(p, "_UNSTABLE" if isinstance(value, str) else value) for p, value in before["both", "stable"]]
     result("pending: Apache Kafka leaves offsets of an open transaction", difference(dict(told), dict(wanted)))
+    clients["late"] = hold_back(nodes, writer)
     nodes.stop()
     set_aside(nodes, "filled")
 
@@ -193,6 +238,8 @@ def pending(work):
     stays = [name for name in ("both", "old", "only-pending") if "UNSTABLE_OFFSET_COMMIT" not in dict(expected[name, "stable"]).values()]
     gone = expected["none-pending", "any", "all"] == []
     result("pending: what is pending is not too old", stays and f"of {stays} nothing is pending" or not gone and "nothing was too old")
+    bring_back(nodes, "filled")
+    headwater_ends_them(nodes)
     bring_back(nodes, "filled")
 
     nodes.start_apache()
