@@ -13,6 +13,8 @@ use std::str::Chars;
 
 use super::value::ConfigError;
 
+const HIDDEN: &str = "[hidden]";
+
 /// One login module and its options, which hold secrets.
 #[derive(Clone, PartialEq, Eq)]
 pub struct LoginModule {
@@ -31,7 +33,7 @@ impl fmt::Debug for LoginModule {
 /// Reads the one login module of a key's value.
 ///
 /// # Errors
-/// The reference's words. They name no value.
+/// The reference's words. They name no value, and no word that may be a piece of one.
 pub fn parse(text: &str) -> Result<LoginModule, ConfigError> {
     let mut tokens = Tokens(text.chars().peekable());
     let mut modules = Vec::new();
@@ -48,9 +50,11 @@ pub fn parse(text: &str) -> Result<LoginModule, ConfigError> {
 }
 
 fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, String> {
+    let class = class.text().unwrap_or_default();
     let flag = tokens.next().ok_or("Login module control flag not specified in JAAS config")?;
     let flag = flag.text().ok_or("Login module control flag is not available in the JAAS config")?;
     if !["required", "requisite", "sufficient", "optional"].iter().any(|it| it.eq_ignore_ascii_case(&flag)) {
+        let flag = if class.ends_with("LoginModule") { &flag } else { HIDDEN };
         return Err(format!("Invalid login module control flag '{flag}' in JAAS config"));
     }
     let mut options = BTreeMap::new();
@@ -62,10 +66,18 @@ fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, String> 
         };
         let is_assigned = tokens.next() == Some(Token::Letter('='));
         let value = if is_assigned { tokens.next().and_then(Token::text) } else { None };
-        let value = value.ok_or_else(|| format!("Value not specified for key '{key}' in JAAS config"))?;
+        let value =
+            value.ok_or_else(|| format!("Value not specified for key '{}' in JAAS config", shown(&key)))?;
         options.insert(key, value);
     }
-    Ok(LoginModule { class: class.text().unwrap_or_default(), options })
+    Ok(LoginModule { class, options })
+}
+
+/// The rest of a password with a space or a quote in it is read as a key, so only keys that are known are shown.
+fn shown(key: &str) -> &str {
+    let known = ["username", "password", "tokenauth", "clientId", "clientSecret", "scope", "null"];
+    let families = ["user_", "unsecuredLogin", "unsecuredValidator", "extension_", "ssl."];
+    if known.contains(&key) || families.iter().any(|it| key.starts_with(it)) { key } else { HIDDEN }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -196,7 +208,9 @@ mod tests {
         for (text, message) in [
             ("", "Login module not specified in JAAS config"),
             ("a.B", "Login module control flag not specified in JAAS config"),
-            ("a.B needed;", "Invalid login module control flag 'needed' in JAAS config"),
+            ("a.LoginModule needed;", "Invalid login module control flag 'needed' in JAAS config"),
+            ("alice s3cret", "Invalid login module control flag '[hidden]' in JAAS config"),
+            ("a.B required password=my s3cret;", "Value not specified for key '[hidden]' in JAAS config"),
             ("a.B required", "JAAS config entry not terminated by semi-colon"),
             ("a.B required password=123;", "Value not specified for key 'password' in JAAS config"),
             ("a.B required password;", "Value not specified for key 'password' in JAAS config"),

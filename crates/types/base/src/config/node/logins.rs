@@ -124,6 +124,20 @@ pub(super) fn names_handler(key: &str) -> bool {
     matches!(key.strip_prefix("oauthbearer."), Some(LOGIN_HANDLER | SERVER_HANDLER))
 }
 
+/// Whether a key of a file names the class that Kafka has for PLAIN or SCRAM anyway. What it does is done here.
+pub(super) fn is_built_in_handler(name: &str, class: &str) -> bool {
+    let key =
+        name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.')).map_or(name, |it| it.1);
+    matches!(
+        (key.strip_suffix(SERVER_HANDLER), class.trim().strip_prefix("org.apache.kafka.common.security.")),
+        (Some("" | "plain."), Some("plain.internals.PlainServerCallbackHandler"))
+            | (
+                Some("" | "scram-sha-256." | "scram-sha-512."),
+                Some("scram.internals.ScramServerCallbackHandler")
+            )
+    )
+}
+
 /// What is set for a mechanism of a listener: behind both names, behind that of the listener, or for all.
 pub(super) fn settings<'a>(
     values: &'a Values,

@@ -192,6 +192,7 @@ impl NodeConfig {
         let known: Vec<&str> = listeners.bound.iter().map(|it| it.name.as_str()).collect();
         rules::check_early_start(&values, &known)?;
         let network = network(&values)?;
+        support::check_prefixes(texts, &listeners)?;
         // First, since it knows the way out for keys that go with other kinds of key stores.
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use super::listeners::Listeners;
 use super::{authorizer, definition, definitions, encryption, logins, replication};
-use crate::config::definition::{Definition, Fallback, Support};
+use crate::config::definition::{Definition, Fallback, Kind, Support};
 use crate::config::value::ConfigError;
 
 /// Checks what is set against what is implemented.
@@ -28,7 +29,10 @@ pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, Con
             Some((row, _)) if row.dynamic_only => {
                 warnings.push(format!("{name} has no effect in a file: it is set while the node runs"));
             }
-            Some((row, Support::Restricts)) if !is_default(row, text) => return Err(not_there(name)),
+            Some(_) if logins::is_built_in_handler(name, text) => {}
+            Some((row, Support::Restricts)) if !is_default(row, text) => {
+                return Err(if row.kind == Kind::Class { no_class(name, text) } else { not_there(name) });
+            }
             Some((row, Support::Ignored)) if !is_default(row, text) => {
                 warnings.push(format!("{name} is a key of Kafka's that has no effect in this build"));
             }
@@ -46,6 +50,34 @@ pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, Con
     Ok(warnings)
 }
 
+/// Refuses keys of TLS and of logins behind a prefix with capitals. They are looked for in small letters, so the listener would
+/// run without them.
+pub(super) fn check_prefixes(
+    texts: &BTreeMap<String, String>,
+    listeners: &Listeners,
+) -> Result<(), ConfigError> {
+    let can_be_protected =
+        |name: &str| match listeners.bound.iter().find(|it| it.name.eq_ignore_ascii_case(name)) {
+            Some(it) => it.protocol.is_encrypted() || it.protocol.has_logins(),
+            None => {
+                name == encryption::METRICS_LISTENER
+                    || listeners.controller_names.iter().any(|it| it.eq_ignore_ascii_case(name))
+            }
+        };
+    for name in texts.keys() {
+        let right = name.to_lowercase();
+        let behind = right.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
+        let Some((listener, key)) = behind.filter(|_| right != *name) else { continue };
+        let protects = encryption::obeys(key) || logins::obeys(key) || logins::names_handler(key);
+        if protects && can_be_protected(listener) {
+            return Err(ConfigError(format!(
+                "{name} would have no effect, since names in a key are written in small letters: call it {right}"
+            )));
+        }
+    }
+    Ok(())
+}
+
 fn is_known_selector(class: &str) -> bool {
     matches!(class.trim(), "" | replication::RACK_AWARE)
 }
@@ -53,6 +85,14 @@ fn is_known_selector(class: &str) -> bool {
 pub(super) fn not_there(key: &str) -> ConfigError {
     ConfigError(format!(
         "{key} restricts access or use, which is not implemented in this build: remove the key to run without it"
+    ))
+}
+
+fn no_class(key: &str, class: &str) -> ConfigError {
+    ConfigError(format!(
+        "{key} restricts access or use, which is not implemented in this build: the Java class {} cannot be loaded; remove the \
+         key to run without it",
+        class.trim()
     ))
 }
 

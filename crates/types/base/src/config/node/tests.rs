@@ -394,3 +394,34 @@ fn key_stores_of_java_are_read_as_the_reference_has_them() {
     assert_eq!(over.encryption("TLS").expect("TLS").key_store.to_string(), "/new.pem");
     assert_eq!(over.encryption("BOTH"), node.encryption("BOTH"));
 }
+
+#[test]
+fn keys_of_security_behind_capitals_are_refused_with_the_right_key() {
+    let store = "ssl.keystore.type=PEM\nssl.keystore.location=/node.pem";
+    for (key, value) in [
+        ("listener.name.TLS.ssl.client.auth", "required"),
+        ("listener.name.Both.connections.max.reauth.ms", "1000"),
+        ("listener.name.both.PLAIN.sasl.jaas.config", "a.B required;"),
+    ] {
+        let error = with_tls(&format!("{store}\n{key}={value}")).expect_err(key).0;
+        assert!(error.starts_with(key) && error.ends_with(&key.to_lowercase()), "{error}");
+    }
+    // Such a listener has no use for it in any spelling.
+    let (_, warnings) = combined("listener.name.PLAINTEXT.ssl.keystore.type=PEM").expect("it starts");
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+}
+
+#[test]
+fn handlers_that_kafka_has_anyway_can_be_named_and_others_are_refused_by_name() {
+    let plain = "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler";
+    let scram = "org.apache.kafka.common.security.scram.internals.ScramServerCallbackHandler";
+    let named = |mechanism: &str, class: &str| {
+        combined(&format!("listener.name.a.{mechanism}.sasl.server.callback.handler.class={class}"))
+            .map(|(_, warnings)| warnings)
+    };
+    assert_eq!(named("plain", plain), Ok(Vec::new()));
+    assert_eq!(named("scram-sha-512", scram), Ok(Vec::new()));
+    for class in [scram, "org.example.Ldap"] {
+        assert!(named("plain", class).is_err_and(|error| error.0.contains(class)), "{class}");
+    }
+}

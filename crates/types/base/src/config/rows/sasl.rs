@@ -19,7 +19,7 @@ pub(in crate::config) const ROWS: &[Definition] = &[
     class("sasl.client.callback.handler.class", NULL).restricts()
         .doc("Java class for the client side of a login."),
     class("sasl.server.callback.handler.class", NULL).restricts()
-        .doc("Java class for the server side of a login; those of Kafka for OAUTHBEARER can be named for a listener."),
+        .doc("Java class for the server side of a login; those of Kafka for PLAIN, SCRAM and OAUTHBEARER can be named for a listener."),
     class("sasl.login.callback.handler.class", NULL).restricts()
         .doc("Java class that supplies credentials; those of Kafka for OAUTHBEARER can be named for a listener."),
     class("sasl.login.class", NULL).restricts()
