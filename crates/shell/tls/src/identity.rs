@@ -172,7 +172,9 @@ fn pair(
         load(key).or_else(|error| completed.map_or(Err(error), |key| load(PrivateKeyDer::Pkcs8(key.into()))));
     let key = key.map_err(|error| {
         Unusable(format!(
-            "private key: {error}: keys of RSA with 2048 bits and more, of ECDSA on P-256 and P-384, and of Ed25519 can be used"
+            "private key: {error}: keys of RSA with 2048 bits and more, of ECDSA on P-256 and P-384, and of Ed25519 can be used. \
+             This makes one, whose certificate clients have to trust or an authority has to sign: keytool -genkeypair -keyalg RSA \
+             -keysize 3072 -alias node -keystore new.p12 -storetype PKCS12 -validity 365 -dname CN=HOST -ext SAN=dns:HOST"
         ))
     })?;
     if key.public_key().is_some_and(|public| *public != *own.public_key) {

@@ -43,3 +43,10 @@ fn what_cannot_be_used_says_why() {
     let broken = V1.replace("-----BEGIN CERTIFICATE-----", "-----BEGIN CERTIFICATE-----\n!");
     assert!(why(&broken, V1).contains("certificate"));
 }
+
+#[test]
+fn a_key_of_a_kind_that_is_not_there_comes_with_the_command_for_another() {
+    let unknown = "-----BEGIN PRIVATE KEY-----\nMAMCAQA=\n-----END PRIVATE KEY-----\n";
+    let said = of(V1, unknown, None).expect_err("no key that can be used");
+    assert!(said.contains("keytool -genkeypair -keyalg RSA -keysize 3072"), "{said}");
+}
