@@ -28,7 +28,7 @@ fn refusals_are_lines_and_a_flood_is_a_number() {
     assert!((1..=60).contains(&refused.len()), "{} of 200 refusals were logged", refused.len());
     assert!(refused[0].contains("partition=t-0 code=\"OUT_OF_ORDER_SEQUENCE_NUMBER\""), "{}", refused[0]);
     let connections: Vec<&str> = log.lines().filter(|line| line.contains("connection refused")).collect();
-    assert!((1..=30).contains(&connections.len()), "{}", connections.len());
+    assert_eq!(connections.len(), 1, "one address and one cause");
     for part in ["peer=127.0.0.1:", "listener=\"PLAINTEXT\"", "a frame of 1195725856 bytes", "unlogged=0"] {
         assert!(connections[0].contains(part), "{part}: {}", connections[0]);
     }

@@ -22,6 +22,7 @@ use headwater_quota::{Rate, Windows};
 use headwater_runtime::Tick;
 use headwater_runtime::sync::Notify;
 
+use crate::machine::refused_peers::RefusedPeers;
 use crate::shared_server::SharedServer;
 use headwater_runtime::LineLimit;
 
@@ -90,6 +91,9 @@ pub struct ConnectionQuotas {
     left: Notify,
     /// Lines about peers that are refused, or kept waiting.
     lines: LineLimit,
+    /// The first line about each address. One that is refused for ever new causes cannot use these up.
+    first_lines: LineLimit,
+    refused: Mutex<RefusedPeers>,
 }
 
 impl ConnectionQuotas {
@@ -101,6 +105,8 @@ impl ConnectionQuotas {
             counts: Mutex::default(),
             left: Notify::new(),
             lines: LineLimit::new(),
+            first_lines: LineLimit::new(),
+            refused: Mutex::default(),
         })
     }
 
@@ -211,8 +217,13 @@ impl ConnectionQuotas {
 
     /// Logs that a peer was refused, or counts it for the next line.
     pub fn refused(&self, now: Tick, peer: SocketAddr, listener: &str, why: &str) {
-        if let Some(unlogged) = self.lines.admit(now) {
-            tracing::warn!(%peer, listener, why, unlogged, "connection refused");
+        let admit = |is_first| if is_first { &self.first_lines } else { &self.lines }.admit(now);
+        let cause = format!("{listener} {why}");
+        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        let line = refused.note(now.as_millis(), peer.ip(), &cause, admit);
+        drop(refused);
+        if let Some((count, unlogged)) = line {
+            tracing::warn!(%peer, listener, why, count, unlogged, "connection refused");
         }
     }
 }

@@ -3,3 +3,4 @@
 pub mod core_balancing;
 pub mod fetch_session;
 pub mod refusals;
+pub mod refused_peers;

@@ -1,0 +1,81 @@
+//! Which connections that are refused become lines in the log: each address and cause once, and then every [`REPEAT_MS`] with a
+//! count. So a client that tries all the time does not hide the others.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+/// Pairs of an address and a cause that are remembered. Of more the one goes whose line is the oldest.
+const MAX_REMEMBERED: usize = 1_000;
+/// Peers choose a part of a cause. Only so many letters tell it from others.
+const MAX_CAUSE_LETTERS: usize = 200;
+/// Time between two lines about one address and cause.
+const REPEAT_MS: u64 = 10 * 60_000;
+
+#[derive(Debug)]
+struct Logged {
+    at_ms: u64,
+    /// Refusals since.
+    count: u64,
+}
+
+/// See the module.
+#[derive(Debug, Default)]
+pub struct RefusedPeers(BTreeMap<(IpAddr, String), Logged>);
+
+impl RefusedPeers {
+    /// Takes note of a refusal. When a line is due, `admit` says whether the log has room for it, and is told whether it is the
+    /// first about this address; one that finds no room stays due. Gives the refusals that the line stands for, and what `admit` gave.
+    pub fn note<T>(
+        &mut self,
+        now_ms: u64,
+        address: IpAddr,
+        cause: &str,
+        admit: impl FnOnce(bool) -> Option<T>,
+    ) -> Option<(u64, T)> {
+        let key = (address, cause.chars().take(MAX_CAUSE_LETTERS).collect());
+        if let Some(logged) = self.0.get_mut(&key) {
+            logged.count += 1;
+            if (logged.at_ms..logged.at_ms + REPEAT_MS).contains(&now_ms) {
+                return None;
+            }
+        }
+        let next = self.0.range((address, String::new())..).next();
+        let admitted = admit(next.is_none_or(|((known, _), _)| *known != address))?;
+        let before = self.0.insert(key, Logged { at_ms: now_ms, count: 0 });
+        if self.0.len() > MAX_REMEMBERED {
+            let oldest = self.0.iter().min_by_key(|(_, logged)| logged.at_ms).map(|(key, _)| key.clone());
+            oldest.map(|key| self.0.remove(&key));
+        }
+        Some((before.map_or(1, |logged| logged.count), admitted))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn address(number: u32) -> IpAddr {
+        IpAddr::V4(number.into())
+    }
+
+    #[test]
+    fn each_address_and_cause_is_told_once_and_then_counted() {
+        let mut peers = RefusedPeers::default();
+        assert_eq!(peers.note(0, address(2), "a", Some), Some((1, true)));
+        assert!((1..1_000).all(|now_ms| peers.note(now_ms, address(2), "a", Some).is_none()));
+        assert_eq!(peers.note(1_000, address(1), "a", Some), Some((1, true)));
+        assert_eq!(peers.note(1_000, address(2), "b", Some), Some((1, false)));
+        assert_eq!(peers.note(REPEAT_MS, address(2), "a", Some), Some((1_000, false)));
+    }
+
+    #[test]
+    fn a_line_without_room_stays_due_and_the_oldest_are_forgotten() {
+        let mut peers = RefusedPeers::default();
+        assert_eq!(peers.note(0, address(0), "a", |_| None::<bool>), None);
+        for number in 0..2_000 {
+            assert_eq!(peers.note(number.into(), address(number), "a", Some), Some((1, true)));
+        }
+        assert_eq!(peers.0.len(), MAX_REMEMBERED);
+        assert_eq!(peers.note(2_000, address(1_999), "a", Some), None);
+    }
+}
