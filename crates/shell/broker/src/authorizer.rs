@@ -172,8 +172,9 @@ impl AclAuthorizer {
             text.push_str(&line);
         }
         if text.is_empty() {
-            text.push_str("Nobody has been refused anything since this node started.\n");
+            text.push_str("Nobody has been told of a refusal since this node started.\n");
         }
+        text.push_str("Not recorded: topics, groups and others that are left out of a list for want of the right DESCRIBE.\n");
         text
     }
 }
