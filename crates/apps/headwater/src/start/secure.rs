@@ -51,11 +51,21 @@ impl Secured {
     pub fn of(folder: &Path, arguments: &StartArguments) -> Result<Option<Self>, Failure> {
         let folder = std::path::absolute(folder).map_err(|error| Failure::about(folder.display(), error))?;
         let is_secured = folder.join(AUTHORITY_KEY_FILE).exists();
+        let lacks_key = !is_secured && was_secured(&folder);
         if arguments.insecure {
-            if is_secured {
+            if is_secured || lacks_key {
                 tracing::warn!("--insecure: whoever reaches this node may do everything, without a password");
             }
             return Ok(None);
+        }
+        // A node with an authority of its own could not join the others.
+        if lacks_key && (!arguments.secure || arguments.join.is_some()) {
+            return Err(Failure(format!(
+                "{} has the files of a secured node, but not {AUTHORITY_KEY_FILE}: it was copied without the files whose names \
+                 begin with a dot, or its first start was cut short.\nCopy them from the original folder. Or say --secure, without \
+                 --join, for a new authority and a new password, or --insecure to let everybody in.",
+                folder.display()
+            )));
         }
         if !is_secured && !arguments.secure {
             return Ok(None);
@@ -171,6 +181,17 @@ impl Secured {
     fn put(&self, name: &str, mode: u32, text: &str) -> Result<(), Failure> {
         files::put(&self.folder, name, mode, text)
     }
+}
+
+/// Whether a folder has what only `--secure` writes, and what every copy takes along.
+fn was_secured(folder: &Path) -> bool {
+    // People give the same names to files of their own, which name the authority's file and do not hold its text.
+    let is_ours = |texts: BTreeMap<String, String>| texts.contains_key("ssl.truststore.certificates");
+    let client = folder.join(CLIENT_FILE);
+    folder.join(METRICS_TOKEN_FILE).exists()
+        || (folder.join(AUTHORITY_FILE).exists()
+            && client.exists()
+            && settings::read(&client).map_or(true, is_ours))
 }
 
 /// Gives a folder the authority and the first user of another node of its cluster.
