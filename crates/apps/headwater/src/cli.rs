@@ -7,6 +7,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use crate::data_directory::MOST_NODES;
 use crate::first_topics::{self, FirstTopic};
+use crate::hidden_overrides;
 
 /// A Kafka platform in one binary, compatible with Apache Kafka 4.3.1.
 #[derive(Debug, Parser)]
@@ -32,6 +33,10 @@ impl Cli {
             let format = (cli.log_format == LogFormat::Json).then(|| "--log-format=json".to_owned());
             arguments.logging =
                 cli.log.iter().map(|filter| format!("--log={filter}")).chain(format).collect();
+            if arguments.detached_in.is_some() {
+                let hidden = hidden_overrides::receive();
+                arguments.overrides.extend(hidden.unwrap_or_else(|error| clap::Error::from(error).exit()));
+            }
         }
         cli
     }

@@ -1,47 +1,56 @@
 //! How commands of this program encrypt and log in.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use headwater_client::config::Properties;
+use headwater_tools::providers;
 
 use crate::address;
 use crate::failure::Failure;
-use crate::nodes;
+use crate::nodes::{self, Running};
 use crate::settings;
 
-/// What a file says; without one what a secured node of this machine has for its clients, if that is the one at `address`.
-pub fn of(file: Option<&Path>, address: &str) -> Result<Properties, Failure> {
-    match file {
-        Some(file) => settings::read(file),
-        None => {
-            file_for(address).map_or_else(|| Ok(Properties::new()), |file| settings::read(Path::new(&file)))
-        }
-    }
+/// What a file says; without one what a secured node of this machine has for its clients, if that is one of `servers`.
+pub fn of(file: Option<&Path>, servers: &str) -> Result<Properties, Failure> {
+    let Some(file) = file.map(Path::to_owned).or_else(|| file_for(servers).map(PathBuf::from)) else {
+        return Ok(Properties::new());
+    };
+    providers::resolve_for_client(settings::read(&file)?)
+        .map_err(|error| Failure::about(file.display(), error))
 }
 
-/// The file of the secured node of this user that listens at `address`.
-pub fn file_for(address: &str) -> Option<String> {
+/// The file of a secured node of this user that listens at one of `servers`, which stand between commas.
+pub fn file_for(servers: &str) -> Option<String> {
+    servers.split(',').find_map(|address| node_at(address.trim())?.client_config)
+}
+
+/// The node with this address for clients or for controllers.
+fn node_at(address: &str) -> Option<Running> {
     let (host, port) = address::split(address).ok()?;
+    let is_there = |listener: &String| listener.split_once("://").is_some_and(|(_, own)| own == address);
+    let by_listener =
+        || nodes::all_running().ok()?.into_iter().find(|node| node.listeners.iter().any(is_there));
     // A node that is forwarded to from elsewhere, or stands behind another name, is none of this machine as far as can be known.
     let by_port =
         || address::is_loopback(&host).then(|| nodes::choose(Some(&port.to_string()), "list").ok())?;
-    nodes::node_at(address).or_else(by_port)?.client_config
+    nodes::node_at(address).or_else(by_listener).or_else(by_port)
 }
 
 /// The arguments of one of Kafka's tools, with such a file where none is named.
-pub fn complete(mut arguments: Vec<String>) -> Vec<String> {
-    const SERVER: &str = "--bootstrap-server";
+pub fn complete(tool: &str, mut arguments: Vec<String>) -> Vec<String> {
+    const SERVERS: [&str; 4] = ["--bootstrap-server", "--bootstrap-controller", "-b", "-C"];
+    const FILES: [&str; 4] = ["--command-config", "--consumer.config", "--producer.config", "--admin.config"];
     let names_file = |word: &String| {
-        ["--command-config", "--consumer.config", "--producer.config", "--admin.config"]
-            .iter()
-            .any(|option| word.split('=').next() == Some(option))
+        let option = word.split('=').next().unwrap_or_default();
+        FILES.contains(&option)
+            || (tool == "kafka-cluster" && (option == "--config" || option.starts_with("-c")))
     };
     if arguments.iter().any(names_file) {
         return arguments;
     }
     let found = arguments.iter().enumerate().find_map(|(at, word)| match word.split_once('=') {
-        Some((SERVER, server)) => Some((at, server)),
-        _ if word == SERVER => Some((at, arguments.get(at + 1)?.as_str())),
+        Some((option, servers)) if SERVERS.contains(&option) => Some((at, servers)),
+        _ if SERVERS.contains(&word.as_str()) => Some((at, arguments.get(at + 1)?.as_str())),
         _ => None,
     });
     // In front of the server: some tools take neither of them behind their command.

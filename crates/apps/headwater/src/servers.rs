@@ -26,7 +26,6 @@ pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
     question: impl FnOnce(Runtime, Properties) -> F,
 ) -> Result<T, Failure> {
     let servers = servers(server);
-    let first = servers.first().map_or(DEFAULT_SERVER, String::as_str);
     let mut refused = None;
     // One that answers tells where the others are.
     let answers = servers.iter().any(|server| match connect(server, CONNECT_TIMEOUT) {
@@ -41,7 +40,7 @@ pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
             "{failure}\nIs a broker running there? `headwater start` starts one, --server HOST:PORT names another."
         )));
     }
-    let mut given = credentials::of(server.command_config.as_deref(), first)?;
+    let mut given = credentials::of(server.command_config.as_deref(), &servers.join(","))?;
     given.insert("bootstrap.servers".to_owned(), servers.join(","));
     headwater_client::run(|runtime| question(runtime, given))
 }

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use headwater_base::config::node::NodeConfig;
 use headwater_tools::files::parse_properties;
+use headwater_tools::providers;
 
 use crate::failure::Failure;
-use crate::providers;
 
 /// Said of a file that Kafka 3 and older versions had.
 const ZOOKEEPER: &str = "\

@@ -25,7 +25,7 @@ pub fn run_by_name() -> Option<ExitCode> {
 fn run(tool: &Tool, words: impl Iterator<Item = OsString>) -> ExitCode {
     // As Java reads them: what is no UTF-8 becomes replacement characters.
     let arguments: Vec<String> = words.map(|word| word.to_string_lossy().into_owned()).collect();
-    let arguments = credentials::complete(arguments);
+    let arguments = credentials::complete(tool.name, arguments);
     let mut console = Console::standard();
     let code = tool.run(&arguments, &mut console);
     console.flush();

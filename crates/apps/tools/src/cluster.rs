@@ -13,6 +13,7 @@ use headwater_runtime::{RealConfig, RealGround, Runtime};
 use crate::console::{Stop, Thrown};
 use crate::files::parse_properties;
 use crate::jopt::OptionSet;
+use crate::providers;
 
 /// Runs `main` on a ground of its own.
 pub fn block_on<F: Future>(main: impl FnOnce(Runtime) -> F) -> F::Output {
@@ -38,10 +39,16 @@ pub fn load_properties(path: &str) -> Result<Properties, Thrown> {
     })
 }
 
+/// The properties file of a client, with what the variables of `config.providers` stand for.
+pub fn load_client_properties(path: &str) -> Result<Properties, Thrown> {
+    providers::resolve_for_client(load_properties(path)?)
+        .map_err(|error| Thrown::new("org.apache.kafka.common.config.ConfigException", error.0))
+}
+
 /// The configuration of a tool's client: a file, if one is given, and where the cluster is.
 pub fn client_properties(file: Option<&str>, bootstrap: Option<&str>) -> Result<Properties, Thrown> {
     let mut properties = match file {
-        Some(file) => load_properties(file)?,
+        Some(file) => load_client_properties(file)?,
         None => Properties::new(),
     };
     if let Some(bootstrap) = bootstrap {

@@ -12,7 +12,7 @@ use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Signal};
 
 use crate::argparse::{Argument, Group, Halt, Kind, Parser, Value, Values, option, parse};
-use crate::cluster::{block_on, load_properties, producer_config};
+use crate::cluster::{block_on, load_client_properties, producer_config};
 use crate::console::{Console, Stop, Thrown};
 use crate::json::Json;
 use crate::throttle::Throttle;
@@ -118,7 +118,7 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
         );
     }
     if let Some(file) = old.or(new) {
-        properties.extend(load_properties(&file).map_err(|thrown| thrown.text().to_owned())?);
+        properties.extend(load_client_properties(&file).map_err(|thrown| thrown.text().to_owned())?);
     }
     Ok(properties)
 }

@@ -5,7 +5,7 @@
 
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, ExitCode};
 
 use headwater_tools::cluster::load_properties;
 use headwater_tools::command_line::{VERSION, key_values, usage};
@@ -14,6 +14,7 @@ use headwater_tools::jopt::{Row, flag, parse, takes};
 
 use crate::cli::LogFormat;
 use crate::failure::Failure;
+use crate::hidden_overrides;
 use crate::launch::{self, Ready};
 use crate::{logging, settings};
 
@@ -38,8 +39,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         [first, rest @ ..] if first == "-daemon" => (true, rest),
         all => (false, all),
     };
-    let outcome = read(arguments, console).and_then(|texts| {
-        let started = if daemon { start_daemon(arguments) } else { serve(&texts, console) };
+    let outcome = read(arguments, console).and_then(|(texts, overrides)| {
+        let started = if daemon { start_daemon(&arguments[0], &overrides) } else { serve(&texts, console) };
         started.map_err(|failure| {
             console.error_line(failure.to_string());
             Stop::Exit(1)
@@ -57,8 +58,8 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 type Texts = std::collections::BTreeMap<String, String>;
 
-/// The configuration: the file, and what the command line lays over it.
-fn read(arguments: &[String], console: &mut Console) -> Result<Texts, Stop> {
+/// The configuration: the file, and what the command line lays over it. That is also given as it was written.
+fn read(arguments: &[String], console: &mut Console) -> Result<(Texts, Vec<String>), Stop> {
     let has = |word: &str| arguments.iter().any(|it| it == word);
     let Some((file, rest)) = arguments.split_first().filter(|_| !has("--help")) else {
         let message = "USAGE: java [options] kafka.Kafka server.properties [--override property=value]*";
@@ -74,8 +75,13 @@ fn read(arguments: &[String], console: &mut Console) -> Result<Texts, Stop> {
         let message = format!("Found non argument parameters: {}", options.others().join(","));
         return Err(usage(console, OPTIONS, &message));
     }
-    texts.extend(key_values(&options.values("override")?, true)?);
-    Ok(texts)
+    let mut overrides = options.values("override")?;
+    overrides.extend(hidden_overrides::receive().map_err(|error| {
+        console.error_line(error.to_string());
+        Stop::Exit(1)
+    })?);
+    texts.extend(key_values(&overrides, true)?);
+    Ok((texts, overrides))
 }
 
 fn serve(texts: &Texts, console: &mut Console) -> Result<ExitCode, Failure> {
@@ -95,22 +101,21 @@ fn log_folder() -> Result<PathBuf, Failure> {
 }
 
 /// The same command as a process that nobody waits for.
-fn start_daemon(arguments: &[String]) -> Result<ExitCode, Failure> {
+fn start_daemon(file: &str, overrides: &[String]) -> Result<ExitCode, Failure> {
     let folder = log_folder()?;
     std::fs::create_dir_all(&folder).map_err(|error| Failure::about(folder.display(), error))?;
     let path = folder.join("kafkaServer.out");
     let output = std::fs::File::create(&path).map_err(|error| Failure::about(path.display(), error))?;
     let errors = output.try_clone().map_err(|error| Failure::about(path.display(), error))?;
     let program = std::env::current_exe().map_err(|error| Failure::about("this program's path", error))?;
-    Command::new(&program)
-        .arg("kafka-server-start")
-        .args(arguments)
-        .stdin(Stdio::null())
+    let mut command = Command::new(&program);
+    command
+        .args(["kafka-server-start", file])
         .stdout(output)
         .stderr(errors)
         // What ends the terminal's processes does not end this one.
-        .process_group(0)
-        .spawn()
+        .process_group(0);
+    hidden_overrides::spawn(&mut command, overrides)
         .map_err(|error| Failure::about(program.display(), error))?;
     Ok(ExitCode::SUCCESS)
 }

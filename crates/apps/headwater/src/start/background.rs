@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use crate::banner;
 use crate::failure::Failure;
+use crate::hidden_overrides;
 use crate::nodes::{self, LOG_FILE, OLD_LOG_FILE, Running};
 
 /// A log that is longer begins anew, with the old one beside it until the next time.
@@ -73,9 +74,11 @@ impl Detached {
             open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
         // This very file, even when another release has its name by now.
         let mut command = Command::new("/proc/self/exe");
+        let (words, overrides) = apart(words);
         command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
-        let child = command.spawn().map_err(|error| Failure::about("a process of its own", error))?;
+        command.stdout(Stdio::null()).stderr(log);
+        let child = hidden_overrides::spawn(&mut command, &overrides)
+            .map_err(|error| Failure::about("a process of its own", error))?;
         Ok(Self { child, directory: directory.to_owned(), log_begin })
     }
 
@@ -88,6 +91,21 @@ impl Detached {
         }
         Ok(nodes::find(&nodes::own_folder().map_err(failed)?, self.child.id()).filter(Running::is_ready))
     }
+}
+
+/// The words without `--override`, and the values of that.
+fn apart(mut words: impl Iterator<Item = OsString>) -> (Vec<OsString>, Vec<String>) {
+    let (mut others, mut overrides) = (Vec::new(), Vec::new());
+    while let Some(word) = words.next() {
+        if word == "--override" {
+            overrides.extend(words.next().map(|pair| pair.to_string_lossy().into_owned()));
+        } else if let Some(pair) = word.to_str().and_then(|word| word.strip_prefix("--override=")) {
+            overrides.push(pair.to_owned());
+        } else {
+            others.push(word);
+        }
+    }
+    (others, overrides)
 }
 
 /// What a node that did not start has said, without the lines of its log that tell of what went well.

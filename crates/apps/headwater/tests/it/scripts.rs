@@ -71,6 +71,10 @@ fn a_daemon_is_found_and_stopped_in_order() {
     let started = run(root, "kafka-server-start.sh", &["-daemon", &file, overrides[0], overrides[1]]);
     assert!(started.status.success(), "{started:?}");
     wait_until("it starts", || logged("Kafka Server started"));
+    let is_daemon = |line: &String| line.contains(&file);
+    let lines = fs::read_dir("/proc").unwrap().flatten().map(|it| it.path().join("cmdline"));
+    let line = lines.flat_map(fs::read_to_string).find(is_daemon).expect("its process");
+    assert!(!line.contains(overrides[1]) && !logged(":9404"), "they hold and are not shown: {line}");
     let other = run(root, "kafka-server-stop.sh", &["--node-id=8"]);
     assert_eq!((other.status.code(), said(&other).as_str()), (Some(0), ""));
     let other = run(root, "kafka-server-stop", &["--process-role=broker"]);

@@ -17,6 +17,7 @@ use crate::command_line::help_or_version;
 use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::{OptionSet, parse};
+use crate::providers;
 
 /// What is to be set and to be removed.
 struct Changes {
@@ -40,13 +41,23 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
             if plain.contains(&thrown.class.as_str()) || thrown.class.starts_with("joptsimple.") {
                 console.error_line(thrown.text());
             } else {
-                let line = arguments.join(" ");
+                let line = arguments.iter().map(|word| without_secrets(word)).collect::<Vec<_>>().join(" ");
                 console.error_line(format!("Error while executing config command with args '{line}'"));
                 console.error_line(thrown.described());
             }
             1
         }
     }
+}
+
+/// An argument up to the first key whose value is a secret. Where such a value ends is not sure in a line that is refused.
+fn without_secrets(word: &str) -> String {
+    let is_secret = |at: &usize| {
+        let key = word[..*at].rsplit([',', '=', '[']).next().unwrap_or_default().trim().to_lowercase();
+        ["scram", "password", "secret"].iter().any(|part| key.contains(part)) || providers::is_secret(&key)
+    };
+    let first = word.match_indices('=').map(|(at, _)| at).find(is_secret);
+    first.map_or_else(|| word.to_owned(), |at| format!("{}=[hidden]", &word[..at]))
 }
 
 fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
@@ -171,4 +182,24 @@ fn resource_type(kind: &str) -> ResourceType {
 /// Without the last letter, whatever it is.
 fn singular(kind: &str) -> &str {
     &kind[..kind.len() - 1]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arguments_are_repeated_without_secrets() {
+        for (word, shown) in [
+            ("retention.ms=soon,a=[b,c]", "retention.ms=soon,a=[b,c]"),
+            ("SCRAM-SHA-512=[iterations=1,password=x]", "SCRAM-SHA-512=[hidden]"),
+            ("--add-config=a=1,ssl.keystore.key =x,y", "--add-config=a=1,ssl.keystore.key =[hidden]"),
+            (
+                "listener.name.a.plain.sasl.jaas.config=b user_c=d",
+                "listener.name.a.plain.sasl.jaas.config=[hidden]",
+            ),
+        ] {
+            assert_eq!(without_secrets(word), shown);
+        }
+    }
 }

@@ -119,7 +119,7 @@ pub(super) async fn alter(
 /// `[iterations=N,]password=…`.
 fn parse<'a>(mechanism: &str, text: &'a str) -> Result<(i32, &'a str), Thrown> {
     let invalid =
-        || Thrown::illegal_argument(format!("Invalid credential property {}={text}", constant(mechanism)));
+        || Thrown::illegal_argument(format!("Invalid credential property {}=[hidden]", constant(mechanism)));
     let (iterations, rest) = match text.strip_prefix("iterations=") {
         Some(rest) => {
             let (digits, rest) = rest.split_once(',').ok_or_else(invalid)?;
@@ -168,7 +168,7 @@ mod tests {
         assert_eq!(parsed("password=a,b"), Ok((4096, "a,b")));
         assert_eq!(parsed("iterations=8192,password=x"), Ok((8192, "x")));
         assert_eq!(parsed("iterations=-1,password="), Ok((4096, "")));
-        assert_eq!(parsed("x"), Err("Invalid credential property SCRAM_SHA_256=x".to_owned()));
+        assert_eq!(parsed("x"), Err("Invalid credential property SCRAM_SHA_256=[hidden]".to_owned()));
         assert!(parsed("iterations=10,password=x").is_err_and(|text| text.contains("less than the minimum")));
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_client::config::Properties;
 
-use crate::cluster::load_properties;
+use crate::cluster::{load_client_properties, load_properties};
 use crate::command_line::{
     DISPLAY_VERSION, HELP, help_or_version, key_values, require, require_one_of, usage,
 };
@@ -78,7 +78,7 @@ pub(super) fn ask(
     }
     let [property, config] = pairs.map(|(old, new)| newest(console, options, old, new));
     let from_file = if options.has(config) {
-        load_properties(&options.value(config)?.unwrap_or_default())?
+        load_client_properties(&options.value(config)?.unwrap_or_default())?
     } else {
         Properties::new()
     };

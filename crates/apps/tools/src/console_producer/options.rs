@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_client::config::Properties;
 
-use crate::cluster::load_properties;
+use crate::cluster::{load_client_properties, load_properties};
 use crate::command_line::{DISPLAY_VERSION, HELP, help_or_version, key_values, require, usage};
 use crate::console::{Console, Stop};
 use crate::jopt::{OptionSet, Row, flag, takes, takes_maybe};
@@ -115,7 +115,7 @@ pub(super) fn producer(options: &OptionSet<'_>) -> Result<Properties, Stop> {
     let mut properties = Properties::new();
     let file = renamed(options, 0);
     if options.has(file) {
-        properties.extend(load_properties(&options.value(file)?.unwrap_or_default())?);
+        properties.extend(load_client_properties(&options.value(file)?.unwrap_or_default())?);
     }
     properties.extend(key_values(&options.values(renamed(options, 1))?, true)?);
     let mut set = |key: &str, value: String| properties.insert(key.to_owned(), value);

@@ -2,7 +2,7 @@
 
 use headwater_client::config::Properties;
 
-use crate::cluster::load_properties;
+use crate::cluster::load_client_properties;
 use crate::command_line::{
     DISPLAY_VERSION, HELP, exclude, help_or_version, key_values, require, require_one_of,
 };
@@ -62,7 +62,7 @@ pub(super) fn properties(options: &OptionSet<'_>) -> Result<Properties, Thrown> 
     let extra = options.values("command-property")?;
     let file = if options.has("consumer.config") { "consumer.config" } else { "command-config" };
     let mut properties = match options.value(file)? {
-        Some(file) => load_properties(&file)?,
+        Some(file) => load_client_properties(&file)?,
         None => Properties::new(),
     };
     properties.extend(key_values(&extra, true)?);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::argparse::{Argument, Count, Group, Halt, Kind, Parser, Value, Values, option, parse};
-use crate::cluster::load_properties;
+use crate::cluster::load_client_properties;
 use crate::console::{Console, Stop, Thrown};
 
 fn either() -> [Argument; 3] {
@@ -193,7 +193,7 @@ pub fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<Str
         file = Some(old);
     }
     let mut properties = match file {
-        Some(file) => load_properties(&file)?,
+        Some(file) => load_client_properties(&file)?,
         None => BTreeMap::new(),
     };
     for pair in pairs.unwrap_or_default() {

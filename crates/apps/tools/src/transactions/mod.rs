@@ -12,7 +12,7 @@ use headwater_client::{Admin, Error, ErrorKind, PartitionIndex, TopicPartition};
 use headwater_runtime::Runtime;
 
 use crate::argparse::{Values, parse};
-use crate::cluster::{admin, admin_config, block_on, load_properties};
+use crate::cluster::{admin, admin_config, block_on, load_client_properties};
 use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 
@@ -30,7 +30,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         Stop::Exit(if halt.is_help() { 1 } else { code })
     })?;
     let mut properties = match values.text("command_config") {
-        Some(file) => load_properties(&file).map_err(|thrown| unreadable(thrown, console))?,
+        Some(file) => load_client_properties(&file).map_err(|thrown| unreadable(thrown, console))?,
         None => Default::default(),
     };
     properties.insert("bootstrap.servers".to_owned(), values.text("bootstrap_server").unwrap_or_default());

@@ -3,7 +3,7 @@
 use headwater_client::config::Properties;
 
 use crate::argparse::{Argument, Group, Halt, Kind, Parser, Value, Values, option};
-use crate::cluster::load_properties;
+use crate::cluster::load_client_properties;
 use crate::console::{Console, Thrown};
 
 const RANGE: &str = "org.apache.kafka.clients.consumer.RangeAssignor";
@@ -101,7 +101,7 @@ pub(super) fn properties<'a>(
         );
     }
     let mut properties = match old.or(new) {
-        Some(file) => load_properties(&file).map_err(|thrown| refused(thrown.text()))?,
+        Some(file) => load_client_properties(&file).map_err(|thrown| refused(thrown.text()))?,
         None => Properties::new(),
     };
     let mut set = |key: &str, value: Option<String>| {

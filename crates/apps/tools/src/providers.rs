@@ -1,4 +1,4 @@
-//! Values of a node's file that stand elsewhere: `config.providers`, and what their classes give
+//! Values of a node's or a client's file that stand elsewhere: `config.providers`, and what their classes give
 //! (`org.apache.kafka.common.config.ConfigTransformer`).
 //!
 //! | variable | class | stands for |
@@ -11,10 +11,10 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
+use headwater_base::config::ConfigError;
+use headwater_base::config::node::definitions;
 use headwater_base::properties;
 use regex::Regex;
-
-use crate::failure::Failure;
 
 const KEY: &str = "config.providers";
 const PACKAGE: &str = "org.apache.kafka.common.config.provider.";
@@ -29,8 +29,10 @@ enum Provider {
 /// Puts what variables stand for in their place. Returns it with one sentence for each variable that stays as it is.
 ///
 /// # Errors
-/// A provider that is not there, and what cannot be read.
-pub fn resolve(texts: &BTreeMap<String, String>) -> Result<(BTreeMap<String, String>, Vec<String>), Failure> {
+/// A provider that is not there, what cannot be read, and a variable that stays in a secret: whoever guesses it would come in.
+pub fn resolve(
+    texts: &BTreeMap<String, String>,
+) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
     let names = texts.get(KEY).map(String::as_str).unwrap_or_default();
     let mut providers = BTreeMap::new();
     for name in names.split(',').map(str::trim).filter(|name| !name.is_empty()) {
@@ -44,11 +46,11 @@ pub fn resolve(texts: &BTreeMap<String, String>) -> Result<(BTreeMap<String, Str
                 let pattern = set("param.allowlist.pattern").unwrap_or(".*");
                 let names = Regex::new(&format!(r"\A(?:{pattern})\z"));
                 Provider::Environment(names.map_err(|error| {
-                    Failure(format!("{KEY}.{name}.param.allowlist.pattern cannot be used: {error}"))
+                    ConfigError(format!("{KEY}.{name}.param.allowlist.pattern cannot be used: {error}"))
                 })?)
             }
             _ => {
-                return Err(Failure(format!(
+                return Err(ConfigError(format!(
                     "{KEY}.{name}.class is {class}, which cannot be loaded in this build: there are FileConfigProvider, \
                      DirectoryConfigProvider and EnvVarConfigProvider of {}",
                     PACKAGE.trim_end_matches('.')
@@ -58,20 +60,58 @@ pub fn resolve(texts: &BTreeMap<String, String>) -> Result<(BTreeMap<String, Str
         providers.insert(name, provider);
     }
     let (mut resolved, mut unknown) = (texts.clone(), Vec::new());
-    if !providers.is_empty() {
-        for (key, text) in &mut resolved {
-            *text = replaced(key, text, &providers, &mut unknown)?;
+    for (key, text) in &mut resolved {
+        let mut stayed = Vec::new();
+        *text = replaced(key, text, &providers, &mut stayed)?;
+        for (variable, has_provider) in stayed {
+            let nothing = || format!("{key}: ${{{variable}}} names nothing that is there or may be read");
+            // Without a provider it may be a piece of the secret, and is not shown.
+            let nobody = || format!("{key} has a variable, and {KEY} names no provider with a class for it");
+            match (is_secret(key), has_provider) {
+                (true, true) => {
+                    return Err(ConfigError(format!("{}, and would itself be the secret", nothing())));
+                }
+                (true, false) if !names.trim().is_empty() => return Err(ConfigError(nobody())),
+                (true, false) => unknown.push(format!("{}: the text itself is the secret", nobody())),
+                (false, true) => unknown.push(format!("{}, and stays as it is", nothing())),
+                (false, false) => {}
+            }
         }
     }
     Ok((resolved, unknown))
 }
 
+/// The same for the file of a client, which is not shown the keys of the providers.
+///
+/// # Errors
+/// Those of [`resolve`].
+pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<String, String>, ConfigError> {
+    // A class that is not there does no harm where nothing is asked of it.
+    if !texts.values().any(|text| text.contains("${")) {
+        return Ok(texts);
+    }
+    let (mut resolved, unknown) = resolve(&texts)?;
+    for warning in unknown {
+        tracing::warn!("{warning}");
+    }
+    resolved.retain(|key, _| !key.starts_with(KEY));
+    Ok(resolved)
+}
+
+/// Whether a key is of the type of passwords, also behind the name of a listener.
+pub(crate) fn is_secret(key: &str) -> bool {
+    let is_named =
+        |name| key.strip_suffix(name).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'));
+    definitions().any(|row| row.is_sensitive() && is_named(row.name))
+}
+
+/// `stayed` gets each variable that stays as it is, and whether its provider is there.
 fn replaced(
     key: &str,
     text: &str,
     providers: &BTreeMap<&str, Provider>,
-    unknown: &mut Vec<String>,
-) -> Result<String, Failure> {
+    stayed: &mut Vec<(String, bool)>,
+) -> Result<String, ConfigError> {
     let (mut whole, mut rest) = (String::new(), text);
     while let Some((before, (variable, behind))) =
         rest.split_once("${").and_then(|(before, it)| Some((before, it.split_once('}')?)))
@@ -84,15 +124,13 @@ fn replaced(
             [name, path, asked] => providers.get(name).map(|it| it.value(path, asked)),
             _ => None,
         };
-        let found = found.transpose().map_err(|why| Failure(format!("{key}: {why}")))?;
+        let found = found.transpose().map_err(|why| ConfigError(format!("{key}: {why}")))?;
         match &found {
             Some(Some(value)) => whole.push_str(value),
             _ => whole.extend(["${", variable, "}"]),
         }
-        if found == Some(None) {
-            unknown.push(format!(
-                "{key}: ${{{variable}}} names nothing that is there or may be read, and stays as it is"
-            ));
+        if parts.len() > 1 && !matches!(found, Some(Some(_))) {
+            stayed.push((variable.to_owned(), found.is_some()));
         }
     }
     whole.push_str(rest);
@@ -136,12 +174,12 @@ impl Provider {
 struct AllowedPaths(Vec<PathBuf>);
 
 impl AllowedPaths {
-    fn read(text: &str) -> Result<Self, Failure> {
+    fn read(text: &str) -> Result<Self, ConfigError> {
         let paths = text.split(',').filter(|path| !path.is_empty()).map(|path| {
             let path = normalized(path);
             match path.is_absolute() {
-                false => Err(Failure(format!("Path {} is not absolute", path.display()))),
-                true if !path.exists() => Err(Failure(format!("Path {} does not exist", path.display()))),
+                false => Err(ConfigError(format!("Path {} is not absolute", path.display()))),
+                true if !path.exists() => Err(ConfigError(format!("Path {} does not exist", path.display()))),
                 true => Ok(path),
             }
         });
@@ -178,7 +216,7 @@ mod tests {
     fn resolved(
         root: &Path,
         more: &[(&str, &str)],
-    ) -> Result<(BTreeMap<String, String>, Vec<String>), Failure> {
+    ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
         let class = |name: &str| format!("{PACKAGE}{name}ConfigProvider");
         let mut texts = BTreeMap::from([
             (KEY.to_owned(), "file,dir, env,none".to_owned()),
@@ -194,6 +232,23 @@ mod tests {
         let placed = |value: &str| value.replace("ROOT", &root.display().to_string());
         texts.extend(more.iter().map(|(key, value)| ((*key).to_owned(), placed(value))));
         resolve(&texts)
+    }
+
+    #[test]
+    fn a_variable_does_not_become_a_secret() {
+        let env =
+            ("config.providers.env.class", "org.apache.kafka.common.config.provider.EnvVarConfigProvider");
+        let of =
+            |pairs: &[(&str, &str)]| resolve(&headwater_client::config::properties(pairs.iter().copied()));
+        for key in ["delegation.token.secret.key", "listener.name.a.plain.sasl.jaas.config"] {
+            for value in ["${env:HEADWATER_IS_NOT_SET}", "a${other:s3cret}"] {
+                let error = of(&[(KEY, "env"), env, (key, value)]).expect_err(value).0;
+                assert!(error.starts_with(key) && !error.contains("s3cret"), "{error}");
+                let (texts, warnings) = of(&[(key, value)]).expect("nothing says that it is a variable");
+                assert_eq!((texts[key].as_str(), warnings.len()), (value, 1));
+                assert!(!warnings[0].contains("s3cret"), "{warnings:?}");
+            }
+        }
     }
 
     #[test]
