@@ -1,8 +1,8 @@
-//! What quotas do to clients of a whole node (cases E2 and E4). The rates that clients get are measured in the broker's tests, in
-//! virtual time.
+//! What quotas do to clients of a whole node (cases E2 and E4). One rate is measured here, the others in the broker's
+//! tests, in virtual time.
 
 use std::io::ErrorKind;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use headwater_protocol::header::read_response_header;
 use headwater_protocol::messages::alter_client_quotas_request::{
@@ -93,6 +93,31 @@ fn e2_a_client_beyond_its_quota_is_left_alone_and_its_neighbour_is_served() {
         assert!(seen.find("kafka_server_quota_throttle_time", labels).is_some());
     }
     assert_eq!(seen.count("kafka_server_quota_byte_rate"), 2, "only clients with a quota are measured");
+}
+
+#[test]
+fn a_writer_gets_its_quota_within_a_tenth_and_its_neighbour_is_not_held_back() {
+    const BYTES_A_SECOND: f64 = 20_000.0;
+    let folder = Folder::new();
+    // The first windows allow a burst, so there are few.
+    let node = Node::start_with(&folder, &["quota.window.num=2"]);
+    let (mut writer, mut neighbour) = (node.client(), node.client());
+    neighbour.create_topic("t", 1, &[]);
+    set(&node, &[("client-id", Some("writer"))], "producer_byte_rate", BYTES_A_SECOND);
+    // No wait for the disk, and few requests: a busy machine keeps up with them.
+    let request = produce_request("t", 1, &[(0, batch(&[&"x".repeat(2_000)]))]);
+    let bytes = frame_of("writer", ApiKey::Produce, 9, 1, &request).len() as f64;
+    let (begun, mut answered) = (Instant::now(), Vec::new());
+    while begun.elapsed() < Duration::from_secs(13) {
+        let answer: ProduceResponse = call(&mut writer, "writer", ApiKey::Produce, 9, &request);
+        assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
+        answered.push(begun.elapsed().as_secs_f64());
+        let answer: ProduceResponse = call(&mut neighbour, "free", ApiKey::Produce, 9, &request);
+        assert_eq!(answer.throttle_time_ms, 0);
+    }
+    answered.retain(|seconds| *seconds >= 3.0);
+    let rate = bytes * (answered.len() - 1) as f64 / (answered[answered.len() - 1] - answered[0]);
+    assert!((0.9..=1.1).contains(&(rate / BYTES_A_SECOND)), "{rate} bytes a second");
 }
 
 #[test]

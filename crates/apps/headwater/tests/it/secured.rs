@@ -76,9 +76,97 @@ fn metrics_of_a_secured_folder_are_encrypted() {
         assert!(code == 0 && said.contains("latency"), "{line}: {said}");
     }
     let (code, said) = home.run(&format!("status --metrics {address}"));
-    assert!(code == 1 && said.contains(&format!("say --metrics https://{address}")), "{said}");
+    assert!(code == 2 && said.contains(&format!("say --metrics https://{address}")), "{said}");
     // Somebody else has neither the authority nor the token.
     let (code, said) = Home::new().run(&format!("status --metrics {url}"));
-    assert!(code == 1 && said.contains("HEADWATER_METRICS_AUTHORITY"), "{said}");
+    assert!(code == 2 && said.contains("HEADWATER_METRICS_AUTHORITY"), "{said}");
+    stop(&home);
+}
+
+#[test]
+fn a_copy_without_the_hidden_files_does_not_open() {
+    let home = Home::new();
+    start(&home, "--secure");
+    stop(&home);
+    // The second is what a first start leaves that is killed halfway.
+    for name in [".headwater_authority.key", "metrics.token"] {
+        fs::remove_file(home.path(FOLDER).join(name)).unwrap();
+        let (code, said) = home.run("start --background --listen 127.0.0.1:0");
+        assert!(code == 1 && said.contains("but not .headwater_authority.key"), "{name}: {said}");
+    }
+    assert_eq!(start(&home, "--insecure").0, "PLAINTEXT");
+    stop(&home);
+    assert_eq!(start(&home, "--secure").0, "SASL_SSL");
+    assert_eq!(home.run("topics").0, 0);
+    stop(&home);
+}
+
+#[test]
+fn tools_find_credentials_however_the_node_is_named_and_wherever_the_password_stands() {
+    let home = Home::new();
+    let (_, address) = start(&home, "--secure");
+    let (_, endpoints) =
+        home.run(&format!("kafka-metadata-quorum --bootstrap-server {address} describe --status"));
+    let controller = endpoints.split("CONTROLLER://").nth(1).and_then(|rest| rest.split('"').next());
+    let controller = controller.map(str::to_owned).expect(&endpoints);
+    let client = home.path(FOLDER).join("client.properties");
+    let indirect = format!(
+        "{}\nsasl.jaas.config=${{file:{}:sasl.jaas.config}}\nconfig.providers=file\n\
+         config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider\n",
+        fs::read_to_string(&client).unwrap(),
+        client.display()
+    );
+    fs::write(home.path("indirect"), indirect).unwrap();
+    let indirect = format!("--command-config {}", home.path("indirect").display());
+    for line in [
+        format!("kafka-cluster cluster-id -b {address}"),
+        format!("kafka-cluster cluster-id -b {address} -c {}", client.display()),
+        format!("kafka-features --bootstrap-controller {controller} describe"),
+        format!("kafka-topics --list --bootstrap-server {address},{address}"),
+        format!("kafka-topics --list --bootstrap-server {address} {indirect}"),
+        format!("kafka-console-producer --topic t --bootstrap-server {address} {indirect}"),
+        format!("topics --server {address} {indirect}"),
+    ] {
+        let (code, said) = home.run(&line);
+        assert_eq!(code, 0, "{line}: {said}");
+    }
+    let (_, said) = home.run("why denied");
+    assert!(said.contains("left out of a list"), "{said}");
+    stop(&home);
+}
+
+#[test]
+fn overrides_are_not_in_the_command_line_of_a_node_in_the_background() {
+    let home = Home::new();
+    let (_, address) =
+        start(&home, "--override delegation.token.secret.key=s3cret --override=num.partitions=7");
+    let folder = home.path(FOLDER).display().to_string();
+    let lines = fs::read_dir("/proc")
+        .unwrap()
+        .filter_map(|it| fs::read_to_string(it.ok()?.path().join("cmdline")).ok());
+    let lines: Vec<String> = lines.filter(|line| line.contains(&folder)).collect();
+    let (_, said) =
+        home.run(&format!("kafka-configs --bootstrap-server {address} --describe --all --broker 1"));
+    stop(&home);
+    assert!(!lines.is_empty() && !lines.concat().contains("s3cret"), "{lines:?}");
+    assert!(said.contains(" num.partitions=7 "), "{said}");
+}
+
+#[test]
+fn a_user_of_plain_is_added_while_the_node_runs() {
+    let home = Home::new();
+    let (_, address) = start(&home, "--secure");
+    let client = fs::read_to_string(home.path(FOLDER).join("client.properties")).unwrap();
+    let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+    let (eve, change) = (home.path("eve"), home.path("change"));
+    fs::write(&eve, format!("{client}\nsasl.jaas.config={module} username=eve password=hers;")).unwrap();
+    let users = format!("{module} username=eve password=hers user_eve=hers;");
+    fs::write(&change, format!("listener.name.sasl_ssl.plain.sasl.jaas.config={users}")).unwrap();
+    let comes_in =
+        || home.run(&format!("topics --server {address} --command-config {}", eve.display())).0 == 0;
+    assert!(!comes_in());
+    let alter = format!("kafka-configs --bootstrap-server {address} --alter --broker 1 --add-config-file");
+    let (code, said) = home.run(&format!("{alter} {}", change.display()));
+    assert!(code == 0 && (0..20).any(|_| comes_in()), "{said}");
     stop(&home);
 }
