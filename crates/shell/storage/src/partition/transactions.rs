@@ -7,7 +7,8 @@
 //! (`VerificationGuard`, KIP-890).
 //!
 //! The log takes any sequence of a producer that it does not know. So a transaction begins with the lowest sequence that was asked
-//! about: else a second batch would come first where the question about the first one failed.
+//! about: else a second batch would come first where the question about the first one failed. Unlike the reference, this does not hold
+//! for a producer whose sequence is known: a request that the network has held back for long would bar all its later ones.
 
 use std::collections::BTreeMap;
 
@@ -130,6 +131,12 @@ impl State {
         entry.is_some_and(|entry| entry.transaction_first_offset.is_some() && entry.epoch == epoch)
     }
 
+    /// Whether the log knows which sequence comes next in the batch's epoch, and refuses others by itself.
+    fn knows_sequence(&self, batch: TransactionalBatch) -> bool {
+        let entry = self.log.producers().get(batch.producer);
+        entry.is_some_and(|entry| entry.epoch == batch.epoch && !entry.batches().is_empty())
+    }
+
     /// Whether a batch goes on with an open transaction, or may begin one.
     pub(super) fn check_transaction(
         &self,
@@ -141,7 +148,9 @@ impl State {
         }
         match self.verifications.by_producer.get(&batch.producer) {
             Some(entry) if Some(entry.verification) != verification => Err(ErrorCode::InvalidTxnState),
-            Some(entry) if entry.lowest_sequence < batch.sequence => Err(ErrorCode::OutOfOrderSequenceNumber),
+            Some(entry) if entry.lowest_sequence < batch.sequence && !self.knows_sequence(batch) => {
+                Err(ErrorCode::OutOfOrderSequenceNumber)
+            }
             Some(_) => Ok(()),
             None => Err(ErrorCode::InvalidTxnState),
         }
