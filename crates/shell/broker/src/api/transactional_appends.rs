@@ -79,7 +79,7 @@ impl TransactionalAppends {
 
 impl VerifiedAppend {
     fn begin(&self, broker: &Broker, batch: &mut [u8], verification: Option<Verification>) -> PendingAppend {
-        let terms = ProduceTerms { verification, deferred: None };
+        let terms = ProduceTerms { verification, ..ProduceTerms::default() };
         self.partition.append(&broker.runtime, batch, self.acks, self.version, terms)
     }
 

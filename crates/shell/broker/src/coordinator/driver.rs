@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::task::Poll;
+use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, PlantedBug};
@@ -15,7 +16,9 @@ use headwater_coordinator::{Machine, Reply, TransactionalWrite, append_error};
 use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression};
 use headwater_runtime::sync::{Closed, Either, Either3, mpsc, oneshot, select2, select3};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick, exempt};
-use headwater_storage::partition::{Acks, Committed, Partition, PendingAppend, ProduceTerms, Verification};
+use headwater_storage::partition::{
+    Acks, Committed, Partition, PendingAppend, ProduceTerms, Verification, Waiter,
+};
 
 use super::load::LoadError;
 use super::pending::Pending;
@@ -23,11 +26,14 @@ use super::relocation::{Loading, Relocations};
 use super::runtime::{CoordinatorMetrics, SharedImage};
 use super::shard::{Message, ReplySender, Request, Status};
 use super::{
-    APPEND_VERSION, BoxedOperation, Context, CoordinatorService, Decision, Surroundings, TransactionEnd,
+    APPEND_VERSION, BoxedOperation, Context, CoordinatorService, Decision, Outcome, Surroundings,
+    TransactionEnd,
 };
 
 /// How long a deadline waits whose decision could not be written.
 const RETRY_MS: i64 = 1_000;
+/// The same for the outcome of an effect.
+const OUTCOME_RETRY: Duration = Duration::from_millis(100);
 
 /// What a coordinator begins with.
 pub(super) struct Start<S: CoordinatorService> {
@@ -63,7 +69,7 @@ struct Driver<S: CoordinatorService> {
     waiting: BTreeMap<u64, ReplySender>,
     pending: Pending<Release<S::Machine>>,
     /// Effects in the order of their commits; the first [`CoordinatorService::EFFECTS_AT_ONCE`] are under way.
-    effects: Vec<LocalBoxFuture<'static, BoxedOperation<S::Machine>>>,
+    effects: Vec<LocalBoxFuture<'static, Outcome<S::Machine>>>,
     lines: LineLimit,
 }
 
@@ -155,7 +161,7 @@ impl<S: CoordinatorService> Driver<S> {
                 }
                 Either3::Second(None) => return Ok(()),
                 Either3::Third(Either::First(())) => {}
-                Either3::Third(Either::Second(operation)) => self.operate(operation, None, None).await?,
+                Either3::Third(Either::Second(outcome)) => self.follow_up(outcome).await?,
             }
         }
     }
@@ -223,13 +229,27 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// Decides on an operation. Those that effects lead to have no sender.
+    /// Decides on what an effect has led to. Too few replicas and a full disk pass, so it is tried again then.
+    async fn follow_up(&mut self, outcome: Outcome<S::Machine>) -> Result<(), ErrorCode> {
+        let refusal = self.operate(outcome(), None, None).await?;
+        if refusal.is_some_and(|error| error != ErrorCode::UnknownServerError) {
+            let runtime = self.runtime.clone();
+            let later = async move {
+                runtime.sleep(OUTCOME_RETRY).await;
+                outcome
+            };
+            self.effects.insert(0, Box::pin(later));
+        }
+        Ok(())
+    }
+
+    /// Decides on an operation, and gives the error if that came to nothing. Those that effects lead to have no sender.
     async fn operate(
         &mut self,
         operation: BoxedOperation<S::Machine>,
         sender: Option<ReplySender>,
         verification: Option<Verification>,
-    ) -> Result<(), ErrorCode> {
+    ) -> Result<Option<ErrorCode>, ErrorCode> {
         self.next_ticket += 1;
         let ticket = self.next_ticket;
         if let Some(sender) = sender {
@@ -240,16 +260,16 @@ impl<S: CoordinatorService> Driver<S> {
             operation.decide(machine, context, ticket)
         };
         match self.decide(key.as_deref(), verification, decide).await {
-            Ok(()) => {}
+            Ok(()) => Ok(None),
             Err(Failure::Refused(error)) => {
                 if let Some(sender) = self.waiting.remove(&ticket) {
                     // The connection may be closed.
                     let _ = sender.send(Err(error));
                 }
+                Ok(Some(error))
             }
-            Err(Failure::Ended(error)) => return Err(error),
+            Err(Failure::Ended(error)) => Err(error),
         }
-        Ok(())
     }
 
     /// Decides, appends and applies; what was decided about `key`, or about any, is released once it is committed.
@@ -270,7 +290,8 @@ impl<S: CoordinatorService> Driver<S> {
             let (partition, runtime) = (&self.start.partition, &self.runtime);
             let append = match transaction {
                 None => {
-                    partition.append(runtime, &mut batch, Acks::All, APPEND_VERSION, ProduceTerms::default())
+                    let terms = ProduceTerms { waiter: Waiter::Patient, ..ProduceTerms::default() };
+                    partition.append(runtime, &mut batch, Acks::All, APPEND_VERSION, terms)
                 }
                 Some(_) => partition.append_as_coordinator(runtime, &mut batch, -1, verification),
             };

@@ -16,8 +16,8 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
 use super::{
-    BoxedOperation, CoordinatorRuntime, CoordinatorService, GroupCounts, GroupMetrics, InternalTopic,
-    Subject, Surroundings,
+    CoordinatorRuntime, CoordinatorService, GroupCounts, GroupMetrics, InternalTopic, Outcome, Subject,
+    Surroundings, outcome,
 };
 use crate::live_config::LiveConfig;
 
@@ -145,7 +145,7 @@ impl CoordinatorService for GroupService {
         &self,
         effect: RegexJob,
         surroundings: Surroundings,
-    ) -> LocalBoxFuture<'static, BoxedOperation<Shard>> {
+    ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
         Box::pin(async move {
             let Surroundings { runtime, partition, image } = surroundings;
@@ -163,7 +163,7 @@ impl CoordinatorService for GroupService {
                 effect.run(&image, wall_ms, may_describe)
             };
             let resolved = partition.directory().io.run(resolve).await;
-            Box::new(resolved) as BoxedOperation<Shard>
+            outcome(resolved)
         })
     }
 }

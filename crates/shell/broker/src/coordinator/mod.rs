@@ -104,7 +104,7 @@ pub trait CoordinatorService: Send + Sync + 'static {
         &self,
         effect: <Self::Machine as Machine>::Effect,
         surroundings: Surroundings,
-    ) -> LocalBoxFuture<'static, BoxedOperation<Self::Machine>>;
+    ) -> LocalBoxFuture<'static, Outcome<Self::Machine>>;
 }
 
 /// What a record is about.
@@ -127,6 +127,14 @@ pub struct Surroundings {
 
 /// An operation of a type that only the asking side knows.
 pub type BoxedOperation<M> = Box<dyn AnyOperation<M>>;
+
+/// What comes of an effect: makes an operation, as often as its records cannot be written. Nobody else would ask again.
+pub type Outcome<M> = Box<dyn Fn() -> BoxedOperation<M>>;
+
+/// The outcome that is this operation.
+pub fn outcome<M: Machine>(operation: impl Operation<M> + Clone) -> Outcome<M> {
+    Box::new(move || Box::new(operation.clone()))
+}
 
 /// Every [`Operation`] is one.
 pub trait AnyOperation<M: Machine>: Send {

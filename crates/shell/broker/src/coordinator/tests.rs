@@ -9,7 +9,7 @@ use std::time::Duration;
 use headwater_base::config::node::{NodeConfig, start_properties};
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{
-    Offset, PartitionIndex, PlantedBug, ProducerId, TopicIdPartition, TopicPartition, Uuid,
+    NodeId, Offset, PartitionIndex, PlantedBug, ProducerId, TopicIdPartition, TopicPartition, Uuid,
 };
 use headwater_coordinator::{ChangedTopics, Machine, Operation, Ticket};
 use headwater_log::{Log, OpenContext};
@@ -22,7 +22,7 @@ use headwater_storage::log_directory::{LogDirectory, Threads};
 use headwater_storage::partition::table::{PartitionTable, TopicPartitions};
 use headwater_storage::partition::{Partition, PartitionSettings, sample};
 
-use super::{BoxedOperation, CoordinatorRuntime, CoordinatorService, Decision, Surroundings};
+use super::{CoordinatorRuntime, CoordinatorService, Decision, Outcome, Surroundings, outcome};
 
 // ---- the machine ----
 
@@ -55,6 +55,7 @@ impl Machine for Counters {
 }
 
 /// Adds to the number of a key; the answer is the sum.
+#[derive(Clone)]
 struct Add(&'static str, u8);
 
 impl Operation<Counters> for Add {
@@ -107,10 +108,10 @@ impl CoordinatorService for Notices {
         &self,
         key: String,
         surroundings: Surroundings,
-    ) -> LocalBoxFuture<'static, BoxedOperation<Counters>> {
+    ) -> LocalBoxFuture<'static, Outcome<Counters>> {
         let high_watermark = surroundings.partition.standing().expect("an open partition").high_watermark;
         lock(&self.0).push((key, high_watermark));
-        Box::pin(async { Box::new(Add("notices", 1)) as BoxedOperation<Counters> })
+        Box::pin(async { outcome(Add("notices", 1)) })
     }
 }
 
@@ -255,6 +256,40 @@ fn an_effect_begins_after_the_commit_and_leads_to_an_operation() {
         while ground.add("notices", 0).await != Ok(1) {
             runtime.sleep(Duration::from_millis(1)).await;
         }
+    });
+}
+
+/// Else a transaction whose markers are written would never be complete.
+#[test]
+fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
+    let sim = Sim::new(2);
+    let node = sim.add_node("node", 1);
+    life(&sim, node, |runtime| async move {
+        let ground = Ground::new(&runtime, &Notices::default(), 0);
+        assert_eq!(ground.add("a", 9).await, Ok(9));
+        let sum = ground.coordinators.ask(Add("a", 1));
+        while ground.partition.extent().1 < Offset(2) {
+            runtime.sleep(Duration::from_micros(1)).await;
+        }
+        // The sync under way commits it. Then a follower that is out of sync lets nothing more in.
+        let committed = ground.partition.wait_for_end().expect("not synced yet");
+        let with_replicas = |replicas: &[NodeId], partition_epoch| {
+            let registration = headwater_metadata::Partition {
+                replicas: replicas.into(),
+                partition_epoch,
+                ..sample::registration(sample::NODE, 0)
+            };
+            ground.partition.follow_registration(sample::NODE, &registration).wake();
+        };
+        ground.partition.configure(sample::settings(&[("min.insync.replicas", "2")]));
+        assert_eq!(committed.await, Ok(Ok(())));
+        with_replicas(&[sample::NODE, NodeId(2)], 5);
+        assert_eq!(sum.await, Ok(10));
+        runtime.sleep(Duration::from_secs(1)).await;
+        assert_eq!(ground.add("notices", 0).await, Ok(0));
+        with_replicas(&[sample::NODE], 6);
+        runtime.sleep(Duration::from_secs(1)).await;
+        assert_eq!(ground.add("notices", 0).await, Ok(1));
     });
 }
 

@@ -19,8 +19,8 @@ use headwater_transaction::{
 };
 
 use super::{
-    BoxedOperation, CoordinatorRuntime, CoordinatorService, GroupCoordinators, InternalTopic, OFFSETS_TOPIC,
-    SharedImage, Subject, Surroundings, TransactionEnd,
+    CoordinatorRuntime, CoordinatorService, GroupCoordinators, InternalTopic, OFFSETS_TOPIC, Outcome,
+    SharedImage, Subject, Surroundings, TransactionEnd, outcome,
 };
 use crate::inter_broker::{Couriers, Errand, Markers, Neighbor, leader_of};
 use crate::live_config::LiveConfig;
@@ -178,14 +178,14 @@ impl CoordinatorService for TransactionService {
         &self,
         effect: Effect,
         surroundings: Surroundings,
-    ) -> LocalBoxFuture<'static, BoxedOperation<Shard>> {
+    ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         match effect {
             Effect::WriteMarkers(markers) => {
                 let writer = self.markers.clone();
                 Box::pin(async move {
                     let (id, producer) = (markers.transactional_id.to_string(), markers.producer);
                     writer.write(markers, &surroundings).await;
-                    Box::new(MarkersWritten { transactional_id: id, producer }) as BoxedOperation<Shard>
+                    outcome(MarkersWritten { transactional_id: id, producer })
                 })
             }
             Effect::AbortWithNewProducerId(id, producer) => {
@@ -201,8 +201,7 @@ impl CoordinatorService for TransactionService {
                         }
                     };
                     let transactional_id = id.to_string();
-                    Box::new(AbortTimedOut { transactional_id, producer, new_producer_id })
-                        as BoxedOperation<Shard>
+                    outcome(AbortTimedOut { transactional_id, producer, new_producer_id })
                 })
             }
         }

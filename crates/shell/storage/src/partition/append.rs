@@ -46,6 +46,7 @@ struct AppendOptions {
     /// The request has batches for many partitions: smaller requests go first.
     bulk: bool,
     origin: Origin,
+    waiter: Waiter,
     /// `transaction.version` of a marker; −1 for data.
     transaction_version: i16,
     verification: Option<Verification>,
@@ -58,6 +59,8 @@ pub struct ProduceTerms<'a> {
     pub verification: Option<Verification>,
     /// Where a bulk request leaves what was queued.
     pub deferred: Option<&'a mut DeferredAppends>,
+    /// Who waits for the commit.
+    pub waiter: Waiter,
 }
 
 /// The partitions of a bulk request that have queued appends and no I/O thread yet.
@@ -213,11 +216,12 @@ impl Partition {
             Ok(mut validated) => {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;
                 let log_append_time_ms = if stamped { now_ms } else { -1 };
-                let ProduceTerms { verification, deferred } = terms;
+                let ProduceTerms { verification, deferred, waiter } = terms;
                 let options = AppendOptions {
                     acks,
                     bulk: deferred.is_some(),
                     origin: Origin::Client,
+                    waiter,
                     transaction_version: -1,
                     verification,
                 };
@@ -259,6 +263,7 @@ impl Partition {
             acks: Acks::All,
             bulk: false,
             origin: Origin::Coordinator,
+            waiter: Waiter::Patient,
             transaction_version,
             verification,
         };
@@ -395,7 +400,7 @@ impl Partition {
         bytes: u64,
         options: AppendOptions,
     ) -> (Option<oneshot::Receiver<Committed>>, Wakes) {
-        let acks = options.acks;
+        let AppendOptions { acks, waiter, .. } = options;
         let settings = self.settings.load();
         // `flush.messages`: the producer of the record that is one too many waits until all are synced, also at acks=1.
         let unflushed = state.log.log_end_offset() - state.log.durable_offset();
@@ -415,7 +420,6 @@ impl Partition {
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
-        let waiter = if options.origin == Origin::Client { Waiter::Producer } else { Waiter::Patient };
         let ticket = match acks {
             Acks::All if flush && settings.planted != PlantedBug::FlushForCommit => {
                 Some(state.waiters.wait_for_flush_and_commit(end, waiter))

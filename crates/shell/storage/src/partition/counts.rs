@@ -49,7 +49,7 @@ impl AddAssign for Counts {
 
 /// What is counted without the lock.
 #[derive(Debug, Default)]
-pub(super) struct Aside {
+pub(super) struct SharedCounts {
     bytes_out: Counter,
     refused: Counter,
     bytes_rejected: Counter,
@@ -81,13 +81,13 @@ pub struct PartitionStats {
 impl Partition {
     /// Bytes of this partition left for a consumer.
     pub fn sent(&self, bytes: u64) {
-        self.aside.bytes_out.add_shared(bytes);
+        self.shared_counts.bytes_out.add_shared(bytes);
     }
 
     /// A batch of so many bytes was refused.
     pub(super) fn count_refused(&self, code: ErrorCode, bytes: u64) {
-        self.aside.refused.add_shared(1);
-        self.aside.bytes_rejected.add_shared(bytes);
+        self.shared_counts.refused.add_shared(1);
+        self.shared_counts.bytes_rejected.add_shared(bytes);
         // Kafka counts only what it does not expect.
         let expected = matches!(
             code,
@@ -100,12 +100,12 @@ impl Partition {
                 | ErrorCode::KafkaStorageError
         );
         if !expected {
-            self.aside.failed_produce.add_shared(1);
+            self.shared_counts.failed_produce.add_shared(1);
         }
     }
 
     pub(super) fn count_failed_fetch(&self) {
-        self.aside.failed_fetch.add_shared(1);
+        self.shared_counts.failed_fetch.add_shared(1);
     }
 
     /// What was counted so far.
@@ -115,13 +115,13 @@ impl Partition {
     }
 
     fn with_aside(&self, counts: Counts) -> Counts {
-        let aside = &self.aside;
+        let shared = &self.shared_counts;
         Counts {
-            bytes_out: aside.bytes_out.get(),
-            produce_requests: counts.produce_requests + aside.refused.get(),
-            failed_produce_requests: aside.failed_produce.get(),
-            failed_fetch_requests: aside.failed_fetch.get(),
-            bytes_rejected: aside.bytes_rejected.get(),
+            bytes_out: shared.bytes_out.get(),
+            produce_requests: counts.produce_requests + shared.refused.get(),
+            failed_produce_requests: shared.failed_produce.get(),
+            failed_fetch_requests: shared.failed_fetch.get(),
+            bytes_rejected: shared.bytes_rejected.get(),
             ..counts
         }
     }

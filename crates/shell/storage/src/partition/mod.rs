@@ -49,7 +49,7 @@ pub use retention::Retired;
 pub use role::Role;
 pub use settings::{CompactionTerms, PartitionSettings};
 pub use transactions::{TransactionalBatch, Verification};
-pub use waiters::{Committed, ParkedFetch, Wakes};
+pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
 
 use append::AppendQueue;
 use leader::Leading;
@@ -69,7 +69,7 @@ pub struct Partition {
     settings: ArcSwap<PartitionSettings>,
     queue: Mutex<AppendQueue>,
     state: Mutex<State>,
-    aside: counts::Aside,
+    shared_counts: counts::SharedCounts,
     /// Held while the disk syncs: of two syncs of one file, the second would not hear of the first one's failure. Also
     /// while the folder is renamed for good, because a sync writes files by name.
     syncing: Mutex<()>,
@@ -170,7 +170,7 @@ impl Partition {
             settings: ArcSwap::from_pointee(settings),
             queue: Mutex::default(),
             state: Mutex::new(state),
-            aside: counts::Aside::default(),
+            shared_counts: counts::SharedCounts::default(),
             syncing: Mutex::default(),
             reshaping: Mutex::default(),
             cutting: Mutex::default(),

@@ -22,9 +22,10 @@ pub struct ParkedFetch {
 }
 
 /// Who waits for a commit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Waiter {
     /// A client's producer. It is told when too few replicas are left in sync.
+    #[default]
     Producer,
     /// A coordinator or a reader. It waits on: a coordinator has applied its records, and they are committed when replicas return.
     Patient,

@@ -8,6 +8,7 @@ use headwater_base::{
 };
 use headwater_log::{AppendContext, Log};
 use headwater_metadata::Partition as Registration;
+use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_storage::partition::{
     Acks, FollowError, FollowerPosition, Following, LeaderOffsets, Partition, ProduceTerms, ReadRequest,
@@ -239,11 +240,45 @@ fn what_another_leader_appends_ends_a_verification_here() {
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
         assert_ne!(verification, old);
-        let terms = ProduceTerms { verification, deferred: None };
+        let terms = ProduceTerms { verification, ..ProduceTerms::default() };
         one.partition
             .append(&one.runtime, &mut batch(1), Acks::Leader, 9, terms)
             .made()
             .await
             .expect("the old sequence is forgotten");
+    });
+}
+
+/// Its sender had given it up while the network was cut, and has written much since.
+#[test]
+fn a_late_batch_does_not_bar_the_next_transaction() {
+    with_one(&[], |one| async move {
+        let (producer_id, producer_epoch) = (ProducerId(5), ProducerEpoch(0));
+        let write = async |base_sequence| {
+            let options = BatchOptions {
+                transactional: true,
+                producer_id,
+                producer_epoch,
+                base_sequence,
+                ..BatchOptions::default()
+            };
+            let mut builder = BatchBuilder::new(options);
+            builder.append(one.runtime.wall_clock_ms(), None, Some(b"value"), &[]);
+            let mut batch = builder.build();
+            let verification =
+                one.partition.start_verification(TransactionalBatch::of(&batch).unwrap(), false);
+            let terms = ProduceTerms { verification, ..ProduceTerms::default() };
+            let append = one.partition.append(&one.runtime, &mut batch, Acks::Leader, 9, terms);
+            append.made().await.map(drop).map_err(|refused| refused.code)
+        };
+        for sequence in 0..10 {
+            assert_eq!(write(sequence).await, Ok(()));
+        }
+        let marker = TransactionMarker { commit: true, coordinator_epoch: 0 };
+        let mut marker = marker.batch(Offset::ZERO, LeaderEpoch::NONE, (producer_id, producer_epoch), 0);
+        one.partition.append_as_coordinator(&one.runtime, &mut marker, 0, None).made().await.expect("ended");
+        assert_eq!(write(1).await, Err(ErrorCode::OutOfOrderSequenceNumber));
+        assert_eq!(write(11).await, Err(ErrorCode::OutOfOrderSequenceNumber));
+        assert_eq!(write(10).await, Ok(()));
     });
 }
