@@ -40,8 +40,8 @@ pub use error::{LogError, ReadError};
 pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
 pub use log::{
-    Append, AppendContext, AppendError, Appended, Doomed, Found, Log, LogSlice, OpenContext, ReadPlan,
-    Reason, RecoveryReport, Removal, SyncKind, SyncPlan, TimeSearch,
+    Append, AppendContext, AppendError, Appended, DeletableSegment, Found, Log, LogSlice, OpenContext,
+    ReadPlan, Reason, RecoveryReport, Removal, SyncKind, SyncPlan, TimeSearch,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

@@ -5,7 +5,6 @@
 //! machines know their rules.
 
 use std::ops::Deref;
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use headwater_base::Uuid;
@@ -48,7 +47,6 @@ pub struct Broker {
     pub(crate) copies: Copies,
     /// One at a time fetches a new block of producer ids.
     pub(crate) refilling: Permits,
-    broker_epoch: AtomicI64,
     fetch_sessions: Mutex<FetchSessions>,
 }
 
@@ -85,7 +83,6 @@ impl Broker {
             ),
             copies: Copies::new(&shared.runtime, &shared.config),
             refilling: Permits::new(1),
-            broker_epoch: AtomicI64::new(-1),
             fetch_sessions: Mutex::new(FetchSessions::new(shared.limits.fetch_sessions)),
             shared,
         })
@@ -94,12 +91,7 @@ impl Broker {
     /// The epoch that this broker's registration has; −1 before there is one.
     #[must_use]
     pub fn broker_epoch(&self) -> i64 {
-        self.broker_epoch.load(Ordering::Acquire)
-    }
-
-    /// Takes note of a registration.
-    pub fn registered(&self, epoch: i64) {
-        self.broker_epoch.store(epoch, Ordering::Release);
+        self.storage.broker_epoch()
     }
 
     /// The fetch sessions.

@@ -35,6 +35,7 @@ pub mod strays;
 mod throttle;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use arc_swap::ArcSwap;
 use headwater_base::config::node::NodeConfig;
@@ -60,6 +61,7 @@ pub struct Storage {
     pub moves: Moves,
     /// What compaction is at.
     pub cleaner: Cleaner,
+    broker_epoch: AtomicI64,
 }
 
 impl Storage {
@@ -74,6 +76,7 @@ impl Storage {
             partitions: Arc::default(),
             moves: Moves::new(moves_at_once),
             cleaner: Cleaner::default(),
+            broker_epoch: AtomicI64::new(-1),
         })
     }
 
@@ -85,6 +88,17 @@ impl Storage {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));
         }
         tasks
+    }
+
+    /// The epoch of this process's registration as a broker; −1 before there is one.
+    #[must_use]
+    pub fn broker_epoch(&self) -> i64 {
+        self.broker_epoch.load(Ordering::Acquire)
+    }
+
+    /// Takes note of that registration. It has to be known before the broker is unfenced.
+    pub fn registered(&self, broker_epoch: i64) {
+        self.broker_epoch.store(broker_epoch, Ordering::Release);
     }
 
     /// The node's configuration as it holds now.

@@ -338,8 +338,8 @@ impl Log {
         max_timestamp: i64,
         now_ms: i64,
     ) -> Result<Arc<Segment>, LogError> {
+        let fits = last_offset - self.log_end_offset <= i64::from(i32::MAX);
         let Some(active) = self.active().cloned() else {
-            let fits = last_offset - self.log_end_offset <= i64::from(i32::MAX);
             let base = if fits { self.log_end_offset.min(first.base_offset) } else { first.base_offset };
             return self.add_segment(base, now_ms);
         };
@@ -355,8 +355,9 @@ impl Log {
         if !roll {
             return Ok(active);
         }
+        // A copy of a compacted log has its gaps inside of segments: one between two segments looks like the work of a power loss.
         // A compressed batch of an old format, which is only ever copied, does not say where it begins.
-        let begin = if first.magic == 2 { first.base_offset } else { self.log_end_offset };
+        let begin = if fits || first.magic != 2 { self.log_end_offset } else { first.base_offset };
         self.roll_at(begin.max(self.log_end_offset), now_ms)
     }
 

@@ -28,7 +28,7 @@ pub use append::{Append, AppendContext, AppendError, Appended};
 pub use open::{OpenContext, RecoveryReport};
 pub use read::{Found, LogSlice, ReadPlan};
 pub use removal::Removal;
-pub use retention::{Doomed, Reason};
+pub use retention::{DeletableSegment, Reason};
 pub use sync::{SyncKind, SyncPlan};
 pub use timestamps::TimeSearch;
 

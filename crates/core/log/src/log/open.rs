@@ -31,8 +31,8 @@ pub struct OpenContext {
     pub clean_shutdown: bool,
     /// Whether writes that were not synced may be missing: the machine was started since, or that is not known.
     pub power_lost: bool,
-    /// Whether the log is known to have all offsets, because nothing has compacted it: neither this program nor Apache
-    /// Kafka. Then records that are missing between two segments after a power loss were never synced, nor was what follows
+    /// Whether each segment behind the recovery point is known to have begun where the one before it ended, because Apache Kafka
+    /// has not compacted there. Then records that are missing between two segments after a power loss were never synced, nor was what follows
     /// them, and the log ends before them. Else such a gap is taken for compaction's, and nothing is dropped.
     pub gapless: bool,
     /// From `recovery-point-offset-checkpoint`; 0 when it has no entry.
@@ -262,7 +262,8 @@ impl Log {
 
     /// Whether the folder does not say yet whose it is. A new log's does not: thousands may be created at once. Its
     /// first checkpoint says it, since the reference sets folders aside that do not, and the first append.
-    pub(super) fn lacks_topic_id(&self) -> bool {
+    #[must_use]
+    pub fn lacks_topic_id(&self) -> bool {
         self.topic_id.is_some() && !self.topic_id_written && !self.folder_is_missing
     }
 

@@ -23,7 +23,7 @@ impl Reason {
 
 /// A segment that may go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Doomed {
+pub struct DeletableSegment {
     /// Its first offset.
     pub base_offset: Offset,
     /// Its bytes of batches.
@@ -62,7 +62,7 @@ impl Log {
         reason: Reason,
         high_watermark: Offset,
         now_ms: i64,
-    ) -> Result<Vec<Doomed>, LogError> {
+    ) -> Result<Vec<DeletableSegment>, LogError> {
         let off = match reason {
             Reason::Time => self.config.retention_ms < 0,
             Reason::Size => self.config.retention_bytes < 0,
@@ -70,9 +70,9 @@ impl Log {
                 self.log_start_offset <= self.segments.first().map_or(Offset(i64::MAX), |it| it.base())
             }
         };
-        let mut doomed = Vec::new();
+        let mut deletable = Vec::new();
         if off {
-            return Ok(doomed);
+            return Ok(deletable);
         }
         let mut over = match reason {
             Reason::Size => self.size_bytes()?.saturating_sub(self.config.retention_bytes as u64),
@@ -97,8 +97,8 @@ impl Log {
             }
             over = over.saturating_sub(bytes);
             let largest_timestamp = largest_timestamp.unwrap_or(-1);
-            doomed.push(Doomed { base_offset: segment.base(), bytes, largest_timestamp });
+            deletable.push(DeletableSegment { base_offset: segment.base(), bytes, largest_timestamp });
         }
-        Ok(doomed)
+        Ok(deletable)
     }
 }

@@ -282,7 +282,7 @@ impl Log {
         if kind == SyncKind::Checkpoint && self.sync.recovery_point < self.log_end_offset {
             self.write_snapshot()?;
         }
-        if kind == SyncKind::Checkpoint && self.lacks_topic_id() {
+        if self.lacks_topic_id() && (kind == SyncKind::Checkpoint || !self.segments.is_empty()) {
             self.write_topic_id()?;
         }
         let bytes = if kind == SyncKind::Data { self.sync.take_step() } else { 0 };
@@ -307,6 +307,10 @@ impl Log {
             }
             SyncKind::Checkpoint => self.add_checkpoint(&mut plan),
         }
+        // With the first records: a replica that was away while its topic was deleted and made anew has to know whose they are.
+        if sync.topic_id_is_new {
+            plan.files.push(self.path(PARTITION_METADATA));
+        }
         if sync.names != sync.names_synced {
             plan.dirs.push(self.dir.to_string());
             if sync.folder_is_new {
@@ -327,9 +331,6 @@ impl Log {
         plan.segments = covered.cloned().collect();
         let snapshots = sync.snapshots.iter().map(|offset| file_name(*offset, FileKind::Snapshot));
         plan.files = snapshots.map(|name| self.path(&name)).collect();
-        if sync.topic_id_is_new {
-            plan.files.push(self.path(PARTITION_METADATA));
-        }
         if sync.epochs != sync.epochs_synced {
             plan.replace.push((self.path(LEADER_EPOCH_CHECKPOINT), format_epochs(self.epochs.entries())));
         }
@@ -340,7 +341,7 @@ impl Log {
         let sync = &mut self.sync;
         sync.names_synced = sync.names_synced.max(plan.names);
         if sync.names == sync.names_synced {
-            sync.folder_is_new = false;
+            (sync.folder_is_new, sync.topic_id_is_new) = (false, false);
         }
         if plan.truncations != sync.truncations {
             return;
@@ -354,7 +355,6 @@ impl Log {
             sync.recovery_point = sync.recovery_point.max(plan.end_offset);
             sync.epochs_synced = sync.epochs_synced.max(plan.epochs);
             if sync.names == plan.names {
-                sync.topic_id_is_new = false;
                 self.drop_old_snapshots();
             }
         }

@@ -5,7 +5,8 @@ use std::io::ErrorKind;
 use headwater_base::Offset;
 use headwater_log::aside::KEPT_MS;
 use headwater_log::disk::{Fault, FaultKind, read_whole};
-use headwater_log::{Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, SetAside};
+use headwater_log::{Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, SetAside, SyncKind};
+use headwater_records::{BatchBuilder, BatchOptions};
 
 use crate::support::*;
 
@@ -51,6 +52,22 @@ fn gaps_between_segments_are_compactions_whatever_the_recovery_point_says() {
             assert_eq!((contents(&log), report.set_aside), (left, Vec::new()));
         }
     }
+}
+
+#[test]
+fn a_follower_of_a_compacted_log_leaves_no_gap_between_segments() {
+    let disk = MemDisk::new();
+    let mut log = create(&disk, small());
+    for base_offset in (0..40).map(|number| Offset(number * 10)) {
+        let mut builder = BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::default() });
+        builder.append(NOW, Some(b"key"), Some(&[7; 200]), &[]);
+        log.append_as_follower(&builder.build(), NOW).unwrap();
+    }
+    assert!(log.segment_bases().count() > 2);
+    sync(&mut log, &disk, SyncKind::Data);
+    disk.power_loss(1);
+    let context = OpenContext { gapless: true, ..OpenContext::unclean(Offset(0), true, NOW) };
+    assert_eq!(open(&disk, small(), context).0.log_end_offset(), Offset(391));
 }
 
 #[test]

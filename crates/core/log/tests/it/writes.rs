@@ -404,6 +404,27 @@ fn small_syncs_are_followed_by_zeros_that_a_stop_cuts_off() {
 }
 
 #[test]
+fn synced_records_are_known_to_be_of_their_topic() {
+    for seed in 0..20 {
+        let disk = MemDisk::new();
+        let id = Some(headwater_base::Uuid(7));
+        let mut log = headwater_log::Log::create(
+            std::sync::Arc::new(disk.clone()),
+            "t-0",
+            LogConfig::default(),
+            id,
+            NOW,
+        )
+        .unwrap();
+        append(&mut log, records(2));
+        synced(&disk, &mut log);
+        disk.power_loss(seed);
+        let (log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        assert_eq!(log.topic_id(), id, "seed {seed}");
+    }
+}
+
+#[test]
 fn large_syncs_write_nothing_twice() {
     let config = LogConfig { headroom_bytes: 1 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();

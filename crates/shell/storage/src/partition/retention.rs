@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
-use headwater_log::{Doomed, LogError, Reason, Removal, SetAside, SyncKind};
+use headwater_log::{DeletableSegment, LogError, Reason, Removal, SetAside, SyncKind};
 
 use super::Partition;
 use crate::log_directory::LogDirectory;
@@ -31,23 +31,23 @@ impl Partition {
         let directory = self.directory();
         let mut retired = Vec::new();
         for reason in Reason::ALL {
-            let (doomed, removal, left) = {
+            let (deletable, removal, left) = {
                 let mut state = self.state();
                 if state.check_open(self).is_err() {
                     return Ok(retired);
                 }
-                let mut doomed = state.log.breached(reason, state.high_watermark, now_ms)?;
-                if doomed.is_empty() {
+                let mut deletable = state.log.breached(reason, state.high_watermark, now_ms)?;
+                if deletable.is_empty() {
                     continue;
                 }
-                let removal = state.log.delete_segments(doomed.len(), now_ms)?;
+                let removal = state.log.delete_segments(deletable.len(), now_ms)?;
                 if removal.segments == 0 {
                     continue;
                 }
-                doomed.truncate(removal.segments);
-                (doomed, removal, state.log.size_bytes()?)
+                deletable.truncate(removal.segments);
+                (deletable, removal, state.log.size_bytes()?)
             };
-            self.say(reason, &doomed, left);
+            self.say(reason, &deletable, left);
             removal
                 .rename(&*directory.disk)
                 .map_err(|source| LogError::Io { path: self.name.to_string(), source })?;
@@ -77,14 +77,14 @@ impl Partition {
     }
 
     /// One line for each segment that goes, with the limit that it broke.
-    fn say(&self, reason: Reason, doomed: &[Doomed], left: u64) {
+    fn say(&self, reason: Reason, deletable: &[DeletableSegment], left: u64) {
         let settings = self.settings.load();
         let (start, end) = {
             let state = self.state();
             (state.log.log_start_offset(), state.log.log_end_offset())
         };
-        let mut left = left + doomed.iter().map(|segment| segment.bytes).sum::<u64>();
-        for Doomed { base_offset, bytes, largest_timestamp } in doomed {
+        let mut left = left + deletable.iter().map(|segment| segment.bytes).sum::<u64>();
+        for DeletableSegment { base_offset, bytes, largest_timestamp } in deletable {
             left -= bytes;
             let why = match reason {
                 Reason::Time => {

@@ -43,9 +43,10 @@ impl Replicas {
         let touched = removed.iter().chain(leaders).chain(followers).map(|changed| changed.topic_id);
         let touched: BTreeSet<Uuid> = touched.collect();
         let opened = self.open_new(image, &touched).await;
+        let is_registered = self.is_registered(image);
         for topic in touched {
             if let Some(topic) = image.topics.by_id(topic) {
-                self.follow(topic, &opened);
+                self.follow(topic, &opened, is_registered);
             }
         }
         self.configure_topics(image, changes, configured).await;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::{TopicIdPartition, TopicPartition, Uuid};
+use headwater_base::{Offset, TopicIdPartition, TopicPartition, Uuid};
 use headwater_log::{Log, LogError, OpenContext, RecoveryReport, dir, names};
 use headwater_metadata::Image;
 use headwater_metadata::directory::{self, is_reserved};
@@ -83,7 +83,8 @@ impl Replicas {
 
 fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partition>)> {
     let Opening { name, id, directory, known, settings, is_replicated } = opening;
-    let gapless = known.own && !settings.topic.cleanup_compact;
+    // A replica that kept what lies behind a lost write would fetch on from there, and never get what is missing.
+    let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
     let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
     let folder = name.to_string();
     // A log that could not be opened left its folder as it was; a later leader epoch tries again.
@@ -97,6 +98,11 @@ fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partitio
         match Log::open(Arc::clone(&directory.disk), &folder, settings.log_config(), &context) {
             Err(LogError::InconsistentTopicId { found, .. }) => {
                 set_aside(&directory, &name, found, &known, now_ms).and_then(|()| create())
+            }
+            // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
+            Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
+                drop(log);
+                set_aside(&directory, &name, Uuid::ZERO, &known, now_ms).and_then(|()| create())
             }
             opened => opened,
         }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::TopicIdPartition;
-use headwater_metadata::{Partition as Registration, TopicImage};
+use headwater_base::{NodeId, TopicIdPartition};
+use headwater_metadata::{Image, Partition as Registration, TopicImage};
 
 use super::Replicas;
 use crate::partition::Partition;
@@ -12,7 +12,12 @@ use crate::partition::table::TopicPartitions;
 
 impl Replicas {
     /// Takes over what was opened of a topic, and lets requests find what this node has of it.
-    pub(super) fn follow(&self, topic: &TopicImage, opened: &BTreeMap<TopicIdPartition, Arc<Partition>>) {
+    pub(super) fn follow(
+        &self,
+        topic: &TopicImage,
+        opened: &BTreeMap<TopicIdPartition, Arc<Partition>>,
+        is_registered: bool,
+    ) {
         let known = self.0.partitions.topic_by_id(topic.id);
         let node = self.node_id();
         let mut partitions = vec![None; topic.partition_count()];
@@ -27,7 +32,15 @@ impl Replicas {
             let before = known.as_ref().and_then(|known| known.partitions.get(slot)?.clone());
             let partition = before.or_else(|| opened.get(&id).cloned());
             if let Some(partition) = &partition {
-                partition.follow_registration(node, registration).wake();
+                if registration.leader == node && !is_registered && self.is_replicated(registration) {
+                    // The process before this one led. Followers may have records of that epoch which a power loss has taken here,
+                    // and nobody would see that others came in their place.
+                    let without_leader =
+                        Registration { leader: NodeId::NONE, ..Registration::clone(registration) };
+                    partition.follow_registration(node, &without_leader).wake();
+                } else {
+                    partition.follow_registration(node, registration).wake();
+                }
             }
             if let Some(slot) = partitions.get_mut(slot) {
                 *slot = partition;
@@ -39,6 +52,11 @@ impl Replicas {
             partitions,
             elsewhere,
         });
+    }
+
+    /// Whether the image has the registration of this process. What it leads from then on, it leads in new epochs.
+    pub(super) fn is_registered(&self, image: &Image) -> bool {
+        image.cluster.broker(self.node_id()).is_some_and(|broker| broker.epoch == self.0.broker_epoch())
     }
 
     /// Whether other nodes say which records are committed, or may do so.

@@ -3,12 +3,15 @@
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
+use headwater_log::{Log, LogConfig};
+use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;
 use headwater_protocol::metadata::partition_record::PartitionRecord;
+use headwater_protocol::metadata::register_broker_record::RegisterBrokerRecord;
 use headwater_protocol::metadata::topic_record::TopicRecord;
 use headwater_storage::partition::{Role, sample};
 
-use crate::support::{DIRECTORIES, TOPIC, with_node};
+use crate::support::{DIRECTORIES, Node, TOPIC, batch, with_node};
 
 const OTHER: NodeId = NodeId(2);
 
@@ -63,23 +66,59 @@ const BROKER: [(&str, &str); 3] = [
     ("controller.quorum.bootstrap.servers", "other:2"),
 ];
 
+/// A topic whose partition this node leads, with a follower.
+fn replicated_topic() -> Vec<MetadataRecord> {
+    let (this, other) = (sample::NODE.0, OTHER.0);
+    let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };
+    let partition = PartitionRecord {
+        partition_id: 0,
+        topic_id: TOPIC,
+        replicas: vec![this, other],
+        isr: vec![this, other],
+        leader: this,
+        leader_epoch: 1,
+        partition_epoch: 1,
+        directories: vec![DIRECTORIES[0].1, headwater_base::Uuid(2_001)],
+        ..PartitionRecord::default()
+    };
+    vec![topic.into(), partition.into()]
+}
+
+/// The metadata have a registration of this broker in `broker_epoch`, and this process has got epoch 7.
+async fn register(node: &mut Node, broker_epoch: i64) {
+    node.storage.registered(7);
+    let record = RegisterBrokerRecord { broker_id: sample::NODE.0, broker_epoch, ..Default::default() };
+    node.follow(vec![record.into()]).await;
+}
+
+#[test]
+fn a_process_does_not_lead_in_the_epoch_of_the_one_before() {
+    with_node(&BROKER, |mut node| async move {
+        register(&mut node, 3).await;
+        node.follow(replicated_topic()).await;
+        assert_eq!(node.partition().role(), Role::Follower { epoch: LeaderEpoch(1), leader: NodeId::NONE });
+    });
+}
+
+#[test]
+fn a_replica_does_not_take_records_that_may_be_another_topics() {
+    with_node(&BROKER, |mut node| async move {
+        let disk = node.runtime.disk("/a".as_ref()).unwrap();
+        let mut log = Log::create(disk, "t-0", LogConfig::default(), None, 0).unwrap();
+        log.append_as_follower(&batch("k", "v"), 0).unwrap();
+        log.close().unwrap();
+        node.follow(replicated_topic()).await;
+        assert_eq!(node.partition().extent(), (Offset(0), Offset(0)));
+        assert!(node.folders("/a").iter().any(|folder| folder.ends_with("-stray")));
+    });
+}
+
 #[test]
 fn a_partition_changes_between_leading_and_following() {
     with_node(&BROKER, |mut node| async move {
-        let (this, other) = (sample::NODE.0, OTHER.0);
-        let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };
-        let partition = PartitionRecord {
-            partition_id: 0,
-            topic_id: TOPIC,
-            replicas: vec![this, other],
-            isr: vec![this, other],
-            leader: this,
-            leader_epoch: 1,
-            partition_epoch: 1,
-            directories: vec![DIRECTORIES[0].1, headwater_base::Uuid(2_001)],
-            ..PartitionRecord::default()
-        };
-        node.follow(vec![topic.into(), partition.into()]).await;
+        let other = OTHER.0;
+        register(&mut node, 7).await;
+        node.follow(replicated_topic()).await;
         assert_eq!(node.partition().isr(), [sample::NODE, OTHER].into());
         let change = PartitionChangeRecord {
             partition_id: 0,
@@ -97,6 +136,7 @@ fn a_partition_changes_between_leading_and_following() {
 #[test]
 fn a_partition_with_one_replica_is_led_on_while_another_is_added() {
     with_node(&BROKER, |mut node| async move {
+        register(&mut node, 7).await;
         node.create_topic(&[]).await;
         let change = PartitionChangeRecord {
             partition_id: 0,

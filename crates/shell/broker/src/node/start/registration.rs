@@ -75,7 +75,7 @@ pub(super) async fn register_broker(
             (_, why) => return Err(NodeError::Registration(why)),
         }
     };
-    broker.registered(epoch);
+    broker.storage.registered(epoch);
     unfence(broker).await
 }
 
