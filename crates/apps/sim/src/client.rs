@@ -68,7 +68,7 @@ pub fn tell(life: usize, micros: u64, what: fmt::Arguments<'_>) {
 
 /// Whether the story is told.
 pub(crate) fn tells() -> bool {
-    std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1")
+    std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1" || value == "debug")
 }
 
 fn lost(what: impl fmt::Display) -> Lost {

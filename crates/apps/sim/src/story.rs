@@ -1,9 +1,10 @@
-//! The logs of all nodes as a part of a seed's story (`HEADWATER_STORY=1`).
+//! The logs of all nodes as a part of a seed's story (`HEADWATER_STORY=1`, or `=debug` for more).
 
 use std::fmt;
 use std::time::Duration;
 
 use headwater_runtime::sim::Sim;
+use tracing::Level;
 use tracing::subscriber::DefaultGuard;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
@@ -21,8 +22,12 @@ impl<F: Fn() -> (Duration, String)> FormatTime for Moment<F> {
 /// Prints what nodes log on this thread until the guard is dropped, if the story is told.
 pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
     crate::client::tells().then(|| {
+        let level = std::env::var("HEADWATER_STORY")
+            .ok()
+            .filter(|it| it == "debug")
+            .map_or(Level::INFO, |_| Level::DEBUG);
         let lines =
             tracing_subscriber::fmt().with_timer(Moment(sim.witness())).with_target(false).with_ansi(false);
-        tracing::subscriber::set_default(lines.with_writer(std::io::stderr).finish())
+        tracing::subscriber::set_default(lines.with_max_level(level).with_writer(std::io::stderr).finish())
     })
 }

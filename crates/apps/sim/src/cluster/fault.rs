@@ -19,6 +19,8 @@ pub enum Fault {
     OneWayCuts,
     /// Its connections break.
     Resets,
+    /// Each of its links has a delay of its own, of up to half a second.
+    SlowLinks,
     /// Its disks take up to two seconds.
     SlowDisk,
     /// Writes or syncs of a disk fail until the node is restarted.
@@ -34,7 +36,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub(super) const ALL: [Self; 14] = [
+    pub(super) const ALL: [Self; 15] = [
         Self::Kill,
         Self::Stop,
         Self::Freeze,
@@ -43,6 +45,7 @@ impl Fault {
         Self::Isolation,
         Self::OneWayCuts,
         Self::Resets,
+        Self::SlowLinks,
         Self::SlowDisk,
         Self::DiskErrors,
         Self::ClockJump,

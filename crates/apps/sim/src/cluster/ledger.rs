@@ -13,6 +13,7 @@ struct Batch {
     end: Offset,
     epoch: LeaderEpoch,
     producer: ProducerId,
+    last_sequence: i32,
     /// None where compaction may rewrite the batch.
     crc: Option<u32>,
 }
@@ -24,10 +25,10 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    /// Who wrote the record at an offset, if that is entered.
-    pub(super) fn producer_at(&self, offset: Offset) -> Option<ProducerId> {
+    /// Who wrote the record at an offset, and the last sequence of its batch, if that is entered.
+    pub(super) fn producer_at(&self, offset: Offset) -> Option<(ProducerId, i32)> {
         let (_, (batch, _)) = self.batches.range(..=offset).next_back()?;
-        (offset < batch.end).then_some(batch.producer)
+        (offset < batch.end).then_some((batch.producer, batch.last_sequence))
     }
 
     /// `node` calls a batch committed. The error says who has called another one so at one of its offsets.
@@ -42,6 +43,7 @@ impl Ledger {
             end: header.next_offset(),
             epoch: header.leader_epoch,
             producer: header.producer_id,
+            last_sequence: header.last_sequence(),
             crc: (!compacted).then_some(header.crc),
         };
         match self.batches.range(..batch.end).next_back() {

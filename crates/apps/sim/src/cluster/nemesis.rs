@@ -124,6 +124,11 @@ impl Outage {
                 }
             }
             Fault::Resets => peers.iter().for_each(|peer| sim.reset_connections(node, *peer)),
+            Fault::SlowLinks => {
+                for peer in peers {
+                    sim.set_link_delay(node, peer, Duration::from_millis(random.pick(&[0, 20, 150, 500])));
+                }
+            }
             Fault::SlowDisk => {
                 sim.set_disk_delay(node, Duration::from_millis(random.pick(&[100, 500, 2_000])))
             }
@@ -164,6 +169,10 @@ impl Outage {
             Fault::Isolation | Fault::OneWayCuts => {
                 self.peers(world).into_iter().for_each(|peer| world.sim.set_link(node, peer, true))
             }
+            Fault::SlowLinks => self
+                .peers(world)
+                .into_iter()
+                .for_each(|peer| world.sim.set_link_delay(node, peer, Duration::ZERO)),
             Fault::SlowDisk => world.sim.set_disk_delay(node, Duration::ZERO),
             Fault::Resets | Fault::ClockJump => {}
         }

@@ -66,12 +66,15 @@ impl Plan {
         let loses_memory = faults.iter().any(|fault| fault.loses_memory());
         let mut topics: Vec<_> =
             (0..random.pick(&[1, 1, 2])).map(|index| topic(random, index, &swarm, loses_memory)).collect();
-        if faults.contains(&Fault::LyingDisk) {
+        let lies = faults.contains(&Fault::LyingDisk);
+        if lies {
             // Nothing repairs a log before its recovery point, or tells a loss from what compaction took (D12 in docs/failures.md).
             shape
                 .overrides
                 .insert("log.flush.offset.checkpoint.interval.ms".to_owned(), i32::MAX.to_string());
-            topics[0].configs.remove("cleanup.policy");
+            // Each deletion and each new segment moves the recovery point too.
+            let moves_it = ["cleanup.", "retention.", "segment."];
+            topics[0].configs.retain(|name, _| !moves_it.iter().any(|word| name.contains(word)));
         }
         let step_one_in = if random.chance(8) { 2 + random.below(8) } else { 0 };
         let mut ground = SimConfig { step_one_in, ..faults::sim_config(random) };
@@ -90,7 +93,7 @@ impl Plan {
             transactions,
             churn: random.chance(4),
             reassignments: random.chance(2),
-            deletions: swarm.shrinks && random.chance(2),
+            deletions: swarm.shrinks && random.chance(2) && !lies,
         }
     }
 }

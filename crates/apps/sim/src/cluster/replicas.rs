@@ -5,9 +5,10 @@
 //! | `committed_stays` | all replicas have the same batches below their high watermarks, at all times, and without holes |
 //! | `one_leader_an_epoch` | no two brokers lead in the same epoch |
 //! | `leader_has_committed` | a leader has all that was committed up to its epoch |
-//! | `in_sync_have_committed` | so has each replica that both its leader and the controller hold for in sync |
+//! | `in_sync_have_committed` | so has each replica that both its leader and the controller hold for in sync, and each eligible leader replica |
+//! | `too_few_commit_nothing` | while fewer are in sync than `min.insync.replicas`, the leader's high watermark stands still |
 //! | `committed_is_on_disk` | in disk mode each of them would have it after a power loss at this moment; a sample is looked at |
-//! | `producers_match_log` | the batches that a replica remembers of a producer are that producer's |
+//! | `producers_match_log` | the batches that a replica remembers of a producer are that producer's, with these sequences |
 //! | `watermark_never_falls` | in the life of a replica its high watermark only rises |
 
 use std::collections::BTreeMap;
@@ -40,6 +41,8 @@ struct Known {
     committed: BTreeMap<LeaderEpoch, Offset>,
     /// Up to where each replica was held against the ledger. After a restart it is another one, and is read again.
     compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
+    /// The partition's epoch and its leader's high watermark at the last look, if too few were in sync.
+    too_few: Option<(i32, Offset)>,
 }
 
 impl ReplicaWatch {
@@ -49,6 +52,7 @@ impl ReplicaWatch {
             let known = self.partitions.entry(id).or_default();
             for (node, replica) in &replicas {
                 let outcome = known.look(*node, replica).and_then(|()| in_sync(replica, &replicas, &image));
+                let outcome = outcome.and_then(|()| known.look_at_too_few(*node, replica, servers));
                 outcome.map_err(|it| Violation {
                     what: format!("{} on node {node}: {}", replica.name, it.what),
                     ..it
@@ -106,21 +110,47 @@ impl Known {
         Ok(())
     }
 
+    fn look_at_too_few(
+        &mut self,
+        node: NodeId,
+        replica: &Partition,
+        servers: &[Server],
+    ) -> Result<(), Violation> {
+        let stats = replica.look();
+        let Some(strength) = stats.strength.filter(|_| replica.leads()) else { return Ok(()) };
+        // What the leader has heard: between two looks the replicas in sync may have been enough for a moment.
+        let broker = servers.iter().find(|server| server.id() == node).and_then(Server::broker);
+        let epoch = broker.and_then(|broker| {
+            let image = broker.image();
+            let registered = image.topics.partition(replica.id.topic_id, replica.id.partition)?;
+            (strength.in_sync < strength.needed && registered.isr.len() == strength.in_sync)
+                .then_some(registered.partition_epoch)
+        });
+        let now = epoch.zip(replica.standing().map(|it| it.high_watermark));
+        let Some((before, now)) = std::mem::replace(&mut self.too_few, now).zip(now) else { return Ok(()) };
+        require("too_few_commit_nothing", before.0 != now.0 || before.1 == now.1, || {
+            format!("from {} to {}", before.1, now.1)
+        })
+    }
+
     fn compare_producers(&self, replica: &Partition, watermark: Offset) -> Result<(), Violation> {
         // A leader cannot see that logs part among records that it has deleted, so a follower may remember a batch from there.
         let (start, end) = replica.extent();
         let wrong = replica.with_producers(|producers| {
             let mut remembered = producers
                 .iter()
-                .flat_map(|(id, entry)| entry.batches().iter().map(move |batch| (id, batch.last_offset)));
-            remembered.find(|(id, offset)| {
-                (start..watermark).contains(offset)
-                    && self.ledger.producer_at(*offset).is_some_and(|known| known != *id)
+                .flat_map(|(id, entry)| entry.batches().iter().map(move |batch| (id, *batch)));
+            remembered.find(|(id, batch)| {
+                (start..watermark).contains(&batch.last_offset)
+                    && self
+                        .ledger
+                        .producer_at(batch.last_offset)
+                        .is_some_and(|known| known != (*id, batch.last_sequence))
             })
         });
         require("producers_match_log", !matches!(wrong, Ok(Some(_))), || {
             format!(
-                "{wrong:?} is another producer's; the log has {start}..{end}, committed up to {watermark}"
+                "{wrong:?} is not what was committed; the log has {start}..{end}, committed up to {watermark}"
             )
         })
     }
@@ -181,7 +211,12 @@ fn holders<'a>(
     };
     let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Vec::new() };
     let isr = leader.isr();
-    let in_sync = replicas.iter().filter(|(node, _)| isr.contains(node) && registered.isr.contains(node));
+    // A leader that has more in sync than the image says has heard of a later change.
+    let is_current = isr.iter().all(|node| registered.isr.contains(node));
+    let in_sync = replicas.iter().filter(|(node, _)| {
+        isr.contains(node) && registered.isr.contains(node)
+            || is_current && registered.eligible_leader_replicas.contains(node)
+    });
     in_sync.map(|(node, replica)| (*node, &**replica, offsets.high_watermark)).collect()
 }
 

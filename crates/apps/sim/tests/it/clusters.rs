@@ -72,6 +72,16 @@ fn n2_links_fail_in_one_direction() {
 }
 
 #[test]
+fn n8_packets_are_late() {
+    hold(1, |plan| only(Fault::SlowLinks, plan));
+}
+
+#[test]
+fn d13_syncs_take_seconds() {
+    hold(1, |plan| only(Fault::SlowDisk, plan));
+}
+
+#[test]
 fn n6_connections_are_reset() {
     hold(1, |plan| only(Fault::Resets, plan));
 }
@@ -87,7 +97,7 @@ fn b2_partitions_are_reassigned_while_brokers_are_killed() {
 }
 
 #[test]
-fn voters_and_brokers_come_back_with_empty_disks() {
+fn d14_voters_and_brokers_come_back_with_empty_disks() {
     hold(1, |plan| {
         only(Fault::LostDisk, plan);
         (plan.roles.voters, plan.roles.static_voters, plan.count) = (vec![1, 2, 3], false, 3);

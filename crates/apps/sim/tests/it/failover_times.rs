@@ -326,3 +326,20 @@ fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
     three.until(|it| it.all_partitions(|partition| partition.leader == three.nodes[1].id()));
     assert!(three.all_partitions(|it| it.leader_recovery_state == LeaderRecoveryState::Recovered));
 }
+
+#[test]
+fn d14_nodes_refuse_each_others_disks() {
+    let three = Three::under_load(1);
+    let two = &three.nodes[1..];
+    let swap_and_start = || {
+        two.iter().for_each(Server::kill);
+        three.sim.swap_disks(two[0].node(), two[1].node());
+        two.iter().for_each(start);
+    };
+    swap_and_start();
+    three
+        .until(|_| two.iter().all(|node| matches!(node.phase(), Phase::Failed(why) if why.contains("node"))));
+    swap_and_start();
+    three.until(Three::all_in_sync);
+    three.pause_ms();
+}

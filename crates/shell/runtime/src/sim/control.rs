@@ -199,6 +199,11 @@ impl Sim {
         world.record(a.0, Kind::Fault, u64::from(b.0), u64::from(works), 0);
     }
 
+    /// Lets packets between two nodes take so much longer, in both directions.
+    pub fn set_link_delay(&self, a: Node, b: Node, delay: Duration) {
+        self.inner.shared.world().network.slow.insert((a.0.min(b.0), a.0.max(b.0)), delay.as_nanos() as u64);
+    }
+
     /// Breaks all connections between two nodes.
     pub fn reset_connections(&self, a: Node, b: Node) {
         let mut world = self.inner.shared.world();
@@ -238,6 +243,13 @@ impl Sim {
     /// Puts an empty disk in the place of one of the node's.
     pub fn replace_disk(&self, node: Node, root: impl AsRef<Path>) {
         self.inner.shared.world().node(node.0).disks.insert(root.as_ref().to_owned(), MemDisk::new());
+    }
+
+    /// Gives each of two nodes, which must not run, the disks of the other.
+    pub fn swap_disks(&self, a: Node, b: Node) {
+        let mut world = self.inner.shared.world();
+        let of_a = std::mem::take(&mut world.node(a.0).disks);
+        world.node(a.0).disks = std::mem::replace(&mut world.node(b.0).disks, of_a);
     }
 
     /// What tells the virtual time and the name of the node that acted last, for the lines of a log.

@@ -21,6 +21,8 @@ pub(crate) struct Network {
     next_connection: u64,
     /// Pairs of nodes: nothing arrives from the first at the second.
     pub(crate) cut: BTreeSet<(u32, u32)>,
+    /// Pairs of nodes, and the nanoseconds that a packet takes longer between them.
+    pub(crate) slow: BTreeMap<(u32, u32), u64>,
 }
 
 pub(crate) struct ListenerState {
@@ -114,7 +116,7 @@ impl World {
 
     fn network_delay(&mut self, a: u32, b: u32) -> u64 {
         let range = if a == b { self.config.loopback_delay } else { self.config.network_delay };
-        self.delay(range)
+        self.delay(range) + self.network.slow.get(&(a.min(b), a.max(b))).copied().unwrap_or(0)
     }
 
     fn next_port(&mut self, node: u32) -> u16 {

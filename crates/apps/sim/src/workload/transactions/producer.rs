@@ -295,14 +295,14 @@ impl Producer {
 
     fn verdict(&self, api: &str, code: i16) -> Verdict {
         let code = ErrorCode::from_code(code);
-        match code {
-            ErrorCode::None => return Verdict::Done,
-            // The markers of the transaction before are on their way.
-            ErrorCode::ConcurrentTransactions => return Verdict::Again,
-            code if is_passing(code) => return Verdict::Again,
-            _ => {}
+        if code == ErrorCode::None {
+            return Verdict::Done;
         }
         self.client.tell(format_args!("{api} of {} {:?}: {}", self.plan.id, self.identity, code.name()));
+        // With the first the markers of the transaction before are on their way.
+        if code == ErrorCode::ConcurrentTransactions || is_passing(code) {
+            return Verdict::Again;
+        }
         let is_known = matches!(
             code,
             ErrorCode::ProducerFenced
