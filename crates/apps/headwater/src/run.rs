@@ -10,7 +10,6 @@ use crate::start;
 /// The variable that tells the command where the node is.
 const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 
-/// Runs the command.
 pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
     let start = StartArguments {
         listen: Some("127.0.0.1:0".to_owned()),

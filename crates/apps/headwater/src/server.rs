@@ -11,7 +11,6 @@ use crate::{first_format, from_env, settings};
 /// What the image `apache/kafka` prints when it serves, and those wait for who start it.
 const RUNNING: &str = "The broker has been unfenced. Transitioning from RECOVERY to RUNNING.";
 
-/// Runs the command.
 pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     let (mut texts, cluster_id) = match &arguments.config {
         Some(file) => (settings::read(file)?, None),

@@ -11,7 +11,6 @@ use crate::{nodes, status};
 /// Time for the node to answer.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs the command.
 pub fn run(arguments: &WhyArguments) -> Result<ExitCode, Failure> {
     let WhyCommand::Denied { node, metrics } = &arguments.command;
     let metrics = match metrics {

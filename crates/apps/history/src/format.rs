@@ -36,7 +36,6 @@ pub struct Placed {
 
 /// One thing that a client did.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the module's table says it")]
 pub enum Step {
     Send { partition: Partition, value: u64, offset: Option<i64> },
     Poll { partition: Partition, records: Vec<Placed> },

@@ -41,7 +41,6 @@ pub struct Write {
     pub offset: Option<i64>,
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct History {
     /// In the order in which they began.

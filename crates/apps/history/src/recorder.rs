@@ -6,7 +6,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use headwater_history::format::{Event, EventKind, Step};
 
-/// See the module.
 pub struct Recorder {
     file: File,
     client: u32,

@@ -40,7 +40,6 @@ struct Standing {
     failed: Option<String>,
 }
 
-/// See the module.
 pub struct Crowd {
     broker: String,
     group: String,

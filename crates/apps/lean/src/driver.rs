@@ -22,7 +22,6 @@ struct Line {
     waiting: VecDeque<Instant>,
 }
 
-/// See the module.
 pub struct Driver<'a> {
     plan: &'a Plan,
     lines: Vec<Line>,

@@ -25,7 +25,6 @@ const PATIENCE: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_millis(5);
 const PROTOCOL: &str = "lean";
 
-/// See the module.
 pub struct Member {
     pub connection: Connection,
     pub group: String,

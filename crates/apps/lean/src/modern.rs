@@ -25,7 +25,6 @@ const LEAVES: i32 = -1;
 /// A topic's id, and its partitions.
 type Partitions = Vec<([u8; 16], Vec<i32>)>;
 
-/// See the module.
 pub struct Member {
     pub connection: Connection,
     pub group: String,

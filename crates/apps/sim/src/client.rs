@@ -47,7 +47,6 @@ pub struct Client {
     pub history: Rc<RefCell<History>>,
 }
 
-/// See the module.
 pub struct Connection {
     client: Client,
     streams: BTreeMap<SocketAddr, Stream>,

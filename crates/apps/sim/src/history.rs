@@ -270,7 +270,6 @@ impl Counts {
     }
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct History {
     /// Acknowledged topics by id.

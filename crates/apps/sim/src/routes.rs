@@ -101,7 +101,6 @@ pub struct Leader {
     pub epoch: i32,
 }
 
-/// See the module.
 pub struct Routes {
     brokers: BTreeMap<i32, SocketAddr>,
     told: RefCell<Told>,

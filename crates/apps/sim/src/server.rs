@@ -85,7 +85,6 @@ pub struct Shape {
     pub transaction_version: i16,
 }
 
-/// See the module.
 #[derive(Clone)]
 pub struct Server {
     sim: Sim,

@@ -72,7 +72,6 @@ pub struct LastCommitted {
     pub offsets: BTreeMap<u32, u32>,
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct TransactionHistory {
     /// All transactions, by number. Those of one transactional id are numbered in the order in which they may commit.

@@ -13,6 +13,9 @@
 //!
 //! What it does not know: the command line, and files of configuration.
 
+// Other people build on this crate.
+#![warn(missing_docs)]
+
 mod folder;
 mod format;
 

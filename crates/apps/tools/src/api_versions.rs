@@ -28,7 +28,6 @@ const OPTIONS: &[Row] = &[
 /// How long one broker is asked, if the configuration does not say it.
 const REQUEST_TIMEOUT_MS: &str = "5000";
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::told(run(arguments, console).map(|()| 0), console)
 }

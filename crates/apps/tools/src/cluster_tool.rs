@@ -40,7 +40,6 @@ fn options() -> Parser {
         })
 }
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

@@ -28,7 +28,6 @@ const OPTIONS: &[Row] = &[
     ),
 ];
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::told(run(arguments, console).map(|()| 0), console)
 }

@@ -25,7 +25,6 @@ const OPTIONS: &[Row] = &[
     flag(&["exclude-internal-topics"], "By default, internal topics are included. If specified, internal topics are excluded."),
 ];
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

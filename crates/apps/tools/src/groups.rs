@@ -40,7 +40,6 @@ const OPTIONS: &[Row] = &[
 
 const TYPES: [&str; 4] = ["Classic", "Consumer", "Share", "Streams"];
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::told(run(arguments, console), console)
 }

@@ -32,7 +32,6 @@ fn is_election(text: &str) -> bool {
     ["PREFERRED", "UNCLEAN"].iter().any(|name| name.eq_ignore_ascii_case(text))
 }
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::told(run(arguments, console).map(|()| 0), console)
 }

@@ -23,7 +23,6 @@ const OPTIONS: &[Row] = &[
     takes(&["broker-list"], "Broker list", "The list of brokers to be queried in the form \"0,1,2\". All brokers in the cluster will be queried if no broker list is specified").defaults(&[""]),
 ];
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::told(run(arguments, console).map(|()| 0), console)
 }

@@ -65,7 +65,6 @@ fn options() -> Parser {
         .argument(option(&["--command-config"], config).dest("commandConfigFile").metavar("CONFIG-FILE"))
 }
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(code) => code,

@@ -90,7 +90,7 @@ pub(super) struct State {
     pub(super) stats: DiskStats,
 }
 
-/// See the module. Clones share one disk; [`MemDisk::fork`] copies it.
+/// Clones share one disk; [`MemDisk::fork`] copies it.
 #[derive(Clone)]
 pub struct MemDisk {
     state: Arc<Mutex<State>>,

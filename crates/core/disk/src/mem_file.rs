@@ -7,7 +7,6 @@ use super::DiskFile;
 use super::mem::{FaultKind, MemDisk, State, not_found};
 use super::mem_node::{FileNode, Node, NodeId};
 
-/// See the module.
 pub(super) struct MemFile {
     pub(super) disk: MemDisk,
     pub(super) node: NodeId,

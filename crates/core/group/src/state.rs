@@ -60,7 +60,6 @@ pub struct Refresh {
     pub(crate) epoch: i32,
 }
 
-/// See the crate.
 #[derive(Clone, Debug, Default)]
 pub struct Shard {
     pub(crate) groups: BTreeMap<Arc<str>, Group>,

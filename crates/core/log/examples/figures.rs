@@ -1,6 +1,6 @@
 //! Figures of the log alone, on real files without any runtime: what many empty partitions cost, and one append and one
 //! read. `cargo run --release -p headwater-log --example figures [FOLDER]`
-#![allow(clippy::print_stdout, clippy::unwrap_used, missing_docs)]
+#![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 #[path = "../tests/it/std_disk.rs"]
 mod std_disk;

@@ -19,7 +19,6 @@ pub struct Membership {
     pub voters: VoterSet,
 }
 
-/// See the module.
 #[derive(Clone, Debug)]
 pub struct VoterHistory {
     /// Each holds for logs that end at its offset or later. Ascending, and never empty.

@@ -37,7 +37,6 @@ pub struct Ask {
     pub forgotten: Vec<TopicIdPartition>,
 }
 
-/// See the module.
 #[derive(Clone, Debug, Default)]
 pub struct FetchSession {
     id: i32,

@@ -39,7 +39,7 @@ enum State {
     Failed,
 }
 
-/// See the module. It has one request under way at a time.
+/// It has one request under way at a time.
 #[derive(Clone, Debug, Default)]
 pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,

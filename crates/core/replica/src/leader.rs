@@ -63,7 +63,7 @@ pub struct Strength {
     pub needed: usize,
 }
 
-/// See the crate. Exists while this node leads in one epoch.
+/// Exists while this node leads in one epoch.
 #[derive(Clone, Debug)]
 pub struct Leader {
     pub(crate) local: NodeId,

@@ -11,7 +11,6 @@ use regex::{Captures, Regex};
 /// One rule, as the reference tells it from the next one.
 const RULE: &str = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|.*?";
 
-/// See the module.
 #[derive(Clone, Debug)]
 pub struct PrincipalRules(Vec<Rule>);
 

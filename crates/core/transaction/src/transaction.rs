@@ -95,7 +95,6 @@ impl TransactionState {
     }
 }
 
-/// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     /// `transactional.id`.

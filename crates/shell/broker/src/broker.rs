@@ -23,7 +23,6 @@ use crate::machine::fetch_session::FetchSessions;
 use crate::producer_ids::ProducerIds;
 use crate::shared_server::SharedServer;
 
-/// See the module.
 pub struct Broker {
     /// What it shares with the controller; every field and function of it is reached through the broker too.
     pub shared: Arc<SharedServer>,

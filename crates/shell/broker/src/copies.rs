@@ -11,7 +11,6 @@ use headwater_runtime::sync::lock;
 
 use crate::live_config::LiveConfig;
 
-/// See the module.
 pub(crate) struct Copies {
     /// To followers.
     pub(crate) sent: Direction,

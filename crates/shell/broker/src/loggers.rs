@@ -56,7 +56,6 @@ pub const KNOWN: &[&str] = &[
 /// How much is logged. Kafka's names, as the protocol has them; here nothing is more severe than an error, so that `Fatal`
 /// is silence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs)]
 pub enum LogLevel {
     Fatal,
     Error,

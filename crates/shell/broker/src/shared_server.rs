@@ -62,7 +62,6 @@ impl Limits {
 /// producers fill the rest.
 const RESERVED_SHARE: u64 = 8;
 
-/// See the module.
 pub struct SharedServer {
     /// The ground.
     pub runtime: Runtime,

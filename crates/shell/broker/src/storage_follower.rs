@@ -10,7 +10,6 @@ use headwater_storage::replicas::Replicas;
 use crate::live_config::LiveConfig;
 use crate::quorum::Subscriber;
 
-/// See the module.
 pub struct StorageFollower {
     config: Arc<LiveConfig>,
     replicas: Replicas,

@@ -56,6 +56,8 @@
 //!
 //! What it does not know: how a broker works inside, and who uses it.
 
+// Other people build on this crate.
+#![warn(missing_docs)]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod admin;

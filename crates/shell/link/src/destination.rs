@@ -8,7 +8,7 @@ use headwater_runtime::{Runtime, Tick};
 
 use crate::{Backoff, Link, LinkConfig, LinkError};
 
-/// See the module. It has one link at most.
+/// It has one link at most.
 pub struct Destination {
     address: HostPort,
     link: Option<Link>,

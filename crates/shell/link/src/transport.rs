@@ -44,7 +44,6 @@ pub trait Encrypted {
     fn peer_name(&self) -> io::Result<Option<String>>;
 }
 
-/// See the module.
 pub enum Transport {
     /// As they are (`PLAINTEXT`).
     Plain(Stream),

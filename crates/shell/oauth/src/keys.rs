@@ -16,7 +16,6 @@ use crate::endpoint::{Failure, fetch};
 /// The most keys that are tried for one token, which may not say which one it is signed with.
 const MAX_TRIED: usize = 8;
 
-/// See the module.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct KeySet(Vec<Key>);
 

@@ -48,7 +48,6 @@ struct Written {
     cleaner_offsets: OffsetsByPartition,
 }
 
-/// See the module.
 #[derive(Default)]
 pub struct Checkpoints {
     written: Mutex<Written>,

@@ -91,7 +91,6 @@ impl Queues {
     }
 }
 
-/// See the module.
 pub struct Committer {
     queues: Mutex<Queues>,
     io: IoPool,

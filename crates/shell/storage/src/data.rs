@@ -146,7 +146,6 @@ struct Directory {
     _lock: DirLock,
 }
 
-/// See the module.
 pub struct DataDirectories {
     directories: Vec<Directory>,
     /// Disk of the metadata log.

@@ -17,7 +17,6 @@ const LOOK_BYTES: u64 = 16 << 20;
 /// Of the room that is left, so much is taken between two looks: other directories and programs take from it too.
 const LOOK_SHARE: u64 = 8;
 
-/// See the module.
 pub struct DiskReserve {
     reserve: Option<u64>,
     /// What may be appended before the next look.

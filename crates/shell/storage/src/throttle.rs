@@ -16,7 +16,6 @@ struct Debt {
     at: Option<Tick>,
 }
 
-/// See the module.
 #[derive(Default)]
 pub struct Throttle {
     debt: Mutex<Debt>,

@@ -17,7 +17,7 @@ use crate::der::{BIT_STRING, Element, INTEGER, OCTET_STRING, SEQUENCE, element};
 use crate::trust::alternative_names;
 use crate::{ReadFile, Unusable, certificates, contents, in_lines, provider, store, unusable};
 
-/// See the module. Of several certificates the peer gets the first one whose signatures it understands, as in Java.
+/// Of several certificates the peer gets the first one whose signatures it understands, as in Java.
 #[derive(Clone, Debug)]
 pub struct Identity(Arc<Shown>);
 

@@ -78,7 +78,6 @@ impl Clients {
     }
 }
 
-/// See the crate.
 #[derive(Clone)]
 pub struct Acceptor(Arc<ServerConfig>);
 

@@ -12,7 +12,6 @@ use crate::certificate::Certificate;
 /// The most that is encrypted at a time.
 const CHUNK_BYTES: usize = 48 * 1024;
 
-/// See the module.
 pub(crate) struct TlsStream {
     stream: Stream,
     connection: Connection,

@@ -5,6 +5,9 @@
 //!
 //! Names are Kafka's. `last_…` is inclusive, `end_…` and `next_…` are exclusive.
 
+// Other people build on this crate.
+#![warn(missing_docs)]
+
 pub mod acl;
 pub mod config;
 pub mod error_code;

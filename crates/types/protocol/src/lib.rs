@@ -21,6 +21,9 @@
 //! - Strings that are not UTF-8 are read with replacement characters, as the reference does.
 //! - Record bytes of a response need not be in memory: [`Records::External`].
 
+// Other people build on this crate.
+#![warn(missing_docs)]
+
 pub mod api;
 #[allow(missing_docs)]
 pub mod data;

@@ -19,7 +19,6 @@ const LOOKS: usize = 100;
 /// The `upgrade_type` that raises a level.
 const UPGRADE: i8 = 1;
 
-/// Runs the command.
 pub async fn run(session: &Session) -> Result<(), Failure> {
     let view = session.view().await?;
     let brokers = view.brokers();

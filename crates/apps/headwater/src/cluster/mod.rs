@@ -24,7 +24,6 @@ use crate::cli::{ClusterArguments, ClusterCommand};
 use crate::failure::Failure;
 use crate::servers::ask;
 
-/// Runs the command.
 pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, given| {
         let session = Session::open(&runtime, given, false).await?;

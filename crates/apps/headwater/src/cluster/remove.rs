@@ -10,7 +10,6 @@ use super::voters;
 use crate::failure::Failure;
 use crate::words::{nodes, things};
 
-/// Runs the command.
 pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     let view = voters::with_candidates(session).await?;
     check(&view, node).map_err(Failure)?;

@@ -17,7 +17,6 @@ pub const CLAIM_PREFIX: &str = "__headwater_joining_";
 /// Pause before the cluster is looked at again.
 const LOOK: Duration = Duration::from_millis(100);
 
-/// See the module.
 pub struct Session {
     pub runtime: Runtime,
     pub admin: Admin,

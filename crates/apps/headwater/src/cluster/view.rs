@@ -37,7 +37,6 @@ pub struct Placed {
     pub isr: Vec<i32>,
 }
 
-/// See the module.
 #[derive(Clone, Debug, Default)]
 pub struct View {
     pub cluster_id: String,

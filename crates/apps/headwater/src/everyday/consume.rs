@@ -20,7 +20,6 @@ const SILENCE: Duration = Duration::from_secs(1);
 const MAX_SILENCES: u32 = 60;
 const ISOLATION_KEY: &str = "isolation.level";
 
-/// Runs the command.
 pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         let admin = Admin::from_properties(&runtime, &given)?;

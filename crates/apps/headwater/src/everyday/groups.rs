@@ -25,7 +25,6 @@ impl Position {
     }
 }
 
-/// Runs the command.
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     administer(&arguments.server, async |admin| {
         let mut console = Console::standard();

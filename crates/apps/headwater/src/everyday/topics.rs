@@ -13,7 +13,6 @@ use crate::cli::{TopicsArguments, TopicsCommand};
 use crate::cluster::{Session, replicate};
 use crate::failure::Failure;
 
-/// Runs the command.
 pub fn run(arguments: &TopicsArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, given| {
         let admin = Admin::from_properties(&runtime, &given)?;

@@ -23,7 +23,6 @@ const OPTIONS: &[Row] = &[
     flag(&["version"], "Print version information and exit."),
 ];
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     if arguments.is_empty() {
         let called_as = std::env::args().next().unwrap_or_default();

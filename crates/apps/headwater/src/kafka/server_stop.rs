@@ -17,7 +17,6 @@ const USAGE: &str = "USAGE: kafka-server-stop [--process-role=ROLES] [--node-id=
 Stops the nodes that kafka-server-start started, all of them without an option. SIGNAL names another signal than TERM.
 `headwater stop` stops one that was started otherwise.";
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     if arguments.iter().any(|word| word == "--help" || word == "-h") {
         console.line(USAGE);

@@ -78,7 +78,6 @@ fn options() -> Parser {
         .command("random-uuid", "Print a random UUID.", |it| it)
 }
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

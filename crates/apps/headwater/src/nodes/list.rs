@@ -10,7 +10,6 @@ use super::run_files::{self, Running};
 use crate::cli::{ListArguments, StatusFormat};
 use crate::failure::Failure;
 
-/// Runs the command.
 pub fn run(arguments: &ListArguments) -> Result<ExitCode, Failure> {
     let nodes = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     let text = match arguments.format {

@@ -19,7 +19,6 @@ pub const OLD_LOG_FILE: &str = "headwater.log.old";
 /// How often a log that is followed is looked at.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Runs the command.
 pub fn run(arguments: &LogsArguments) -> Result<ExitCode, Failure> {
     let path = file_of(arguments.node.as_deref())?;
     let mut file = File::open(&path).map_err(|error| Failure::about(path.display(), error))?;

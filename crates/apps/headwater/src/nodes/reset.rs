@@ -36,7 +36,6 @@ const FILES: &[&str] = &[
 /// What the names of our own files begin with.
 const OWN_PREFIX: &str = ".headwater_";
 
-/// Runs the command.
 pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     let folder = data_directory::choose(arguments.data.as_deref())?;
     let mut said = io::stdout().lock();

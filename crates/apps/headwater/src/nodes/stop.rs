@@ -12,7 +12,6 @@ use crate::failure::Failure;
 /// A node closes its logs within seconds, or something is wrong.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Runs the command.
 pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
     let nodes = if arguments.all {
         let own = run_files::folder().and_then(|folder| run_files::running(&folder));

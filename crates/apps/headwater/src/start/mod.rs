@@ -32,7 +32,6 @@ use member::Member;
 use secure::Secured;
 pub use secure::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE, METRICS_TOKEN_FILE};
 
-/// Runs the command.
 pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     if let Some(file) = &arguments.port_file {
         PortFile::clear(file)?;

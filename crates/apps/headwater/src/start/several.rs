@@ -34,7 +34,6 @@ use crate::{address, banner, data_directory, first_format, first_topics};
 /// How often nodes that serve are looked at.
 const WATCH: Duration = Duration::from_millis(200);
 
-/// Runs the command.
 pub fn run(count: u16, arguments: &StartArguments) -> Result<ExitCode, Failure> {
     if arguments.background && (arguments.ephemeral || arguments.port_file.is_some()) {
         return Err(Failure("--cluster with --background takes neither --ephemeral nor --port-file: nobody would delete them.".to_owned()));

@@ -37,7 +37,6 @@ use paint::Paint;
 /// Nobody answered.
 const NO_ANSWER: u8 = 2;
 
-/// Runs the command.
 pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
     let mut health = match look(arguments) {
         Ok(health) => health,

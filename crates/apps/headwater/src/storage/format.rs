@@ -48,7 +48,6 @@ pub struct Plan {
     pub ignore_formatted: bool,
 }
 
-/// Runs the command.
 pub fn run(arguments: &FormatArguments, out: &mut Vec<String>) -> Result<ExitCode, Failure> {
     let config = settings::check(&settings::read(&arguments.config)?)?;
     format_directories(&plan(arguments, &config)?, out)?;

@@ -20,7 +20,6 @@ pub const PASSWORD: &[u8] = b"\0healthy\0healthy-secret";
 
 pub type Encrypted = StreamOwned<ClientConnection, TcpStream>;
 
-/// See the module.
 pub struct Ports<'a> {
     pub sasl: &'a str,
     pub tls: &'a str,

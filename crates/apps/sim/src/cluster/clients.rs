@@ -31,7 +31,7 @@ const LEEWAY_MS: i32 = 500;
 
 type Tasks = Vec<(&'static str, TaskHandle<()>)>;
 
-/// See the module. Clones are the same clients.
+/// Clones are the same clients.
 #[derive(Clone)]
 pub(super) struct Clients {
     client: Client,

@@ -18,7 +18,6 @@ struct Batch {
     crc: Option<u32>,
 }
 
-/// See the module.
 #[derive(Default)]
 pub(super) struct Ledger {
     batches: BTreeMap<Offset, (Batch, NodeId)>,

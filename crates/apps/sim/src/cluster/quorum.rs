@@ -20,7 +20,6 @@ use super::ledger::{Ledger, segments};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
-/// See the module.
 #[derive(Default)]
 pub(super) struct QuorumWatch {
     leaders: BTreeMap<LeaderEpoch, NodeId>,

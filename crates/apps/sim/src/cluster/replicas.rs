@@ -26,7 +26,6 @@ use super::whole::{Replicas, newest_image, replicas};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
-/// See the module.
 #[derive(Default)]
 pub(super) struct ReplicaWatch {
     partitions: BTreeMap<TopicIdPartition, Known>,

@@ -55,7 +55,6 @@ pub enum Taken {
     OutOfRange,
 }
 
-/// See the module.
 pub struct Consumer {
     client: Client,
     plan: Plan,

@@ -9,7 +9,6 @@ use crate::history::Place;
 /// Epoch of a fetch that belongs to no session.
 const NO_SESSION: i32 = -1;
 
-/// See the module.
 #[derive(Debug)]
 pub struct FetchSession {
     wanted: bool,

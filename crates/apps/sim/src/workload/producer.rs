@@ -48,7 +48,6 @@ pub struct Plan {
     pub max_batches: u64,
 }
 
-/// See the module.
 pub struct Producer {
     client: Client,
     plan: Plan,

@@ -22,7 +22,6 @@ pub struct Batch {
     pub codec: Codec,
 }
 
-/// See the module.
 #[derive(Debug)]
 pub struct Queue {
     /// Where to.

@@ -55,7 +55,6 @@ impl fmt::Display for Filter {
 /// ACLs by the resources that they are for.
 pub(super) type Rules<R> = BTreeMap<R, BTreeSet<AccessControlEntry>>;
 
-/// See the module.
 pub(super) struct Asked<'a> {
     options: &'a OptionSet<'a>,
     pattern: PatternType,

@@ -19,7 +19,6 @@ use crate::json::Json;
 use crate::table::Table;
 use asked::{Asked, Filter};
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

@@ -38,7 +38,6 @@ const CLOSE: Duration = Duration::from_secs(30);
 /// How long the removal of the consumer's own group may take.
 const REMOVE_GROUP: Duration = Duration::from_secs(2);
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(code) | Err(Stop::Exit(code)) => code,

@@ -25,7 +25,6 @@ use crate::progress::Progress;
 use input::Lines;
 use lines::LineReader;
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

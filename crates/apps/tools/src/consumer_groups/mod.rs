@@ -23,7 +23,6 @@ use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::{OptionError, OptionSet, parse};
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::uncaught(run(arguments, console), console)
 }

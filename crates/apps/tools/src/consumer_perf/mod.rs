@@ -24,7 +24,6 @@ use report::{Progress, Totals};
 
 const POLL: Duration = Duration::from_millis(100);
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

@@ -18,7 +18,6 @@ use requests::Token;
 
 const DATE: &str = "yyyy-MM-dd'T'HH:mm";
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

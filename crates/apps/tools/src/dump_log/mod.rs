@@ -45,7 +45,6 @@ const OPTIONS: &[Row] = &[
     flag(&["skip-record-metadata"], "Skip metadata when printing records. This flag also skips control records."),
 ];
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::uncaught(run(arguments, console), console)
 }

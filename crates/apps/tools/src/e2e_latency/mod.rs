@@ -21,7 +21,6 @@ use crate::jopt::{OptionSet, parse};
 
 const POLL: Duration = Duration::from_secs(60);
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

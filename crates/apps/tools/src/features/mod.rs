@@ -15,7 +15,6 @@ use crate::json::Json;
 use crate::releases::{LATEST, METADATA_VERSION, name_and_level, release_name};
 use crate::table::Table;
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

@@ -15,7 +15,6 @@ pub fn endpoint(name: &str, host: &str, port: u16) -> String {
     if host.contains(':') { format!("{name}://[{host}]:{port}") } else { format!("{name}://{host}:{port}") }
 }
 
-/// Runs the command.
 pub async fn add(
     admin: &Admin,
     properties: &Properties,

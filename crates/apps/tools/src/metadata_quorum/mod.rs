@@ -48,7 +48,6 @@ fn dry_run(parser: Parser) -> Parser {
     parser.argument(option(&["--dry-run"], help).flag())
 }
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

@@ -25,7 +25,6 @@ use crate::throttle::Throttle;
 use payload::{Payload, Random};
 use stats::Stats;
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(()) => 0,

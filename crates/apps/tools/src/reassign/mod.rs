@@ -45,7 +45,6 @@ fn execution(error: headwater_client::Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     let (format, arguments) = match crate::format::take(arguments) {
         Ok(taken) => taken,

@@ -15,7 +15,6 @@ use crate::console::{Console, Stop, Thrown};
 use crate::filter::{INTERNAL_TOPICS, IncludeList};
 use crate::jopt::{OptionSet, parse};
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::told(run(arguments, console), console)
 }

@@ -16,7 +16,6 @@ use crate::cluster::{admin, admin_config, block_on, load_client_properties};
 use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     Stop::uncaught(run(arguments, console), console)
 }

@@ -28,7 +28,6 @@ const LONG: Duration = Duration::from_secs(3600);
 /// How long the end may take (`Consumer.close`).
 const CLOSE: Duration = Duration::from_secs(30);
 
-/// Runs the tool.
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
         Ok(code) | Err(Stop::Exit(code)) => code,

@@ -6,7 +6,6 @@
 
 use super::Owner;
 
-/// See the module.
 pub(super) struct Balancer {
     members: Vec<Owner>,
     low_end: usize,

@@ -16,7 +16,6 @@ use crate::record::GroupRecord;
 /// The protocol type of consumers, whose metadata the coordinator may read.
 pub(crate) const CONSUMER: &str = "consumer";
 
-/// See the module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClassicState {
     /// No members.

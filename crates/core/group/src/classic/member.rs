@@ -10,7 +10,7 @@ use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 use crate::consumer::ConsumerMember;
 use crate::decide::{Caller, Ticket};
 
-/// See the module. Shared, and copied when it changes.
+/// Shared, and copied when it changes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Member {
     /// `member.id`.

@@ -16,7 +16,6 @@ use crate::timers::{Deadline, TimerKey, Timers};
 /// How long a member that is new may wait for its first generation (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).
 pub(crate) const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 5 * 60 * 1_000;
 
-/// See the module.
 pub(crate) struct Work<'a> {
     pub(crate) context: &'a Context<'a>,
     pub(crate) timers: &'a Timers,

@@ -51,7 +51,7 @@ pub struct ResolvedRegex {
     pub timestamp_ms: i64,
 }
 
-/// See the module. All of it comes from records.
+/// All of it comes from records.
 #[derive(Clone, Debug)]
 pub struct ConsumerGroup {
     /// `group.id`.

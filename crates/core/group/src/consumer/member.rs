@@ -53,7 +53,7 @@ impl MemberState {
     }
 }
 
-/// See the module. Shared, and copied when it changes.
+/// Shared, and copied when it changes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerMember {
     /// `member.id`.

@@ -16,7 +16,6 @@ pub(crate) struct Count {
     pub(crate) by_regex: usize,
 }
 
-/// See the module.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Subscriptions {
     /// By topic.

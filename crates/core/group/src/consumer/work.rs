@@ -46,7 +46,7 @@ pub(super) struct Target {
     pub(super) partitions: Arc<TopicPartitions>,
 }
 
-/// See the module. The group stays as it is; what changes it are the records that come out.
+/// The group stays as it is; what changes it are the records that come out.
 pub(super) struct Work<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,

@@ -40,7 +40,6 @@ type ByPartition = BTreeMap<i32, CommittedOffset>;
 type ByTopic = BTreeMap<Arc<str>, ByPartition>;
 type ByGroup = BTreeMap<Arc<str>, ByTopic>;
 
-/// See the module.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Offsets {
     by_group: ByGroup,

@@ -1,6 +1,6 @@
 //! The group coordinator driven by scripts and by chance. `UPDATE=1 cargo test -p headwater-group` rewrites the scripts'
 //! answers.
-#![allow(clippy::unwrap_used, missing_docs)]
+#![allow(clippy::unwrap_used)]
 
 mod asked;
 mod assignors;

@@ -21,7 +21,6 @@ pub enum Logged {
 
 type ToAnswer = Box<dyn Fn(Reply) -> Answer>;
 
-/// See the module.
 pub struct World {
     pub shard: Shard,
     pub log: Vec<Logged>,

@@ -103,7 +103,6 @@ enum Phase {
     Over,
 }
 
-/// See the module.
 pub struct Compaction {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,

@@ -20,7 +20,6 @@ const PLACES_PER_FREE_ONE: usize = 16;
 /// Hash, and offset plus one; all zero where nothing is.
 type Entry = [u64; 3];
 
-/// See the module.
 pub(super) struct OffsetMap {
     key: HashKey,
     table: Vec<Entry>,

@@ -8,7 +8,6 @@ use crate::error::LogError;
 use crate::log::Log;
 use crate::segment::Segment;
 
-/// See the module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cleanable {
     /// Where the last compaction has ended.

@@ -15,7 +15,6 @@ struct Ongoing {
     observed: bool,
 }
 
-/// See the module.
 #[derive(Default)]
 pub(super) struct CleanedTransactions {
     committed: BTreeSet<ProducerId>,

@@ -23,7 +23,6 @@ const TAIL_LIMIT: usize = 128;
 /// Entries that are read at once.
 const BLOCK: u32 = 512;
 
-/// See the module.
 pub(crate) struct IndexFile<E> {
     disk: Arc<dyn Disk>,
     path: Box<str>,

@@ -32,7 +32,7 @@ pub use retention::{DeletableSegment, Reason};
 pub use sync::{SyncKind, SyncPlan};
 pub use timestamps::TimeSearch;
 
-/// See the crate. One owner changes it; what only reads takes `&self`.
+/// One owner changes it; what only reads takes `&self`.
 pub struct Log {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,

@@ -45,7 +45,6 @@ pub struct TimestampOffset {
 /// where one looked last.
 const RECENT_BATCHES: usize = 32;
 
-/// See the module.
 pub(crate) struct Segment {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,

@@ -1,5 +1,5 @@
 //! The log as a whole, over a disk in memory that forgets and fails.
-#![allow(clippy::unwrap_used, missing_docs)]
+#![allow(clippy::unwrap_used)]
 
 mod aside;
 mod compact_reference;

@@ -65,7 +65,6 @@ impl ReplicaState {
     }
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub(super) struct Replicas(BTreeMap<ReplicaKey, ReplicaState>);
 

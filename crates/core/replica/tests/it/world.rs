@@ -73,7 +73,6 @@ impl Node {
     }
 }
 
-/// See the module.
 pub struct World {
     nodes: BTreeMap<NodeId, Node>,
     /// All versions.

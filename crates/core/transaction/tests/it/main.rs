@@ -1,6 +1,6 @@
 //! The transaction coordinator driven by scripts, by a table of all cases, and by chance. `UPDATE=1 cargo test -p
 //! headwater-transaction` rewrites what the scripts and the table expect.
-#![allow(clippy::unwrap_used, missing_docs)]
+#![allow(clippy::unwrap_used)]
 
 mod chance;
 mod scripts;

@@ -24,7 +24,6 @@ use super::topic_names::is_internal;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: Decides::Broker(handle) };
 
 /// The first version that brokers send, for many transactions.

@@ -8,7 +8,6 @@ use headwater_protocol::messages::allocate_producer_ids_response::AllocateProduc
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::AllocateProducerIds, decides: Decides::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

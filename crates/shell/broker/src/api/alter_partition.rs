@@ -10,7 +10,6 @@ use headwater_protocol::messages::alter_partition_response::AlterPartitionRespon
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::AlterPartition, decides: Decides::Controller(handle) };
 
 /// First version with the epochs of brokers.

@@ -20,7 +20,6 @@ use headwater_storage::moves;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::AlterReplicaLogDirs, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

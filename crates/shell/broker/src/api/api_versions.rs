@@ -16,7 +16,6 @@ use headwater_protocol::messages::api_versions_response::{
 
 use super::{Answerer, Close, ControllerRequest, Decides, ROWS, Reply, Row, Scope};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: Decides::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -8,7 +8,6 @@ use headwater_protocol::messages::assign_replicas_to_dirs_response::AssignReplic
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::AssignReplicasToDirs, decides: Decides::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

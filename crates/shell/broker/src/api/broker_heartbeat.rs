@@ -13,7 +13,6 @@ use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResp
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::BrokerHeartbeat, decides: Decides::Controller(handle) };
 
 fn failed(error: ErrorCode) -> BrokerHeartbeatResponse {

@@ -13,7 +13,6 @@ use headwater_runtime::LineLimit;
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::BrokerRegistration, decides: Decides::Controller(handle) };
 
 fn failed(error: ErrorCode) -> BrokerRegistrationResponse {

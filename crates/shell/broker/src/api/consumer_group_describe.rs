@@ -19,7 +19,6 @@ use super::consumer_group_heartbeat::is_enabled;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::request::Peer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ConsumerGroupDescribe, decides: Decides::Broker(handle) };
 
 /// Said of a group that has a topic which the client may not describe.

@@ -16,7 +16,6 @@ use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGro
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ConsumerGroupHeartbeat, decides: Decides::Broker(handle) };
 
 /// The feature that must be finalized.

@@ -18,7 +18,6 @@ use headwater_protocol::messages::create_partitions_response::{
 use super::topic_names::once;
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::CreatePartitions, decides: Decides::Controller(handle) };
 
 /// The first version whose clients may be refused for a quota.

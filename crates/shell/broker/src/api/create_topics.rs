@@ -15,7 +15,6 @@ use headwater_protocol::messages::create_topics_response::{CreatableTopicResult,
 use super::topic_names::once;
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::CreateTopics, decides: Decides::Controller(handle) };
 
 /// The first version whose clients may be refused for a quota.

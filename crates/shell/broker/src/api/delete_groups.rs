@@ -10,7 +10,6 @@ use headwater_protocol::messages::delete_groups_response::{DeletableGroupResult,
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DeleteGroups, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -28,7 +28,6 @@ use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::replication::isr::eligible;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DeleteRecords, decides: Decides::Broker(handle) };
 
 /// Where the logs of all replicas begin, and what went wrong.

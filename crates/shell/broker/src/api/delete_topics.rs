@@ -15,7 +15,6 @@ use std::collections::BTreeSet;
 use super::topic_names::once;
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DeleteTopics, decides: Decides::Controller(handle) };
 
 /// The first version whose clients may be refused for a quota.

@@ -17,7 +17,6 @@ use headwater_protocol::messages::describe_acls_response::{
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeAcls, decides: Decides::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

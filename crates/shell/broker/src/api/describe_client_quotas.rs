@@ -18,7 +18,6 @@ use headwater_protocol::messages::describe_client_quotas_response::{
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeClientQuotas, decides: Decides::Broker(handle) };
 
 /// What a component of the filter asks of its part of an entity.

@@ -16,7 +16,6 @@ use headwater_protocol::messages::describe_cluster_response::{
 use super::authorization::UNASKED;
 use super::{Close, ControllerRequest, Decides, Reply, Row, Scope};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeCluster, decides: Decides::Both(handle) };
 
 const BROKERS: i8 = 1;

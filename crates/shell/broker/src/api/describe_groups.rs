@@ -14,7 +14,6 @@ use headwater_protocol::messages::describe_groups_response::{DescribeGroupsRespo
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeGroups, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

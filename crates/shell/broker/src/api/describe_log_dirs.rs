@@ -24,7 +24,6 @@ use headwater_storage::partition::Partition;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeLogDirs, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -12,7 +12,6 @@ use headwater_protocol::messages::describe_producers_response::{
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeProducers, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -19,7 +19,6 @@ use headwater_raft::{METADATA_TOPIC, VoterNode};
 use super::{Close, ControllerRequest, Decides, Reply, Row, Scope};
 use crate::quorum::QuorumDescription;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeQuorum, decides: Decides::Controller(handle) };
 
 const PARTITION: i32 = 0;

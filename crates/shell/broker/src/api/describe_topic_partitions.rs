@@ -22,7 +22,6 @@ use super::topic_names::is_internal;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::request::Peer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeTopicPartitions, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -16,7 +16,6 @@ use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::request::Peer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeTransactions, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -13,7 +13,6 @@ use headwater_protocol::messages::describe_user_scram_credentials_response::{
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeUserScramCredentials, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -12,7 +12,6 @@ use headwater_protocol::messages::elect_leaders_response::ElectLeadersResponse;
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ElectLeaders, decides: Decides::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

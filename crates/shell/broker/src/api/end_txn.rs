@@ -16,7 +16,6 @@ use headwater_transaction::{EndTransaction, ProducerIdAndEpoch};
 use super::add_partitions_to_txn::fenced_in;
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: Decides::Broker(handle) };
 
 /// The first version whose clients know PRODUCER_FENCED.

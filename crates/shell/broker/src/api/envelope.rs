@@ -18,7 +18,6 @@ use super::{Close, ControllerRequest, Decides, ROWS, Reply, RequestHeader, Row, 
 use crate::authorizer::java_host;
 use crate::request::{Peer, Piece, Response};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::Envelope, decides: Decides::Controller(handle) };
 
 fn refused(error: ErrorCode) -> EnvelopeResponse {

@@ -22,7 +22,6 @@ use crate::broker::Broker;
 use crate::coordinator::{InternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use crate::request::Peer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::FindCoordinator, decides: Decides::Broker(handle) };
 
 /// How long an answer waits for a coordinator that is being made.

@@ -10,7 +10,6 @@ use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::Heartbeat, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -21,7 +21,6 @@ use super::config_changes::{Asked, Key, Outcome, Style, left, outcomes, prepare}
 use super::controller::ControllerChannel;
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::IncrementalAlterConfigs, decides: Decides::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -17,7 +17,6 @@ use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::JoinGroup, decides: Decides::Broker(handle) };
 
 /// The first version in which the answer may do without a protocol.

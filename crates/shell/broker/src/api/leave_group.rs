@@ -9,7 +9,6 @@ use headwater_protocol::messages::leave_group_response::LeaveGroupResponse;
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::LeaveGroup, decides: Decides::Broker(handle) };
 
 /// The first version with a list of members.

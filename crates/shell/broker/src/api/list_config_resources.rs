@@ -13,7 +13,6 @@ use headwater_protocol::messages::list_config_resources_response::{
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ListConfigResources, decides: Decides::Broker(handle) };
 
 /// What can be asked for, in the order of the answer.

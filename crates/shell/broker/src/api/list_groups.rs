@@ -11,7 +11,6 @@ use headwater_protocol::messages::list_groups_response::ListGroupsResponse;
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ListGroups, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -24,7 +24,6 @@ use headwater_storage::partition::{FetchBound, Partition, Timed};
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ListOffsets, decides: Decides::Broker(handle) };
 
 /// How long the latest offset waits for a sync.

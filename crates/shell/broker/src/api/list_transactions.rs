@@ -16,7 +16,6 @@ use headwater_transaction::{ListTransactions, ListedTransaction, TransactionStat
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::ListTransactions, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -28,7 +28,6 @@ use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::request::Peer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::Metadata, decides: Decides::Broker(handle) };
 
 /// Topics that one request may create by naming them.

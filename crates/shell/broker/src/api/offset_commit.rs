@@ -19,7 +19,6 @@ use headwater_protocol::messages::offset_commit_response::{
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::OffsetCommit, decides: Decides::Broker(handle) };
 
 /// The first version whose topics come as ids.

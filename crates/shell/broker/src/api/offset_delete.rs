@@ -10,7 +10,6 @@ use headwater_protocol::messages::offset_delete_response::{
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::OffsetDelete, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

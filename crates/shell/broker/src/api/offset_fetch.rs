@@ -21,7 +21,6 @@ use headwater_protocol::messages::offset_fetch_response::{
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::OffsetFetch, decides: Decides::Broker(handle) };
 
 /// The first version with an error for the group as a whole.

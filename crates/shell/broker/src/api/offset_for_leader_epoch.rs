@@ -15,7 +15,6 @@ use headwater_protocol::messages::offset_for_leader_epoch_response::{
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::OffsetForLeaderEpoch, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -33,7 +33,6 @@ use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::request::Peer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: Decides::Broker(handle) };
 
 /// A request for more partitions than this lets those for fewer go first.

@@ -10,7 +10,6 @@ use headwater_protocol::messages::sasl_handshake_response::SaslHandshakeResponse
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::SaslHandshake, decides: Decides::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, _: &mut [u8]) -> Result<Reply, Close> {

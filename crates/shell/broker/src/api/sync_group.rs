@@ -9,7 +9,6 @@ use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use super::{Close, Decides, Reply, Request, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::SyncGroup, decides: Decides::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -25,7 +25,6 @@ use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::coordinator::OFFSETS_TOPIC;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::TxnOffsetCommit, decides: Decides::Broker(handle) };
 
 /// The first version whose clients know COORDINATOR_LOAD_IN_PROGRESS.

@@ -10,7 +10,6 @@ use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerRe
 
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::UnregisterBroker, decides: Decides::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

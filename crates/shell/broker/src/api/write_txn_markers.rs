@@ -18,7 +18,6 @@ use headwater_protocol::messages::write_txn_markers_response::{
 use super::{Close, Decides, Reply, Request, Row};
 use crate::coordinator::TransactionEnd;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::WriteTxnMarkers, decides: Decides::Broker(handle) };
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;

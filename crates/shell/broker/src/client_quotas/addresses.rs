@@ -9,7 +9,6 @@ use headwater_metadata::quotas::QuotasImage;
 use headwater_quota::connection_rates;
 use headwater_runtime::Runtime;
 
-/// See the module.
 #[derive(Clone, Debug, Default)]
 pub struct AddressRates {
     named: BTreeMap<IpAddr, f64>,

@@ -6,7 +6,6 @@ use std::time::Duration;
 use headwater_quota::{QuotaKind, Rate, Windows};
 use headwater_runtime::Tick;
 
-/// See the module.
 #[derive(Debug)]
 pub struct ClientMeter {
     windows: Windows,

@@ -34,7 +34,6 @@ const SWEEP_FROM: usize = 1_000;
 /// Kind, user and client id; one of the names may be empty.
 type MeterKey = (QuotaKind, String, String);
 
-/// See the module.
 pub struct ClientQuotas {
     runtime: Runtime,
     windows: Windows,

@@ -45,7 +45,6 @@ enum State {
     Exchange { exchange: Exchange, is_bare: bool },
 }
 
-/// See the module.
 pub struct Login {
     state: State,
     logins: Arc<ListenerLogins>,

@@ -8,7 +8,6 @@ use super::core_balancer::CoreSlot;
 use crate::request::Peer;
 use crate::tls::Tls;
 
-/// See the module.
 pub struct ConnectionHandoff {
     /// The socket.
     pub(super) incoming: Incoming,

@@ -14,7 +14,6 @@ use crate::request::Peer;
 use crate::request::Response;
 use crate::shared_server::SharedServer;
 
-/// See the module.
 pub(super) struct Meter {
     core: Arc<CoreMetrics>,
     listener: usize,

@@ -7,7 +7,6 @@ use headwater_log::disk::DiskFile;
 
 use crate::request::{Piece, Response};
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct Output {
     pieces: VecDeque<Piece>,

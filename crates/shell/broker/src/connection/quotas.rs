@@ -83,7 +83,6 @@ impl Drop for HeldConnection {
     }
 }
 
-/// See the module.
 #[derive(Debug)]
 pub struct ConnectionQuotas {
     total: AtomicUsize,

@@ -52,7 +52,6 @@ pub(super) enum LargeFrame {
     Whole(Vec<u8>, Reservation, usize),
 }
 
-/// See the module.
 #[derive(Default)]
 pub(super) struct RequestReader {
     /// What was read behind the last request that was served.

@@ -30,7 +30,6 @@ pub(super) enum Pending {
     Waiting(Answer),
 }
 
-/// See the module.
 #[derive(Default)]
 pub(super) struct ResponseQueue {
     slots: VecDeque<Slot>,

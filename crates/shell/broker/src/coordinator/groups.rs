@@ -27,7 +27,6 @@ pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The group coordinators of this node.
 pub type GroupCoordinators = CoordinatorRuntime<GroupService>;
 
-/// See the module.
 pub struct GroupService {
     config: Arc<LiveConfig>,
     /// What all group coordinators count.

@@ -15,7 +15,6 @@ struct Batch<T> {
     waiting: Vec<T>,
 }
 
-/// See the module.
 pub(super) struct Pending<T> {
     batches: VecDeque<Batch<T>>,
     /// Number of the first of them.

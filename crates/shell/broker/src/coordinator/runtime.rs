@@ -64,7 +64,6 @@ impl SharedImage {
     }
 }
 
-/// See the module.
 pub struct CoordinatorRuntime<S: CoordinatorService> {
     runtime: Runtime,
     table: Arc<PartitionTable>,

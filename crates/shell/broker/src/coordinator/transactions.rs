@@ -39,7 +39,6 @@ pub type TransactionCoordinators = CoordinatorRuntime<TransactionService>;
 pub type ProducerIdSource =
     Box<dyn Fn() -> LocalBoxFuture<'static, Result<ProducerId, ErrorCode>> + Send + Sync>;
 
-/// See the module.
 pub struct TransactionService {
     config: Arc<LiveConfig>,
     markers: MarkerWriter,

@@ -65,7 +65,6 @@ struct Waiting<K: ErrandKind> {
     reply: oneshot::Sender<ErrorCode>,
 }
 
-/// See the module.
 pub(crate) struct Couriers<K: ErrandKind> {
     runtime: Runtime,
     node_id: NodeId,

@@ -10,7 +10,6 @@ use super::by_topic;
 use super::courier::{Asked, ErrandKind, Verdicts};
 use crate::transaction_end::TransactionEnd;
 
-/// See the module.
 pub(crate) struct Markers;
 
 impl ErrandKind for Markers {

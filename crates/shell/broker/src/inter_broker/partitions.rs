@@ -10,7 +10,6 @@ use headwater_transaction::ProducerIdAndEpoch;
 use super::by_topic;
 use super::courier::{Asked, ErrandKind, Verdicts};
 
-/// See the module.
 pub(crate) struct AddedPartitions;
 
 /// Whose transaction it is.

@@ -6,7 +6,6 @@ use std::time::Duration;
 use headwater_base::config::node::{BoundedValue, ConsumerGroupValues, GroupValues, NodeConfig};
 use headwater_group::{Bounded, ConsumerConfig, GroupConfig, MigrationPolicy};
 
-/// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupSettings {
     /// What coordinators decide by.

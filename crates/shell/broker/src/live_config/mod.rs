@@ -19,7 +19,6 @@ use headwater_runtime::sync::watch;
 
 pub use groups::GroupSettings;
 
-/// See the module.
 pub struct LiveConfig {
     file: NodeConfig,
     current: Arc<ArcSwap<NodeConfig>>,

@@ -16,7 +16,6 @@ use headwater_security::{Authenticated, quoted};
 /// The least time between two fetches, whatever tokens strangers show. A file, and a provider that failed, is asked so often.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// See the module.
 pub(crate) struct Validator {
     listener: String,
     validation: Validation,

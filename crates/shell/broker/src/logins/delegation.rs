@@ -14,7 +14,6 @@ use headwater_security::delegation::{SecretKey, has_expired, holder};
 
 use crate::quorum::QuorumHandle;
 
-/// See the module.
 pub(crate) struct DelegationTokens {
     pub(crate) key: SecretKey,
     /// Made at the first login with a token, since that takes long. Never more than two for each token of the metadata.

@@ -15,7 +15,6 @@ use crate::quorum::QuorumHandle;
 use bearer::Validator;
 use delegation::DelegationTokens;
 
-/// See the module.
 pub(crate) struct Logins {
     /// By the names of the listeners with OAUTHBEARER.
     pub(crate) validators: BTreeMap<String, Arc<Validator>>,

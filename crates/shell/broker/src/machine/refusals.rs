@@ -37,7 +37,6 @@ pub struct Refusal {
     logged_count: u64,
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct Refusals(BTreeMap<Question, Refusal>);
 

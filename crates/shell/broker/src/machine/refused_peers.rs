@@ -18,7 +18,6 @@ struct Logged {
     count: u64,
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct RefusedPeers(BTreeMap<(IpAddr, String), Logged>);
 

@@ -25,7 +25,6 @@ struct States {
     busy: [(Tick, Duration); 2],
 }
 
-/// See the module.
 #[derive(Debug, Default)]
 pub struct Windows {
     states: Mutex<States>,

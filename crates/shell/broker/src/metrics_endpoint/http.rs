@@ -58,7 +58,6 @@ pub enum Phase {
     Stopping,
 }
 
-/// See the module.
 pub struct Endpoint {
     phase: Mutex<Phase>,
     token: Option<String>,

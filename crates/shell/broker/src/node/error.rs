@@ -10,7 +10,6 @@ use headwater_storage::data::DataError;
 use crate::faults::BadRule;
 use crate::quorum::QuorumError;
 
-/// See the module.
 #[derive(Debug)]
 pub enum NodeError {
     /// The directories cannot be used.

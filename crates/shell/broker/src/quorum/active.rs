@@ -24,7 +24,6 @@ use super::replica::Replica;
 /// Pause after a broker could not be fenced: the disk may recover.
 const FENCE_AGAIN: Duration = Duration::from_millis(100);
 
-/// See the module.
 pub(super) struct ActiveController {
     controller: Controller,
     epoch: LeaderEpoch,

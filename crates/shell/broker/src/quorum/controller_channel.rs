@@ -45,7 +45,7 @@ pub(super) enum Location {
     },
 }
 
-/// See the module. Cheap to clone, and can be used from any core.
+/// Cheap to clone, and can be used from any core.
 #[derive(Clone)]
 pub struct ControllerChannel {
     heartbeats: mpsc::Sender<Box<dyn Call>>,

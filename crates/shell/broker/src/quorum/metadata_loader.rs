@@ -20,7 +20,6 @@ use super::storage::StoredSnapshot;
 /// Pause before the log is read again when no file could be opened.
 const READ_AGAIN: Duration = Duration::from_millis(100);
 
-/// See the module.
 pub(super) struct MetadataLoader {
     loader: Loader,
     standby: Option<Controller>,

@@ -22,7 +22,6 @@ const MOST: usize = 32;
 /// More than any answer: the first batch comes whole, and is as long as a batch of metadata may be.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// See the module.
 pub(super) struct QuorumLinks {
     pool: Rc<Pool>,
     responses: mpsc::Receiver<Event>,

@@ -57,7 +57,6 @@ pub(super) enum Outcome {
     Response(Event),
 }
 
-/// See the module.
 pub(super) struct Replica {
     pub(super) runtime: Runtime,
     pub(super) raft: Raft<MetadataLog>,

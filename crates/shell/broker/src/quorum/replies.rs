@@ -22,7 +22,7 @@ use headwater_storage::log_directory::LogDirectory;
 use super::error::QuorumError;
 use super::{metadata_log, storage};
 
-/// See the module. Whoever has asked may be gone: then nobody misses the response.
+/// Whoever has asked may be gone: then nobody misses the response.
 pub(super) struct Replies {
     runtime: Runtime,
     directory: Arc<LogDirectory>,

@@ -17,7 +17,6 @@ use super::metadata_log::MetadataLog;
 use super::publish::{self, Publication, Subscriber};
 use super::status::QuorumStatus;
 
-/// See the module.
 pub(super) struct Wiring {
     pub handle: QuorumHandle,
     pub messages: mpsc::Receiver<Message>,

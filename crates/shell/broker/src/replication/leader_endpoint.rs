@@ -40,7 +40,7 @@ pub(super) struct Fetched {
     pub answer: Arc<Answer>,
 }
 
-/// See the module. There is one question at a time.
+/// There is one question at a time.
 pub(super) struct LeaderEndpoint {
     runtime: Runtime,
     link: Rc<LinkConfig>,

@@ -29,7 +29,6 @@ const FETCH_GRACE: Duration = Duration::from_millis(20);
 
 type Positions = BTreeMap<TopicIdPartition, Position>;
 
-/// See the module.
 pub(super) struct ReplicaFetcher {
     broker: Arc<Broker>,
     leader: NodeId,

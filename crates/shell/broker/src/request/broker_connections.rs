@@ -9,7 +9,7 @@ use headwater_runtime::sync::{lock, watch};
 /// One process of a broker: its id and its epoch.
 pub type Incarnation = (NodeId, i64);
 
-/// See the module. Cheap to clone.
+/// Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct BrokerConnections(watch::Sender<BTreeMap<Incarnation, usize>>);
 

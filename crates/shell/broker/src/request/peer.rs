@@ -11,7 +11,6 @@ use super::{HeardBrokers, Scope, Session, TransactionalAppends};
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::KnownLimits;
 
-/// See the module.
 #[derive(Clone, Debug)]
 pub struct Peer {
     /// Address and port of the other end.

@@ -8,7 +8,6 @@ use headwater_runtime::Tick;
 /// How soon a login may be repeated once more (`KafkaChannel.MIN_REAUTH_INTERVAL_ONE_SECOND_NANOS`).
 const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
-/// See the module.
 #[derive(Clone, Debug)]
 pub struct Session {
     pub(crate) mechanism: SaslMechanism,

@@ -17,7 +17,6 @@ use headwater_runtime::sync::lock;
 
 use super::{LeaderOffsets, Partition, State, Wakes};
 
-/// See the module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// Clients append and read here.

@@ -11,7 +11,6 @@ const HEADROOM_BYTES: u32 = 1 << 20;
 /// The most that a log reserves ahead, where they are large.
 const RESERVE_BYTES: u32 = 32 << 20;
 
-/// See the module.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PartitionSettings {
     /// The topic's effective configuration.

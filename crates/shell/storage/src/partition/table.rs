@@ -47,7 +47,6 @@ struct Tables {
     gone: Counts,
 }
 
-/// See the module.
 #[derive(Default)]
 pub struct PartitionTable {
     tables: RwLock<Tables>,

@@ -18,7 +18,6 @@ use headwater_records::{BatchHeader, batches};
 
 use super::{Partition, State};
 
-/// See the module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Verification(u64);
 

@@ -23,7 +23,6 @@ use headwater_metadata::{Loaded, LocalChanges};
 
 use crate::Storage;
 
-/// See the module.
 pub struct Replicas(Arc<Storage>);
 
 impl Replicas {

@@ -34,7 +34,6 @@ struct Versions {
     fetch: i16,
 }
 
-/// See the module.
 pub(super) struct Member {
     client: Client,
     plan: Plan,

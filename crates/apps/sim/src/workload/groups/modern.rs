@@ -45,7 +45,6 @@ pub(super) async fn is_offered(client: &Client) -> Result<bool, Lost> {
     Ok(answer.api_keys.iter().any(|api| api.api_key == key))
 }
 
-/// See the module.
 pub(super) struct Member {
     client: Client,
     plan: Plan,

@@ -102,7 +102,6 @@ enum Verdict {
     Gone,
 }
 
-/// See the module.
 pub(super) struct Producer {
     client: Client,
     plan: Plan,

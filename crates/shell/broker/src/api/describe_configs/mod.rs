@@ -24,7 +24,6 @@ use super::authorization::check_config;
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 use crate::shared_server::SharedServer;
 
-/// Registers this file.
 pub const ROW: Row = Row { key: ApiKey::DescribeConfigs, decides: Decides::Both(handle) };
 
 type Entries = Vec<DescribeConfigsResourceResult>;

@@ -35,7 +35,6 @@ use crate::machine::fetch_session::{self, Context, PartitionKey, Wanted};
 use crate::request::Response;
 use read::Reads;
 
-/// Registers this file.
 pub const ROW: Row = Row {
     key: ApiKey::Fetch,
     decides: Decides::Each { broker: handle, controller: super::fetch_metadata::handle },

@@ -21,7 +21,6 @@ struct Stored {
 
 type ByRecordKey = BTreeMap<Vec<u8>, Stored>;
 
-/// See the module.
 pub(super) struct LiveRecords {
     keys: BTreeSet<Arc<str>>,
     subject: fn(&[u8]) -> Option<Subject>,
