@@ -67,7 +67,12 @@ pub fn tell(life: usize, micros: u64, what: fmt::Arguments<'_>) {
 
 /// Whether the story is told.
 pub(crate) fn tells() -> bool {
-    std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1" || value == "debug")
+    std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1") || tells_all()
+}
+
+/// Whether the story has the nodes' lines at `debug` too.
+pub(crate) fn tells_all() -> bool {
+    std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "debug")
 }
 
 fn lost(what: impl fmt::Display) -> Lost {

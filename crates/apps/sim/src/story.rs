@@ -22,10 +22,7 @@ impl<F: Fn() -> (Duration, String)> FormatTime for Moment<F> {
 /// Prints what nodes log on this thread until the guard is dropped, if the story is told.
 pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
     crate::client::tells().then(|| {
-        let level = std::env::var("HEADWATER_STORY")
-            .ok()
-            .filter(|it| it == "debug")
-            .map_or(Level::INFO, |_| Level::DEBUG);
+        let level = if crate::client::tells_all() { Level::DEBUG } else { Level::INFO };
         let lines =
             tracing_subscriber::fmt().with_timer(Moment(sim.witness())).with_target(false).with_ansi(false);
         tracing::subscriber::set_default(lines.with_max_level(level).with_writer(std::io::stderr).finish())
