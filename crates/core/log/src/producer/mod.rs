@@ -169,8 +169,9 @@ impl ProducerState {
     }
 
     fn last_stable_offset_after(&self, completed: &CompletedTransaction) -> Offset {
-        let other = self.ongoing.iter().find(|&(_, &id)| id != completed.producer_id);
-        other.map_or(completed.last_offset + 1, |(&first, _)| first)
+        // A follower appends many batches at once: transactions that begin behind the marker are among the open ones then.
+        let mut before = self.ongoing.range(..completed.last_offset).map(|(first, _)| *first);
+        before.find(|first| *first != completed.first_offset).unwrap_or(completed.last_offset + 1)
     }
 
     /// Adds batches that were looked up in the log, oldest first, to what is remembered of a producer.

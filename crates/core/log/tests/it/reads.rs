@@ -239,3 +239,19 @@ fn missing_indexes_of_aborted_transactions_are_built_beside_the_log() {
     assert_eq!(plan.aborted_transactions(&slice, ReadMode::MayWait).unwrap(), Some(first));
     assert_eq!(log.aborted_transactions(Offset(0), log.log_end_offset()).unwrap().len(), all.len() + 1);
 }
+
+/// Its index said that all was stable up to the other producer's transaction, and readers stopped looking there.
+#[test]
+fn a_follower_that_copies_all_at_once_knows_each_aborted_transaction() {
+    let mut leader = create(&MemDisk::new(), LogConfig::default());
+    for (producer, sequence) in [(1, 0), (1, 1), (2, 0)] {
+        append(&mut leader, records(1).of(producer, 0, sequence).transactional());
+        append_marker(&mut leader, producer, 0, false);
+    }
+    let mut follower = create(&MemDisk::new(), LogConfig::default());
+    follower.append_as_follower(&read_all(&leader), NOW).unwrap();
+    for upper in (1..=6).map(Offset) {
+        let aborted = |log: &headwater_log::Log| log.aborted_transactions(Offset(0), upper).unwrap();
+        assert_eq!(aborted(&follower), aborted(&leader), "below {upper}");
+    }
+}
