@@ -74,10 +74,12 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
             (is_suspect && connect(runtime, address).await == Err(ErrorKind::ConnectionRefused)).then_some(())
         });
         let resigned = statuses.wait_for(|status| !status.is_active);
-        let Either3::Third(()) = select3(resigned, connections.until((broker, epoch), true), refused).await
-        else {
-            continue;
-        };
+        match select3(resigned, connections.until((broker, epoch), true), refused).await {
+            // The quorum's task has ended. Its last word stays that it is active, so there would be nothing to wait for.
+            Either3::First(Err(_)) => return,
+            Either3::First(Ok(_)) | Either3::Second(()) => continue,
+            Either3::Third(()) => {}
+        }
         match server.quorum.submit(FenceDeadBroker { broker, epoch }).await {
             Ok(true) => {
                 return tracing::info!(%broker, epoch, %address, "fenced a broker that refuses connections");

@@ -12,6 +12,7 @@ use headwater_client::admin::NewTopic;
 use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Producer, Record};
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
+use headwater_log::disk::{Fault, FaultKind};
 use headwater_metadata::{Image, LeaderRecoveryState, Partition};
 use headwater_runtime::Runtime;
 use headwater_runtime::sim::{Sim, SimConfig};
@@ -342,4 +343,15 @@ fn d14_nodes_refuse_each_others_disks() {
     swap_and_start();
     three.until(Three::all_in_sync);
     three.pause_ms();
+}
+
+#[test]
+fn a_controller_whose_log_fails_while_it_watches_a_silent_broker_gives_up() {
+    let three = Three::under_load(1);
+    let (active, other) = (three.find(true).unwrap(), three.find(false).unwrap());
+    three.sim.set_frozen(other.node(), true);
+    three.sim.reset_connections(other.node(), active.node());
+    let (path, error) = ("__cluster_metadata".to_owned(), std::io::ErrorKind::Other);
+    active.disks()[0].inject(Fault { kind: FaultKind::Sync, path, after: 0, times: 1, error });
+    three.until(|_| matches!(active.phase(), Phase::Failed(_)));
 }
