@@ -111,7 +111,10 @@ impl CoordinatorService for Notices {
     ) -> LocalBoxFuture<'static, Outcome<Counters>> {
         let high_watermark = surroundings.partition.standing().expect("an open partition").high_watermark;
         lock(&self.0).push((key, high_watermark));
-        Box::pin(async { outcome(Add("notices", 1)) })
+        Box::pin(async move {
+            surroundings.runtime.sleep(Duration::from_millis(10)).await;
+            outcome(Add("notices", 1))
+        })
     }
 }
 
@@ -267,12 +270,8 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     life(&sim, node, |runtime| async move {
         let ground = Ground::new(&runtime, &Notices::default(), 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
-        let sum = ground.coordinators.ask(Add("a", 1));
-        while ground.partition.extent().1 < Offset(2) {
-            runtime.sleep(Duration::from_micros(1)).await;
-        }
-        // The sync under way commits it. Then a follower that is out of sync lets nothing more in.
-        let committed = ground.partition.wait_for_end().expect("not synced yet");
+        assert_eq!(ground.add("a", 1).await, Ok(10));
+        // While the effect is under way, a follower that is out of sync lets nothing more in.
         let with_replicas = |replicas: &[NodeId], partition_epoch| {
             let registration = headwater_metadata::Partition {
                 replicas: replicas.into(),
@@ -282,9 +281,7 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
             ground.partition.follow_registration(sample::NODE, &registration).wake();
         };
         ground.partition.configure(sample::settings(&[("min.insync.replicas", "2")]));
-        assert_eq!(committed.await, Ok(Ok(())));
         with_replicas(&[sample::NODE, NodeId(2)], 5);
-        assert_eq!(sum.await, Ok(10));
         runtime.sleep(Duration::from_secs(1)).await;
         assert_eq!(ground.add("notices", 0).await, Ok(0));
         with_replicas(&[sample::NODE], 6);
