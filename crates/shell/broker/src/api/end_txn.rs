@@ -4,8 +4,9 @@
 //!
 //! Answered when the decision is committed. The markers follow, and requests of the next transaction wait for them.
 //!
-//! Unlike the reference, a coordinator that may have been deposed says NOT_COORDINATOR in the place of INVALID_TXN_STATE. In the second
-//! protocol the leaders begin a transaction at the new coordinator while the client still knows the old one, and that error is fatal.
+//! Unlike the reference, a coordinator that may have been deposed says NOT_COORDINATOR in the place of INVALID_TXN_STATE and
+//! PRODUCER_FENCED, which are fatal. In the second protocol the leaders begin a transaction at the new coordinator while the client
+//! still knows the old one.
 
 use std::sync::Arc;
 
@@ -53,7 +54,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let with_id = |new_producer_id| EndTransaction { new_producer_id, ..question.clone() };
         let outcome = match broker.ask_transactions(with_id).await {
-            Err(ErrorCode::InvalidTxnState) if may_be_deposed(&broker, &question.transactional_id) => {
+            Err(ErrorCode::InvalidTxnState | ErrorCode::ProducerFenced)
+                if may_be_deposed(&broker, &question.transactional_id) =>
+            {
                 Err(ErrorCode::NotCoordinator)
             }
             outcome => outcome,
