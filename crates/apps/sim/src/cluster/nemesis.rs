@@ -16,6 +16,8 @@ const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
 
 /// Time in which a voter with a new disk has to join; afterwards another may fail.
 const REJOIN: Duration = Duration::from_secs(4);
+/// How long a heartbeat waits for a controller that has lost its power. Its broker may be fenced meanwhile.
+const HEARTBEAT_LOST: Duration = Duration::from_secs(5);
 /// The segments of one partition.
 const LIED_ABOUT: &str = "steady0-0/0";
 
@@ -61,6 +63,10 @@ async fn mend_until(
 }
 
 async fn alone(world: &mut World, outage: Outage, lasts: Duration) -> Result<(), Violation> {
+    // Else the node could be the last one in sync, and nobody would make up for it.
+    if let Some(mended) = world.voter_mended.take() {
+        world.pass((mended + HEARTBEAT_LOST).saturating_sub(world.sim.elapsed())).await?;
+    }
     world.become_whole().await?;
     let disks = outage.server.disks();
     if outage.fault == Fault::LyingDisk {
@@ -151,6 +157,10 @@ impl Outage {
     pub(super) fn mend(self, world: &mut World) {
         let (server, node) = (&self.server, self.server.node());
         world.client.tell(format_args!("{:?} of node {} ends", self.fault, server.id()));
+        let is_silent = self.fault.loses_memory() || self.fault.comes_alone();
+        if self.fault == Fault::Blackout || is_silent && world.plan.roles.voters.contains(&server.id().0) {
+            world.voter_mended = Some(world.sim.elapsed());
+        }
         match self.fault {
             Fault::Kill
             | Fault::Stop

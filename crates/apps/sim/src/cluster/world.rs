@@ -41,6 +41,8 @@ pub(super) struct World {
     pub ailing: BTreeSet<NodeId>,
     /// Nodes that start as soon as their process has ended.
     pub wanted: BTreeSet<NodeId>,
+    /// When a voter last came back from a power loss.
+    pub voter_mended: Option<Duration>,
     replicas: ReplicaWatch,
     quorum: QuorumWatch,
 }
@@ -76,6 +78,7 @@ impl World {
             clients,
             ailing: BTreeSet::new(),
             wanted: BTreeSet::new(),
+            voter_mended: None,
             replicas: ReplicaWatch::default(),
             quorum: QuorumWatch::default(),
         }
