@@ -56,7 +56,8 @@ class Load:
         for name in ALL:
             self.history(name).touch()
         arguments = [self.cluster.bootstrap, TOPIC, PARTITIONS, PAUSE_MS, str(self.folder)]
-        commands = {"java": [*JAVA_CLIENT, "Recorded", *arguments],
+        beside_apache = any(broker.kind == "apache" for broker in self.cluster.brokers.values())
+        commands = {"java": [*JAVA_CLIENT, f"-Dbeside.apache={beside_apache}", "Recorded", *arguments],
                     "rdkafka": [sys.executable, str(CLIENTS / "rdkafka.py"), *arguments],
                     **{name: self.ours(name, client, *words) for client, (name, words) in enumerate(OURS.items(), 1)}}
         for name, command in commands.items():

@@ -104,7 +104,22 @@ public class Recorded {
 
     private void write() throws Exception {
         config.putAll(Map.of("transactional.id", "java", "transaction.timeout.ms", 300_000));
-        var producer = producer();
+        while (true) {
+            var producer = producer();
+            try {
+                transact(producer);
+            } catch (KafkaException fatal) {
+                // A deposed coordinator of Apache Kafka refuses a commit for good, by a state that is old.
+                if (!Boolean.getBoolean("beside.apache")) {
+                    throw fatal;
+                }
+                fatal.printStackTrace();
+                producer.close(Duration.ZERO);
+            }
+        }
+    }
+
+    private void transact(KafkaProducer<String, String> producer) throws Exception {
         producer.initTransactions();
         while (true) {
             Thread.sleep(pauseMs);
