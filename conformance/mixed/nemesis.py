@@ -71,9 +71,26 @@ class Nemesis:
         with self.network.cut((other, node.id) for other in self.others(node)):
             self.replaced(node)
 
+    def revive(self, node: Node) -> None:
+        """Apache Kafka's controller has been seen to leave a broker of its own kind fenced for good after a freeze."""
+        if any(it.kind != "apache" for it in self.cluster.nodes if it is node or it.id in self.cluster.voters):
+            return
+        witness = next(broker for broker in self.cluster.brokers.values() if broker is not node)
+
+        def is_back() -> None:
+            must(all(node.id in it.isr for it in witness.metadata().partitions.values() if node.id in it.replicas), "not in sync")
+        try:
+            eventually(is_back, 60)
+        except AssertionError:
+            if node.id not in witness.metadata().brokers:
+                print(f"  {node} stays fenced, and is started anew")
+                node.kill()
+                node.start()
+
     def strike(self, fault: Callable[["Nemesis", Node], None], node: Node) -> None:
         time.sleep(random.uniform(0, 0.5))
         fault(self, node)
+        self.revive(node)
         self.cluster.in_sync()
         self.cluster.elect_preferred()
         self.load.goes_on()
