@@ -113,7 +113,8 @@ final class LogChecks {
         for (int i = 0; i < 4; i++) {
             Kafka.send(java.util.stream.IntStream.range(0, 100).mapToObj(j -> new org.apache.kafka.clients.producer.ProducerRecord<byte[], byte[]>(topic, value)).toList());
         }
-        ConfigChecks.eventually("the first segment is gone", () -> earliest(topic) > 0);
+        // A segment has 104 records. Two have to go, and the broker may delete them one at a time.
+        ConfigChecks.eventually("two segments are gone", () -> earliest(topic) > 150);
         Frame.check(earliest(topic) <= 250, "too much is gone: the first offset is " + earliest(topic));
         Kafka.read(topic, (int) (400 - earliest(topic)), earliest(topic), "fetch.max.bytes", "60000000", "max.partition.fetch.bytes", "50000000");
     }
