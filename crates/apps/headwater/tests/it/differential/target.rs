@@ -405,6 +405,18 @@ impl Target {
             ApiKey::SaslAuthenticate => {
                 lines::<m::sasl_authenticate_response::SaslAuthenticateResponse>(&mut reader, version)
             }
+            ApiKey::CreateDelegationToken => lines::<
+                m::create_delegation_token_response::CreateDelegationTokenResponse,
+            >(&mut reader, version),
+            ApiKey::RenewDelegationToken => lines::<
+                m::renew_delegation_token_response::RenewDelegationTokenResponse,
+            >(&mut reader, version),
+            ApiKey::ExpireDelegationToken => lines::<
+                m::expire_delegation_token_response::ExpireDelegationTokenResponse,
+            >(&mut reader, version),
+            ApiKey::DescribeDelegationToken => lines::<
+                m::describe_delegation_token_response::DescribeDelegationTokenResponse,
+            >(&mut reader, version),
             other => of_nodes(other, &mut reader, version),
         }?;
         if correlation_id != self.correlation_id {
