@@ -35,6 +35,8 @@ pub struct Queue {
     /// How many of them, from the first, are sent and not answered.
     pub sent: usize,
     next_sequence: i32,
+    /// The first record of the latest batch that was acknowledged.
+    newest_acknowledged: u64,
     /// The log knows the producer. A log that does not takes any sequence, so only one batch may be under way before.
     pub known: bool,
     /// A batch failed: nothing is sent before all that is under way is answered, then everything from the first.
@@ -52,6 +54,7 @@ impl Queue {
             batches: VecDeque::new(),
             sent: 0,
             next_sequence: 0,
+            newest_acknowledged: 0,
             known: false,
             rewinding: false,
         }
@@ -82,9 +85,11 @@ impl Queue {
     pub fn acknowledged(&mut self, first: u64) -> Option<Batch> {
         let at = self.batches.iter().position(|batch| batch.first == first)?;
         self.sent = self.sent.saturating_sub(1);
+        self.newest_acknowledged = self.newest_acknowledged.max(first);
+        let batch = self.batches.remove(at);
         // Nor may more than the log remembers overtake a batch that is to be sent again.
-        self.known = at == 0;
-        self.batches.remove(at)
+        self.known = self.batches.front().is_none_or(|next| next.first > self.newest_acknowledged);
+        batch
     }
 
     /// Everything from the first batch on is to be sent again, for example over a new connection.
