@@ -9,6 +9,7 @@
 
 mod acls;
 mod addresses;
+mod answers;
 mod batches;
 mod cluster;
 mod config_cases;
