@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use headwater_client::config::Properties;
-use headwater_tools::providers;
+use headwater_client::config::providers;
 
 use crate::address;
 use crate::failure::Failure;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use headwater_base::config::node::NodeConfig;
+use headwater_client::config::providers;
 use headwater_tools::files::parse_properties;
-use headwater_tools::providers;
 
 use crate::failure::Failure;
 

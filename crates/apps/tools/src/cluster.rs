@@ -5,7 +5,7 @@ use std::path::Path;
 
 use headwater_base::ErrorCode;
 use headwater_base::properties::Unreadable;
-use headwater_client::config::{ClientConfig, Loaded, Properties, Role};
+use headwater_client::config::{ClientConfig, Loaded, Properties, Role, providers};
 use headwater_client::producer::ProducerConfig;
 use headwater_client::{Admin, Error, ErrorKind};
 use headwater_runtime::{RealConfig, RealGround, Runtime};
@@ -13,7 +13,6 @@ use headwater_runtime::{RealConfig, RealGround, Runtime};
 use crate::console::{Stop, Thrown};
 use crate::files::parse_properties;
 use crate::jopt::OptionSet;
-use crate::providers;
 
 /// Runs `main` on a ground of its own.
 pub fn block_on<F: Future>(main: impl FnOnce(Runtime) -> F) -> F::Output {

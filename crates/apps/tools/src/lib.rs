@@ -44,7 +44,6 @@ mod metadata_quorum;
 mod output;
 mod producer_perf;
 pub mod progress;
-pub mod providers;
 mod reassign;
 pub mod records;
 pub mod releases;

@@ -10,6 +10,7 @@ mod values;
 
 use headwater_client::Admin;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
+use headwater_client::config::providers;
 use headwater_runtime::Runtime;
 
 use crate::cluster::{admin, admin_config, block_on, bootstrap_properties};
@@ -17,7 +18,6 @@ use crate::command_line::help_or_version;
 use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::{OptionSet, parse};
-use crate::providers;
 
 /// What is to be set and to be removed.
 struct Changes {

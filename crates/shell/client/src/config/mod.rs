@@ -6,6 +6,7 @@
 
 mod bootstrap;
 mod common;
+pub mod providers;
 mod rows;
 mod security;
 mod security_rows;
@@ -50,11 +51,18 @@ pub fn properties<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Pr
 }
 
 impl Loaded {
-    /// Reads the keys of `role`.
+    /// Reads the keys of `role`, with what the variables of `config.providers` stand for.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with the reference's sentence.
     pub fn parse(role: Role, given: &Properties) -> Result<Loaded> {
+        if given.contains_key(providers::KEY) {
+            return Loaded::parse_resolved(role, &providers::resolve_for_client(given.clone())?);
+        }
+        Loaded::parse_resolved(role, given)
+    }
+
+    fn parse_resolved(role: Role, given: &Properties) -> Result<Loaded> {
         let mut loaded = Loaded { values: BTreeMap::new(), warnings: Vec::new() };
         let mut unused: Vec<&str> = Vec::new();
         let rows: BTreeMap<&str, &Definition> = rows::of(role).map(|row| (row.name, row)).collect();
@@ -187,6 +195,26 @@ mod tests {
             missing,
             "Missing required configuration \"bootstrap.servers\" which has no default value."
         );
+    }
+
+    #[test]
+    fn variables_are_resolved_once_and_only_with_providers() {
+        let file = std::env::temp_dir().join(format!("headwater-client-providers-{}", std::process::id()));
+        std::fs::write(&file, "servers=b:2\nid=${file:nowhere:id}\n").expect("a file");
+        let [servers, id] = ["servers", "id"].map(|key| format!("${{file:{}:{key}}}", file.display()));
+        let class = "org.apache.kafka.common.config.provider.FileConfigProvider";
+        let providers = [("config.providers", "file"), ("config.providers.file.class", class)];
+        let values = [("bootstrap.servers", servers.as_str()), ("client.id", id.as_str())];
+        for role in [Role::Admin, Role::Producer, Role::Consumer] {
+            let loaded = Loaded::parse(role, &properties(providers.into_iter().chain(values))).expect("read");
+            assert_eq!(loaded.list("bootstrap.servers"), ["b:2"]);
+            assert_eq!(loaded.text("client.id"), Some("${file:nowhere:id}"));
+            assert!(loaded.warnings.is_empty(), "{:?}", loaded.warnings);
+            assert_eq!(Loaded::parse(role, &properties(values)).expect("read").text("client.id"), Some(&*id));
+        }
+        std::fs::remove_file(&file).expect("it is there");
+        let message = fails(Role::Producer, &[providers, values].concat());
+        assert!(message.starts_with("bootstrap.servers: Could not read properties from file"), "{message}");
     }
 
     #[test]

@@ -16,7 +16,7 @@ use headwater_base::config::node::definitions;
 use headwater_base::properties;
 use regex::Regex;
 
-const KEY: &str = "config.providers";
+pub(super) const KEY: &str = "config.providers";
 const PACKAGE: &str = "org.apache.kafka.common.config.provider.";
 
 enum Provider {
@@ -99,7 +99,8 @@ pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<St
 }
 
 /// Whether a key is of the type of passwords, also behind the name of a listener.
-pub(crate) fn is_secret(key: &str) -> bool {
+#[must_use]
+pub fn is_secret(key: &str) -> bool {
     let is_named =
         |name| key.strip_suffix(name).is_some_and(|prefix| prefix.is_empty() || prefix.ends_with('.'));
     definitions().any(|row| row.is_sensitive() && is_named(row.name))
@@ -238,8 +239,7 @@ mod tests {
     fn a_variable_does_not_become_a_secret() {
         let env =
             ("config.providers.env.class", "org.apache.kafka.common.config.provider.EnvVarConfigProvider");
-        let of =
-            |pairs: &[(&str, &str)]| resolve(&headwater_client::config::properties(pairs.iter().copied()));
+        let of = |pairs: &[(&str, &str)]| resolve(&crate::config::properties(pairs.iter().copied()));
         for key in ["delegation.token.secret.key", "listener.name.a.plain.sasl.jaas.config"] {
             for value in ["${env:HEADWATER_IS_NOT_SET}", "a${other:s3cret}"] {
                 let error = of(&[(KEY, "env"), env, (key, value)]).expect_err(value).0;
