@@ -27,6 +27,8 @@ class Case:
     secret: str = ""
     delegated: bool = False
     certificate: str = ""
+    # Where a client that cannot be handed a token asks for it.
+    endpoint: str = ""
 
     def settings(self, world: World) -> Settings:
         if self.mechanism == "OAUTHBEARER":
@@ -43,7 +45,7 @@ def all_cases(world: World) -> Iterator[Case]:
         for name, user, password in (("right", "alice", "alice-secret"), ("wrong", "alice", "wrong"), ("unknown", "nobody", "wrong")):
             yield Case(f"{mechanism} {name}", *place, mechanism, user, password)
     for name, token in (("right", bearer()), ("wrong", bearer("p384", "ES384", {"kid": "rsa"})), ("expired", bearer(exp=-60))):
-        yield Case(f"OAUTHBEARER {name}", *place, "OAUTHBEARER", secret=token)
+        yield Case(f"OAUTHBEARER {name}", *place, "OAUTHBEARER", secret=token, endpoint=f"{world.provider.url}/token")
     expired, right = create(node, bob, 1), create(node, bob)
     eventually(lambda: right.id in (said := node.tool("kafka-delegation-tokens --describe", bob)) and expired.id not in said)
     for name, user, password in (("right", right.id, right.hmac), ("wrong", right.id, expired.hmac), ("expired", expired.id, expired.hmac)):

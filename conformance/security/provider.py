@@ -1,4 +1,7 @@
-"""An identity provider on loopback: its keys at /keys, tokens at /token. The secret of a client NAME is NAME-secret."""
+"""An identity provider on loopback: its keys at /keys, tokens at /token. The secret of a client NAME is NAME-secret.
+
+The client `echo` gets its secret back as its token.
+"""
 import base64
 import json
 import ssl
@@ -53,6 +56,9 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         form = dict(parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         client, _, secret = base64.b64decode(self.headers.get("Authorization", "").removeprefix("Basic ")).decode().partition(":")
+        if client == "echo":
+            self.answer(200, json.dumps({"access_token": secret}))
+            return
         if form.get("client_assertion" if form["grant_type"] == "client_credentials" else "assertion") == ASSERTION:
             client = "alice"
         elif secret != f"{client}-secret":
@@ -64,6 +70,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def answer(self, status: int, body: str) -> None:
         self.send_response(status)
+        self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body.encode())

@@ -1,7 +1,8 @@
-"""The clients in Python, and kcat; see every_client.py. None of them knows delegation tokens, and kcat is given no token."""
+"""The clients in Python, and kcat; see every_client.py. None of them knows delegation tokens."""
 import asyncio
 import json
 import logging
+import os
 import ssl
 import subprocess
 import sys
@@ -55,8 +56,16 @@ def by_confluent_kafka(case: Case) -> None:
 
 
 def by_kcat(case: Case) -> None:
-    settings = [f"-X{key}={value}" for key, value in of_librdkafka(case).items()]
-    done = subprocess.run(["kcat", "-L", "-b", case.address, "-m", str(PATIENCE_S), *settings], capture_output=True, check=False)
+    settings, environment = of_librdkafka(case), dict(os.environ)
+    if case.mechanism not in ("", "PLAIN"):
+        # The machine's librdkafka may be built without OIDC, or be older than 2.6.1 and send a nonce that SCRAM does not allow.
+        libraries = Path(confluent_kafka.__file__).parents[1] / "confluent_kafka.libs"
+        environment["LD_PRELOAD"] = str(next(libraries.glob("librdkafka*")))
+    if case.endpoint:
+        login = {"method": "oidc", "token.endpoint.url": case.endpoint, "client.id": "echo", "client.secret": case.secret}
+        settings |= {f"sasl.oauthbearer.{key}": value for key, value in login.items()} | {"https.ca.location": case.ca}
+    command = ["kcat", "-L", "-b", case.address, "-m", str(PATIENCE_S), *(f"-X{key}={value}" for key, value in settings.items())]
+    done = subprocess.run(command, env=environment, capture_output=True, check=False)
     if done.returncode:
         raise ConnectionError(done.stderr)
 
@@ -101,5 +110,4 @@ CASES = [Case(**case) for case in json.loads(Path(sys.argv[1]).read_text()) if n
 run("confluent-kafka", by_confluent_kafka, CASES)
 run("kafka-python", by_kafka_python, CASES)
 run("aiokafka", by_aiokafka, CASES)
-# Whether kcat can log in by SCRAM depends on the librdkafka of the machine.
-run("kcat", by_kcat, [case for case in CASES if case.mechanism in ("", "PLAIN")])
+run("kcat", by_kcat, CASES)
