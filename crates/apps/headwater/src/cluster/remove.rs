@@ -85,12 +85,23 @@ fn check(view: &View, node: i32) -> Result<(), String> {
     }
     let lost: Vec<_> =
         view.partitions.iter().filter(|it| it.leader < 0 && it.replicas.contains(&node)).collect();
-    let Some(example) = lost.first() else { return Ok(()) };
+    let Some(example) = lost.first() else { return check_eligible_leaders(view, node) };
     Err(format!(
         "Node {node} may have the only whole copy of {}, such as {}. Start it again.\n\
          To give these records up, delete their topics or use `kafka-leader-election --election-type unclean`.",
         things(lost.len() as u64, "partition"),
         example.name
+    ))
+}
+
+/// With fewer than three brokers `min.insync.replicas` is lowered, and the controller then forgets who is eligible to lead.
+fn check_eligible_leaders(view: &View, node: i32) -> Result<(), String> {
+    let lowers = view.members[&node].broker.is_some() && view.those(|it| it.broker.is_some()).len() <= 3;
+    let Some(waiting) = view.partitions.iter().find(|it| lowers && it.leader < 0) else { return Ok(()) };
+    Err(format!(
+        "{} has no leader. Start {} first: the removal lowers min.insync.replicas, and then nobody knows which replica is whole.",
+        waiting.name,
+        nodes(&waiting.replicas)
     ))
 }
 
@@ -104,18 +115,20 @@ mod tests {
 
     #[test]
     fn what_would_lose_records_or_the_quorum_is_refused() {
-        let cases: [(&str, &[i32], i32, &str); 5] = [
+        let cases: [(&str, &[i32], i32, &str); 6] = [
             ("vvv", &[1], 4, "The cluster has nodes 1, 2 and 3."),
             ("vO", &[1], 1, "last broker"),
             ("vvV", &[1, 2, 3], 2, "Start or remove node 3 first."),
             ("vb", &[1], 1, "only voter"),
             ("vvV", &[3], 3, "only whole copy of 1 partition, such as t-0"),
+            ("vBB", &[2], 3, "t-0 has no leader. Start node 2 first"),
         ];
         for (nodes, replicas, node, expected) in cases {
             let said = check(&View::sample(nodes, &[replicas]), node).expect_err(expected);
             assert!(said.contains(expected), "{said}");
         }
         assert_eq!(check(&View::sample("vvV", &[&[3, 1]]), 3), Ok(()));
+        assert_eq!(check(&View::sample("vBBb", &[&[2]]), 3), Ok(()));
         assert_eq!(check(&View::sample("vo", &[&[1]]), 1), Ok(()));
     }
 }
