@@ -212,6 +212,10 @@ impl Log {
         log.load_compacted()?;
         let trusted = log.load_epochs(&swept, context, &mut report)?;
         log.find_end(context, trusted, &mut report)?;
+        if log.topic_id_written {
+            // Neither a kill nor the closing of an empty log syncs it.
+            log.sync.topic_id_found(!log.segments.is_empty());
+        }
         if log.epochs.entries().is_empty() {
             // An empty log, as the reference leaves it, has none to build.
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));

@@ -199,6 +199,11 @@ impl SyncState {
         self.names += 1;
     }
 
+    /// The next sync covers the topic's id, if no checkpoint has.
+    pub(super) fn topic_id_found(&mut self, has_segments: bool) {
+        self.topic_id_is_new = !has_segments || self.recovery_point == Offset::ZERO;
+    }
+
     pub(super) fn snapshot_written(&mut self, offset: Offset) {
         self.snapshots.push(offset);
         self.names += 1;

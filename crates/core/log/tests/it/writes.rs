@@ -425,6 +425,29 @@ fn synced_records_are_known_to_be_of_their_topic() {
 }
 
 #[test]
+fn so_are_they_after_a_stop_or_a_kill_before_the_first_sync() {
+    for (seed, is_killed) in (0..20).flat_map(|seed| [(seed, false), (seed, true)]) {
+        let disk = MemDisk::new();
+        let mut log = create(&disk, LogConfig::default());
+        let id = log.topic_id();
+        let context = if is_killed {
+            append(&mut log, records(1));
+            OpenContext::unclean(Offset(0), false, NOW)
+        } else {
+            log.close().unwrap();
+            OpenContext::clean(NOW)
+        };
+        drop(log);
+        let (mut log, _) = open(&disk, LogConfig::default(), context);
+        append(&mut log, records(2));
+        synced(&disk, &mut log);
+        disk.power_loss(seed);
+        let (log, _) = open(&disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
+        assert_eq!(log.topic_id(), id, "seed {seed}, killed: {is_killed}");
+    }
+}
+
+#[test]
 fn large_syncs_write_nothing_twice() {
     let config = LogConfig { headroom_bytes: 1 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();
