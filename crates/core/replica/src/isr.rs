@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, PlantedBug};
 
-use crate::Leader;
+use crate::{Leader, Registration};
 
 /// What the controller is asked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,6 +66,14 @@ impl Leader {
         let joining = self.pending.as_ref().and_then(|pending| pending.joining);
         self.registration.isr.contains(&node)
             || (joining == Some(node) && self.planted != PlantedBug::JoiningNotCounted)
+    }
+
+    /// What is known of the partition, with all in its ISR that the controller holds for in sync, or may by now.
+    #[must_use]
+    pub fn maximal_registration(&self) -> Registration {
+        let replicas = self.registration.replicas.iter().copied();
+        let isr = replicas.filter(|node| self.is_maybe_in_sync(*node)).collect();
+        Registration { isr, ..self.registration.clone() }
     }
 
     /// Whether a replica may join: its broker is neither fenced nor stopping, and it is the same process that fetches.

@@ -13,12 +13,13 @@
 //! | `fault.rs`, `nemesis.rs` | the faults, and their ends |
 //! | `clients.rs` | starts the workloads, and keeps their routes up to date |
 //! | `ledger.rs` | what anybody has called committed |
-//! | `replicas.rs`, `quorum.rs` | the invariants of partitions, and of the metadata log |
+//! | `replicas.rs`, `markers.rs`, `quorum.rs` | the invariants of partitions, of their transactions, and of the metadata log |
 //! | `whole.rs` | what a cluster comes to when it is left alone |
 
 mod clients;
 mod fault;
 mod ledger;
+mod markers;
 mod nemesis;
 mod plan;
 mod quorum;

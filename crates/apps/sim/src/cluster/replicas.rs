@@ -6,6 +6,7 @@
 //! | `one_leader_an_epoch` | no two brokers lead in the same epoch |
 //! | `leader_has_committed` | a leader has all that was committed up to its epoch |
 //! | `in_sync_have_committed` | so has each replica that both its leader and the controller hold for in sync, and each eligible leader replica |
+//! | `leader_waits_for_isr` | a leader waits for each replica that the controller holds for in sync, also before it hears of that |
 //! | `too_few_commit_nothing` | while fewer are in sync than `min.insync.replicas`, the leader's high watermark stands still |
 //! | `committed_is_on_disk` | in disk mode each of them would have it after a power loss at this moment; a sample is looked at |
 //! | `producers_match_log` | the batches that a replica remembers of a producer are that producer's, with these sequences |
@@ -22,6 +23,7 @@ use headwater_runtime::Random;
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
 
 use super::ledger::{Ledger, segments};
+use super::markers::Markers;
 use super::whole::{Replicas, newest_image, replicas};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
@@ -35,6 +37,7 @@ pub(super) struct ReplicaWatch {
 #[derive(Default)]
 struct Known {
     ledger: Ledger,
+    markers: Markers,
     leaders: BTreeMap<LeaderEpoch, NodeId>,
     /// The highest watermark that any replica had in each epoch.
     committed: BTreeMap<LeaderEpoch, Offset>,
@@ -51,6 +54,7 @@ impl ReplicaWatch {
             let known = self.partitions.entry(id).or_default();
             for (node, replica) in &replicas {
                 let outcome = known.look(*node, replica).and_then(|()| in_sync(replica, &replicas, &image));
+                let outcome = outcome.and_then(|()| waits_for_isr(replica, &image));
                 let outcome = outcome.and_then(|()| known.look_at_too_few(*node, replica, servers));
                 outcome.map_err(|it| Violation {
                     what: format!("{} on node {node}: {}", replica.name, it.what),
@@ -99,14 +103,13 @@ impl Known {
             .filter(|(known, _)| known.ptr_eq(&same))
             .map_or(Offset::ZERO, |(_, end)| *end);
         require("watermark_never_falls", watermark >= before, || format!("from {before} to {watermark}"))?;
-        let reached = self
-            .compare(node, replica, before.max(standing.log_start_offset), watermark)
-            .map_err(|what| Violation { invariant: "committed_stays", what })?;
+        let reached = self.compare(node, replica, before.max(standing.log_start_offset), watermark)?;
         self.compared.insert(node, (same, reached.min(watermark)));
         if reached > before {
             self.compare_producers(replica, watermark)?;
         }
-        Ok(())
+        let Ok(offsets) = replica.offsets(epoch) else { return Ok(()) };
+        self.markers.check_stable(offsets.log_start, offsets.last_stable, offsets.log_end)
     }
 
     fn look_at_too_few(
@@ -161,16 +164,18 @@ impl Known {
         replica: &Arc<Partition>,
         mut from: Offset,
         end: Offset,
-    ) -> Result<Offset, String> {
+    ) -> Result<Offset, Violation> {
+        let differs = |what| Violation { invariant: "committed_stays", what };
         while from < end {
             let compacted = replica.settings().topic.cleanup_compact;
             let Some(bytes) = read(replica, from) else { return Ok(from) };
             let before = from;
             for batch in batches(&bytes).map_while(Result::ok) {
                 if batch.base_offset > from && !compacted {
-                    return Err(format!("nothing lies between {from} and {}", batch.base_offset));
+                    return Err(differs(format!("nothing lies between {from} and {}", batch.base_offset)));
                 }
-                self.ledger.enter(node, batch.header(), compacted)?;
+                self.ledger.enter(node, batch.header(), compacted).map_err(differs)?;
+                self.markers.follow(&batch)?;
                 from = batch.next_offset();
             }
             if from == before {
@@ -226,6 +231,16 @@ fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(),
             format!("{committed} is committed, and node {node} ends at {end}")
         })
     })
+}
+
+fn waits_for_isr(leader: &Partition, image: &Image) -> Result<(), Violation> {
+    let registered = image.topics.partition(leader.id.topic_id, leader.id.partition);
+    let Some((registered, known)) = registered.zip(leader.maximal_registration()) else { return Ok(()) };
+    // The controller's answer may reach the leader before any image has the change.
+    let is_comparable =
+        registered.leader_epoch == known.leader_epoch && registered.partition_epoch >= known.partition_epoch;
+    let waits = registered.isr.iter().all(|node| known.isr.contains(node));
+    require("leader_waits_for_isr", !is_comparable || waits, || format!("{known:?}, and {registered:?}"))
 }
 
 /// Cuts the power of a copy of one node's disks, and looks there for the last committed batch of each partition.

@@ -40,6 +40,16 @@ fn leaders_that_commit_alone() {
 }
 
 #[test]
+fn leaders_that_do_not_wait_for_who_joins() {
+    finds(&["leader_waits_for_isr"], PlantedBug::JoiningNotCounted, Fault::SlowLinks, |_| {});
+}
+
+#[test]
+fn leaders_that_shrink_the_isr_alone() {
+    finds(&["leader_waits_for_isr"], PlantedBug::ShrinksAlone, Fault::Isolation, |_| {});
+}
+
+#[test]
 fn followers_that_fetch_on_before_the_disk_has_it() {
     finds(&["committed_is_on_disk"], PlantedBug::FetchesBeforeSync, Fault::SlowDisk, |plan| {
         plan.ground.slow_job_one_in = 1;

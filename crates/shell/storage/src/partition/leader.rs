@@ -55,6 +55,7 @@ impl Leading {
     pub(super) fn configure(&mut self, settings: &PartitionSettings) {
         let min_insync = usize::try_from(settings.topic.min_insync_replicas).unwrap_or(1);
         self.rules.configure(settings.replica_lag_time_max_ms, min_insync);
+        self.rules.plant(settings.planted);
     }
 }
 
@@ -227,5 +228,11 @@ impl Partition {
     #[must_use]
     pub fn isr(&self) -> BTreeSet<NodeId> {
         self.state().leading.as_ref().map(|leading| leading.rules.isr().clone()).unwrap_or_default()
+    }
+
+    /// The same with the epochs, and with a replica that is about to join.
+    #[must_use]
+    pub fn maximal_registration(&self) -> Option<headwater_replica::Registration> {
+        self.state().leading.as_ref().map(|leading| leading.rules.maximal_registration())
     }
 }

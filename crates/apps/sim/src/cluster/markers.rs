@@ -1,0 +1,153 @@
+//! The transactions in what is committed of one partition, as its batches tell them.
+//!
+//! | invariant | |
+//! |---|---|
+//! | `one_transaction_at_once` | a producer writes in another epoch only when its transaction has a marker |
+//! | `one_marker_decides` | a marker may be sent again. One that has raised the epoch then says the same, and ends no later transaction |
+//! | `stable_stops_at_open` | a leader's last stable offset is not above a transaction whose marker it does not have |
+
+use std::collections::BTreeMap;
+
+use headwater_base::{Offset, ProducerEpoch, ProducerId};
+use headwater_records::control::TransactionMarker;
+use headwater_records::{BatchView, Scratch};
+
+use crate::invariants::{Violation, require};
+
+#[derive(Default)]
+pub(super) struct Markers {
+    /// All below was seen, or is gone.
+    next: Offset,
+    /// The first offset and the epoch of each transaction without a marker.
+    open: BTreeMap<ProducerId, (Offset, ProducerEpoch)>,
+    /// The first offset of each of the others, by the offset of its marker.
+    ended: BTreeMap<Offset, Offset>,
+    /// Each producer's last marker that raised its epoch, and whether it commits; compaction may have taken that.
+    decided: BTreeMap<ProducerId, (ProducerEpoch, Option<bool>)>,
+}
+
+impl Markers {
+    /// Takes in a committed batch. Each counts once, whichever replica shows it first.
+    pub(super) fn follow(&mut self, batch: &BatchView<'_>) -> Result<(), Violation> {
+        let (offset, producer, epoch) = (batch.base_offset, batch.producer_id, batch.producer_epoch);
+        if offset < self.next {
+            return Ok(());
+        }
+        if offset > self.next {
+            // What was deleted before anybody looked may have held markers.
+            self.open.clear();
+        }
+        self.next = batch.next_offset();
+        if batch.is_control() {
+            return self.end(offset, producer, epoch, commits(batch));
+        }
+        if !batch.is_transactional() {
+            return Ok(());
+        }
+        let (first, begun) = *self.open.entry(producer).or_insert((offset, epoch));
+        require("one_transaction_at_once", begun == epoch, || {
+            format!("producer {producer} has {first} open in epoch {begun}, and {offset} in epoch {epoch}")
+        })
+    }
+
+    fn end(
+        &mut self,
+        offset: Offset,
+        producer: ProducerId,
+        epoch: ProducerEpoch,
+        commits: Option<bool>,
+    ) -> Result<(), Violation> {
+        let open = self.open.remove(&producer);
+        if let Some((_, before)) = self.decided.get(&producer).filter(|(known, _)| *known == epoch) {
+            let agrees = before.zip(commits).is_none_or(|(before, now)| before == now);
+            require("one_marker_decides", agrees && open.is_none(), || {
+                format!(
+                    "producer {producer} had a marker in epoch {epoch} (commit: {before:?}); \
+                     that at {offset} (commit: {commits:?}) ends {open:?}"
+                )
+            })?;
+        }
+        if let Some((first, begun)) = open {
+            self.ended.insert(offset, first);
+            if epoch > begun {
+                self.decided.insert(producer, (epoch, commits));
+            }
+        }
+        Ok(())
+    }
+
+    /// Holds a leader's last stable offset against the transactions that begin in its log.
+    ///
+    /// A marker that is not committed yet may let it pass, as in the reference after a restart: it is written only when the outcome is final.
+    pub(super) fn check_stable(&self, start: Offset, stable: Offset, end: Offset) -> Result<(), Violation> {
+        let open = self.open.values().map(|(first, _)| *first).filter(|_| self.next >= end);
+        let mut unmarked = open.chain(self.ended.range(end..).map(|(_, first)| *first));
+        let passed = unmarked.find(|first| (start..stable).contains(first));
+        require("stable_stops_at_open", passed.is_none(), || {
+            format!("{stable} is stable in {start}..{end}, with a transaction open at {passed:?}")
+        })
+    }
+}
+
+fn commits(batch: &BatchView<'_>) -> Option<bool> {
+    let mut space = Vec::new();
+    let record = batch.records(&mut Scratch::new(), &mut space, 1 << 20).ok()?.next()?.ok()?;
+    TransactionMarker::parse(record.key?, record.value?).map(|marker| marker.commit)
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_base::LeaderEpoch;
+    use headwater_records::{BatchBuilder, BatchOptions};
+
+    use super::*;
+
+    /// One producer's log: `r0` is a record in epoch 0, `c1` and `a1` commit and abort in epoch 1, and `..` is deleted.
+    fn follow(log: &str) -> Result<Markers, &'static str> {
+        let mut markers = Markers::default();
+        for (base_offset, word) in (0..).map(Offset).zip(log.split(' ')).filter(|(_, word)| *word != "..") {
+            let (producer_id, producer_epoch) =
+                (ProducerId(7), ProducerEpoch(word[1..].parse().expect("an epoch")));
+            let bytes = if word.starts_with('r') {
+                let options = BatchOptions {
+                    base_offset,
+                    producer_id,
+                    producer_epoch,
+                    transactional: true,
+                    ..BatchOptions::default()
+                };
+                let mut builder = BatchBuilder::new(options);
+                builder.append(0, None, None, &[]);
+                builder.build()
+            } else {
+                let marker = TransactionMarker { commit: word.starts_with('c'), coordinator_epoch: 0 };
+                marker.batch(base_offset, LeaderEpoch(0), (producer_id, producer_epoch), 0)
+            };
+            markers.follow(&BatchView::parse(&bytes).expect("a batch")).map_err(|it| it.invariant)?;
+        }
+        Ok(markers)
+    }
+
+    #[test]
+    fn made_up_logs_are_judged() {
+        for (log, broken) in [
+            ("r0 r0 c0 a0 r0 c0", None),
+            ("r0 c1 c1 r1 a2 a2", None),
+            ("r0 .. r1", None),
+            ("r0 r1", Some("one_transaction_at_once")),
+            ("r0 c1 a1", Some("one_marker_decides")),
+            ("r0 c1 r1 c1", Some("one_marker_decides")),
+        ] {
+            assert_eq!(follow(log).err(), broken, "{log}");
+        }
+    }
+
+    #[test]
+    fn a_transaction_is_open_until_the_log_has_its_marker() {
+        let markers = follow("r0 c1 r1").expect("a good log");
+        let holds =
+            |start, stable, end| markers.check_stable(Offset(start), Offset(stable), Offset(end)).is_ok();
+        assert!(holds(0, 0, 1) && holds(0, 2, 2) && holds(0, 2, 3) && holds(3, 3, 3));
+        assert!(!holds(0, 1, 1) && !holds(0, 3, 3));
+    }
+}
