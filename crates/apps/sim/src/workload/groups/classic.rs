@@ -357,10 +357,21 @@ impl Member {
             group_instance_id: self.instance.clone(),
         };
         let asked = self.client.runtime.now();
-        let answer: HeartbeatResponse = connection.ask(self.versions.heartbeat, &request).await?;
+        let mut answer: HeartbeatResponse = connection.ask(self.versions.heartbeat, &request).await?;
+        let places: Vec<Place> = self.positions.keys().copied().collect();
+        if answer.error_code == 0
+            && !self.group.given_away(self.number, asked, places.iter().copied()).is_empty()
+        {
+            // A coordinator that loads says so to every heartbeat, as in the reference. Only one that has loaded counts.
+            let (topics, version) = (self.group.topics.borrow().clone(), self.versions.fetch);
+            match offsets::fetch(&self.client, connection, version, &self.group.id, &topics, &places).await? {
+                Ok(_) => answer = connection.ask(self.versions.heartbeat, &request).await?,
+                Err(code) => answer.error_code = code.code(),
+            }
+        }
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
-                self.group.confirmed(self.number, asked, self.positions.keys().copied());
+                self.group.confirmed(self.number, asked, places.into_iter());
                 Ok(true)
             }
             ErrorCode::RebalanceInProgress => {

@@ -116,18 +116,30 @@ impl Group {
     /// The coordinator takes a member for one that asked at a time and said that it holds these places. Whoever was given one
     /// of them before that should not have been.
     pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = Place>) {
-        let holders = self.holders.borrow();
+        for (place, other) in self.given_away(number, asked, places) {
+            let what = format!("{place} is member {number}'s, and was given to member {other} meanwhile");
+            self.client.tell(format_args!("{}: {what}", self.id));
+            self.client.history.borrow_mut().group(&self.id).doubled.push(what);
+        }
+    }
+
+    /// Those of a member's places that others were given after it, and before it asked.
+    pub(crate) fn given_away(
+        &self,
+        number: u64,
+        asked: Tick,
+        places: impl Iterator<Item = Place>,
+    ) -> Vec<(Place, u64)> {
+        let (holders, mut given) = (self.holders.borrow(), Vec::new());
         for place in places {
             let Some(of_place) = holders.get(&place) else { continue };
             let Some(since) = of_place.get(&number).copied() else { continue };
             let late = of_place
                 .iter()
                 .filter(|(other, then)| **other != number && **then > since && **then <= asked);
-            for (other, _) in late {
-                let what = format!("{place} is member {number}'s, and was given to member {other} meanwhile");
-                self.client.history.borrow_mut().group(&self.id).doubled.push(what);
-            }
+            given.extend(late.map(|(other, _)| (place, *other)));
         }
+        given
     }
 
     /// What keeps the group from being at rest.

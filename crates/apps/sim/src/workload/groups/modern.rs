@@ -222,6 +222,10 @@ impl Member {
             let revoked = self.owned.keys().any(|place| !places.contains(place));
             if revoked && self.random.chance(2) {
                 self.commit(connection).await?;
+                if self.epoch == JOINS {
+                    // It has learnt that it is out.
+                    return Ok(());
+                }
             }
             self.owned.retain(|place, _| places.contains(place));
             let new: Vec<Place> =
