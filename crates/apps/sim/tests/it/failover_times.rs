@@ -2,158 +2,19 @@
 //! Each node leads one partition and follows two. The bounds are those of `docs/failover.md`; `--nocapture` prints the times.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::rc::Rc;
-use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::PlantedBug;
-use headwater_client::admin::NewTopic;
-use headwater_client::config::{Properties, properties};
-use headwater_client::{Admin, Producer, Record};
-use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
+use headwater_client::config::properties;
+use headwater_client::{Producer, Record};
 use headwater_log::disk::{Fault, FaultKind};
-use headwater_metadata::{Image, LeaderRecoveryState, Partition};
-use headwater_runtime::Runtime;
-use headwater_runtime::sim::{Sim, SimConfig};
-use headwater_sim::server::{Phase, Roles, Server, Shape};
+use headwater_metadata::LeaderRecoveryState;
+use headwater_protocol::messages::alter_partition_request::AlterPartitionRequest;
+use headwater_sim::server::{Phase, Server};
 
 use crate::seeds::from_environment;
-
-const TOPIC: &str = "t";
-const LOOK: Duration = Duration::from_millis(5);
-/// Pause between two records of a partition.
-const BETWEEN: Duration = Duration::from_millis(20);
-/// Longer than anything takes, in milliseconds.
-const NEVER_MS: u64 = 60_000;
-
-struct Three {
-    sim: Sim,
-    nodes: Vec<Server>,
-    clients: Runtime,
-    /// Acknowledged records by partition.
-    written: Rc<RefCell<[u64; 3]>>,
-    /// The longest that one of them has taken.
-    longest_ms: Rc<Cell<u64>>,
-}
-
-fn start(node: &Server) {
-    // What is left of a process that has stopped.
-    node.kill();
-    node.start(|_, _| async {});
-}
-
-impl Three {
-    /// Nodes that start. `of_third` is what the third one has in its file.
-    fn new(seed: u64, of_third: &[(&str, &str)]) -> Self {
-        Self::with_bug(seed, of_third, PlantedBug::Nothing)
-    }
-
-    fn with_bug(seed: u64, of_third: &[(&str, &str)], planted: PlantedBug) -> Self {
-        let sim = Sim::with_config(seed, SimConfig { slow_job_delay: LOOK, planted, ..SimConfig::default() });
-        let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);
-        let roles = Roles { voters: vec![1, 2, 3], brokers: vec![1, 2, 3], static_voters: false, features };
-        let node = |id| {
-            let overrides = of_third
-                .iter()
-                .filter(|_| id == 3)
-                .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-            let shape =
-                Shape { cores: 1, directories: 1, overrides: overrides.collect(), transaction_version: 0 };
-            Server::member(&sim, &shape, &roles, id)
-        };
-        let nodes: Vec<Server> = (1..=3).map(node).collect();
-        nodes.iter().for_each(start);
-        let clients = sim.start(sim.add_node("clients", 1), |_| async {});
-        Self { sim, nodes, clients, written: Rc::default(), longest_ms: Rc::default() }
-    }
-
-    /// Nodes with a topic that is written to.
-    fn under_load(seed: u64) -> Self {
-        let three = Self::new(seed, &[]);
-        three.create_topic();
-        (0..3).for_each(|partition| three.write(partition));
-        three.pause_ms();
-        three
-    }
-
-    fn create_topic(&self) {
-        self.until(Self::all_serve);
-        let (clients, config) = (self.clients.clone(), self.client());
-        self.sim.run_until(async move {
-            let admin = Admin::from_properties(&clients, &config).unwrap();
-            let mut topic = NewTopic::new(TOPIC);
-            (topic.partitions, topic.replication_factor) = (Some(3), Some(3));
-            topic.configs.push(("min.insync.replicas".to_owned(), Some("2".to_owned())));
-            assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
-            admin.close();
-        });
-    }
-
-    fn client(&self) -> Properties {
-        let servers = self.nodes.iter().map(|node| node.address().to_string()).collect::<Vec<_>>().join(",");
-        properties([("bootstrap.servers", servers.as_str())])
-    }
-
-    fn write(&self, partition: u8) {
-        let (runtime, config) = (self.clients.clone(), self.client());
-        let (written, longest_ms) = (self.written.clone(), self.longest_ms.clone());
-        let writing = async move {
-            let producer = Producer::from_properties(&runtime, &config).unwrap();
-            loop {
-                let began_ms = runtime.now().as_millis();
-                producer.send(Record::new(TOPIC, "value").with_partition(partition.into())).await.unwrap();
-                longest_ms.set(longest_ms.get().max(runtime.now().as_millis() - began_ms));
-                written.borrow_mut()[usize::from(partition)] += 1;
-                runtime.sleep(BETWEEN).await;
-            }
-        };
-        let clients = self.clients.clone();
-        self.sim.run_until(async move { clients.spawn_detached("writer", writing) });
-    }
-
-    /// How many milliseconds it takes until something holds.
-    #[track_caller]
-    fn until(&self, holds: impl Fn(&Self) -> bool) -> u64 {
-        let began = self.sim.elapsed();
-        let passed_ms = || (self.sim.elapsed() - began).as_millis() as u64;
-        while !holds(self) {
-            assert!(passed_ms() < NEVER_MS, "{:?}", self.nodes.iter().map(Server::phase).collect::<Vec<_>>());
-            self.sim.run_for(LOOK);
-        }
-        passed_ms()
-    }
-
-    /// Waits until all partitions take records. Gives the longest wait for one since the last call.
-    fn pause_ms(&self) -> u64 {
-        let before = *self.written.borrow();
-        self.until(|it| it.written.borrow().iter().zip(before).all(|(now, before)| *now > before + 5));
-        self.longest_ms.take()
-    }
-
-    fn all_serve(&self) -> bool {
-        self.nodes.iter().all(|node| node.phase() == Phase::Serving)
-    }
-
-    /// The node of the active controller, or one of a standby.
-    fn find(&self, is_active: bool) -> Option<&Server> {
-        let mut serving = self.nodes.iter().filter(|node| node.phase() == Phase::Serving);
-        serving.find(|node| node.broker().is_some_and(|it| it.quorum.status().is_active == is_active))
-    }
-
-    fn image(&self) -> Option<Arc<Image>> {
-        Some(self.find(true)?.broker()?.image())
-    }
-
-    fn all_partitions(&self, holds: impl Fn(&Partition) -> bool) -> bool {
-        self.image()
-            .is_some_and(|image| image.topics.by_name(TOPIC).unwrap().partitions().all(|(_, it)| holds(it)))
-    }
-
-    fn all_in_sync(&self) -> bool {
-        self.all_serve() && self.all_partitions(|partition| partition.isr.len() == 3)
-    }
-}
+use crate::three::{LOOK, TOPIC, Three, start};
 
 /// Holds the worst time of all seeds against its bound.
 #[allow(clippy::print_stdout)]
@@ -259,6 +120,56 @@ fn nor_do_all_nodes_after_a_kill() {
         three.nodes.iter().for_each(start);
         three.until(Three::all_in_sync)
     });
+}
+
+#[test]
+fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
+    let three = Three::under_load(1);
+    let node = three.find(false).unwrap();
+    let is_unfenced = |it: &Three| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
+    node.kill();
+    three.until(|it| !is_unfenced(it));
+    // The controller's answer comes before the node's own metadata say the same.
+    three.sim.set_disk_delay(node.node(), Duration::from_millis(200));
+    start(node);
+    three.until(is_unfenced);
+    three.sim.run_for(LOOK);
+    let link =
+        |is_up| three.nodes.iter().for_each(|peer| three.sim.set_link(node.node(), peer.node(), is_up));
+    link(false);
+    three.sim.run_for(Duration::from_secs(15));
+    assert_eq!((node.phase(), is_unfenced(&three)), (Phase::Starting, false));
+    link(true);
+    three.sim.set_disk_delay(node.node(), Duration::ZERO);
+    three.until(Three::all_in_sync);
+}
+
+#[test]
+fn a_controller_that_is_elected_again_is_asked_again() {
+    let three = Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
+    three.create_topic();
+    let [controller, broker, _] = &three.nodes[..] else { panic!("three nodes") };
+    let answered = Rc::new(Cell::new(0));
+    let ask = || {
+        let (asker, answered, clients) = (broker.broker().unwrap(), answered.clone(), three.clients.clone());
+        three.sim.run_until(async move {
+            clients.spawn_detached("asker", async move {
+                // Any answer will do.
+                asker.quorum.ask(AlterPartitionRequest::default()).await.unwrap();
+                answered.set(answered.get() + 1);
+            });
+        });
+    };
+    ask();
+    three.until(|_| answered.get() == 1);
+    three.sim.set_frozen(controller.node(), true);
+    ask();
+    three.sim.run_for(Duration::from_millis(100));
+    controller.power_loss();
+    three.sim.set_frozen(controller.node(), false);
+    start(controller);
+    let took_ms = three.until(|_| answered.get() == 2);
+    assert!(took_ms < 5_000, "{took_ms} ms");
 }
 
 #[test]

@@ -17,3 +17,4 @@ mod planted_transactions;
 mod seeds;
 mod sequences;
 mod support;
+mod three;

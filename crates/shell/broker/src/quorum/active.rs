@@ -3,10 +3,10 @@
 //! It decides on the state with everything applied that is in the log, committed or not. An answer waits until all of that is
 //! committed.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use headwater_base::{LeaderEpoch, Offset};
+use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_controller::missing::Waivers;
 use headwater_controller::{
     Activate, BalanceLeaders, Bootstrap, Context, Controller, Decision, ElectMissingLeaders,
@@ -164,9 +164,14 @@ impl ActiveController {
         while self.next_expiry() <= replica.runtime.now() {
             let fence =
                 |controller: &Controller, context: &Context| controller.decide(context, &FenceStaleBroker);
+            let before = self.unfenced();
             match self.decide(replica, fence).await {
                 // There may be another one.
-                Ok(true) => {}
+                Ok(true) => {
+                    for broker in before.difference(&self.unfenced()) {
+                        tracing::info!(%broker, "fenced a broker whose session has expired");
+                    }
+                }
                 Ok(false) => break,
                 Err(DecisionError::Refused(error)) => {
                     tracing::error!(%error, "cannot fence a broker whose session has expired");
@@ -177,6 +182,10 @@ impl ActiveController {
             }
         }
         Ok(())
+    }
+
+    fn unfenced(&self) -> BTreeSet<NodeId> {
+        self.controller.image().cluster.brokers().filter(|it| !it.fenced).map(|it| it.id).collect()
     }
 
     /// Decides, appends and applies.

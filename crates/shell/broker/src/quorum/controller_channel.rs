@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
-use headwater_base::{ErrorCode, NodeId};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId};
 use headwater_link::{Backoff, Destination, Link, LinkConfig, LinkErrorKind};
 use headwater_protocol::{ApiKey, Message, Request};
 use headwater_runtime::sync::{Either, lock, mpsc, oneshot, select2, watch};
@@ -42,6 +42,8 @@ pub(super) enum Location {
     There {
         id: NodeId,
         address: HostPort,
+        /// One that is elected again may have lost its power meanwhile, and with it what it was asked.
+        epoch: LeaderEpoch,
     },
 }
 
@@ -205,7 +207,7 @@ async fn run(
                 break;
             }
             let (id, address) = match controller.get_and_update() {
-                Location::There { id, address } => (id, address),
+                Location::There { id, address, .. } => (id, address),
                 // Whoever asked hears of it when the call is dropped.
                 Location::Here => break,
                 // There is one soon, or the time is up.

@@ -102,7 +102,9 @@ impl Outlets {
         }
         let location = match status.leader_id.zip(raft.leader_address()) {
             _ if is_active => Location::Here,
-            Some((id, address)) if role != Role::Leader => Location::There { id, address },
+            Some((id, address)) if role != Role::Leader => {
+                Location::There { id, address, epoch: status.epoch }
+            }
             _ => Location::Unknown,
         };
         if location != self.location.get() {

@@ -23,7 +23,7 @@ use crate::quorum::{RunningQuorum, SubmitError};
 const ASK_AGAIN: Duration = Duration::from_millis(50);
 /// Pause after a refusal that ends by itself: the session of the process before.
 const REGISTER_AGAIN: Duration = Duration::from_millis(500);
-/// How long a broker that is not fenced any more waits for its own metadata to say so.
+/// How long a single node that is not fenced any more waits for its own metadata to say so.
 const IMAGE_WAIT: Duration = Duration::from_secs(10);
 
 /// Waits until the node has the cluster's metadata. Where the controllers are other nodes, one of them must be found within
@@ -90,19 +90,25 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let _ = broker.runtime.timeout(ASK_AGAIN, registered).await;
     loop {
         match heartbeat(broker, false).await {
-            Ok(answer) if !answer.is_fenced => break,
+            Ok(answer) if !answer.is_fenced => {}
             Ok(_) if !is_remote => return Err(NodeError::Registration("it stays fenced".to_owned())),
             Err(why) if !is_remote => return Err(NodeError::Registration(why)),
             // The controller may have changed.
-            _ => broker.runtime.sleep(ASK_AGAIN).await,
+            _ => {
+                broker.runtime.sleep(ASK_AGAIN).await;
+                continue;
+            }
         }
-    }
-    let unfenced =
-        images.wait_for(|image| image.cluster.brokers().any(|known| known.id == id && !known.fenced));
-    match broker.runtime.timeout(IMAGE_WAIT, unfenced).await {
-        Ok(Ok(_)) => Ok(()),
-        _ if !is_remote => Ok(()),
-        _ => Err(NodeError::Registration("the metadata do not show that it may serve".to_owned())),
+        let unfenced = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| !it.fenced));
+        // Metadata of other nodes may take longer than a session lasts, so the heartbeats go on.
+        match broker.runtime.timeout(if is_remote { ASK_AGAIN } else { IMAGE_WAIT }, unfenced).await {
+            Ok(Ok(_)) => return Ok(()),
+            _ if !is_remote => return Ok(()),
+            Ok(Err(_)) => {
+                return Err(NodeError::Registration("the metadata do not show that it may serve".to_owned()));
+            }
+            Err(_) => {}
+        }
     }
 }
 
