@@ -22,7 +22,7 @@ mod watermark;
 
 pub use fetch_session::{Ask, FetchSession, Position};
 pub use fetcher::{Fetcher, Step};
-pub use follower::{LogEnd, Reset, reset, truncation_offset};
+pub use follower::{LogEnd, Reset, reset, truncation_offset, unproven_from};
 pub use isr::{Answer, Proposal, Verdict};
 pub use leader::{Leader, Progress, Registration, Strength};
 pub use quota::{CopyRate, Quota};

@@ -3,6 +3,7 @@
 
 mod clock;
 mod clusters;
+mod compacted_replicas;
 mod cores;
 mod failover_times;
 mod gaps;

@@ -14,6 +14,8 @@ pub(super) enum Change {
     Append { from: Offset, answer: Arc<Answer>, records: Range<usize>, leader: LeaderOffsets },
     /// It parts from the leader's.
     Truncate(LogEnd),
+    /// It may part from the leader's from this offset on, and the leader cannot tell.
+    FetchAgain(Offset),
     /// The leader's log has other bounds.
     Reset(Reset),
 }
@@ -44,6 +46,11 @@ impl PartitionChange {
                 let offset = truncation_offset(local, diverging);
                 tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch, epoch = %diverging.epoch,
                     "log truncated: the leader has other records from there on");
+                partition.truncate_as_follower(epoch, offset, now_ms)
+            }
+            Change::FetchAgain(offset) => {
+                tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch,
+                    "log truncated: a compacted log is fetched again from its high watermark");
                 partition.truncate_as_follower(epoch, offset, now_ms)
             }
             Change::Reset(Reset::TruncateTo(offset)) => {

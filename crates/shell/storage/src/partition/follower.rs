@@ -11,6 +11,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, Offset, PlantedBug};
 use headwater_log::{AppendError, Log, LogError};
 use headwater_records::{BatchError, batches};
+use headwater_replica::{LogEnd, unproven_from};
 use headwater_runtime::sync::{lock, oneshot};
 
 use super::{Committed, Partition, Role, State, Wakes};
@@ -105,6 +106,17 @@ impl Partition {
     #[must_use]
     pub fn end_of_known_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.state().log.end_offset_for_epoch(epoch)
+    }
+
+    /// See [`unproven_from`]; none unless the topic is compacted.
+    #[must_use]
+    pub fn unproven_from(&self, epoch: LeaderEpoch, leader: LeaderOffsets) -> Option<Offset> {
+        if !self.settings.load().topic.cleanup_compact {
+            return None;
+        }
+        let state = self.state();
+        let end = LogEnd { offset: state.log.log_end_offset(), epoch: state.log.latest_epoch()? };
+        unproven_from(end, state.high_watermark, epoch, leader.high_watermark)
     }
 
     /// Appends what was fetched from offset `from` on in `epoch`. A batch that was cut off is left out, and so is everything from the

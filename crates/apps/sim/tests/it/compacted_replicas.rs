@@ -1,0 +1,73 @@
+//! Compaction takes away the batches by which a new replica would know where an epoch begins.
+
+use std::time::Duration;
+
+use headwater_base::{NodeId, PartitionIndex, TopicPartition};
+use headwater_client::admin::NewTopic;
+use headwater_client::config::properties;
+use headwater_client::{Admin, Producer, Record};
+use headwater_log::disk::{Disk, read_whole};
+use headwater_sim::server::{Phase, Server};
+
+use crate::three::{TOPIC, Three, start};
+
+const UNCOMMITTED: &str = "never committed";
+
+fn write(three: &Three, acks: &str, key: &'static str, count: usize) {
+    let (runtime, mut config) = (three.clients.clone(), three.client());
+    config.extend(properties([("acks", acks), ("enable.idempotence", "false")]));
+    three.sim.run_until(async move {
+        let producer = Producer::from_properties(&runtime, &config).unwrap();
+        for _ in 0..count {
+            producer.send(Record::new(TOPIC, "value").with_key(key)).await.unwrap();
+        }
+    });
+}
+
+fn administer(three: &Three, work: impl AsyncFnOnce(&Admin) + 'static) {
+    let (runtime, config) = (three.clients.clone(), three.client());
+    three.sim.run_until(async move { work(&Admin::from_properties(&runtime, &config).unwrap()).await });
+}
+
+fn holds(node: &Server, key: &str) -> bool {
+    let (disk, folder) = (&node.disks()[0], format!("{TOPIC}-0"));
+    disk.list(&folder).unwrap().iter().filter(|file| file.name.ends_with(".log")).any(|file| {
+        let bytes = read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).unwrap().unwrap();
+        bytes.windows(key.len()).any(|window| window == key.as_bytes())
+    })
+}
+
+#[test]
+fn what_was_never_committed_goes_although_the_leader_cannot_tell() {
+    let three = Three::new(1, &[("log.cleaner.backoff.ms", "100")]);
+    let [first, copy, compacting] = &three.nodes[..] else { panic!("three nodes") };
+    three.until(Three::all_serve);
+    administer(&three, async |admin| {
+        let configs = [("cleanup.policy", "compact"), ("internal.segment.bytes", "1000")];
+        let configs = configs.map(|(key, value)| (key.to_owned(), Some(value.to_owned()))).into();
+        let topic = NewTopic { assignments: vec![(0, vec![1, 3])], configs, ..NewTopic::new(TOPIC) };
+        assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
+    });
+    write(&three, "all", "first", 1);
+    three.sim.set_link(first.node(), compacting.node(), false);
+    write(&three, "1", UNCOMMITTED, 1);
+    first.kill();
+    three.sim.reset_connections(first.node(), compacting.node());
+    three.sim.set_link(first.node(), compacting.node(), true);
+
+    write(&three, "all", "overwritten", 30);
+    three.sim.run_for(Duration::from_secs(1));
+    administer(&three, async |admin| {
+        let partition = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
+        let moves = vec![(partition, Some(vec![2, 1, 3]))];
+        assert!(admin.alter_partition_reassignments(moves, true).await.unwrap()[0].1.is_ok());
+    });
+    three.until(|it| it.all_partitions(|partition| partition.isr.contains(&copy.id())));
+    compacting.stop();
+    three.until(|_| compacting.phase() == Phase::Stopped);
+    assert!(holds(first, UNCOMMITTED) && !holds(compacting, UNCOMMITTED));
+
+    start(first);
+    three.until(|it| it.all_partitions(|it| it.leader == NodeId(2) && it.isr.contains(&first.id())));
+    assert!(holds(first, "first") && !holds(first, UNCOMMITTED));
+}
