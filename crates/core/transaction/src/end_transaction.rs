@@ -9,6 +9,9 @@
 //! | `CompleteAbort` | INVALID_TXN_STATE | done already |
 //! | `Empty` | INVALID_TXN_STATE | INVALID_TXN_STATE |
 //!
+//! A request that may have been sent before the ongoing transaction began gets CONCURRENT_TRANSACTIONS: it may be meant for the one before.
+//! The reference carries it out.
+//!
 //! In the second one the end of a transaction raises the epoch, so a repeated request comes with the one before. An abort in the
 //! current epoch is taken in every state: a client that had an error may not know whether it has begun a transaction.
 //!
@@ -54,7 +57,7 @@ impl Shard {
         let end = match context.config.planted {
             PlantedBug::DecidesAnew if known.producer.id == request.producer.id => Ok(End::Now),
             _ if raises_epoch => known.end_in_epoch(request),
-            _ => known.end(request),
+            _ => known.end(request, context.wall_ms),
         };
         let next = match end {
             Ok(End::Now) => {
@@ -93,7 +96,7 @@ impl Shard {
 
 impl Transaction {
     /// The first protocol.
-    fn end(&self, request: &EndTransaction) -> Result<End, ErrorCode> {
+    fn end(&self, request: &EndTransaction, wall_ms: i64) -> Result<End, ErrorCode> {
         use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
         if self.producer.id != request.producer.id {
             return Err(ErrorCode::InvalidProducerIdMapping);
@@ -101,7 +104,10 @@ impl Transaction {
         if self.producer.epoch != request.producer.epoch {
             return Err(ErrorCode::ProducerFenced);
         }
+        // A begin in the future is by another coordinator's clock, and says nothing.
+        let may_be_late = request.sent_after_ms < self.start_ms && self.start_ms <= wall_ms;
         match (self.state, request.committed) {
+            (Ongoing, _) if may_be_late => Err(ErrorCode::ConcurrentTransactions),
             (PrepareCommit | PrepareAbort, _) => Err(ErrorCode::ConcurrentTransactions),
             (Ongoing, _) => Ok(End::Now),
             (CompleteCommit, true) | (CompleteAbort, false) => Ok(End::Already(ProducerIdAndEpoch::NONE)),

@@ -87,6 +87,8 @@ pub struct EndTransaction {
     pub client_version: i16,
     /// A producer id that nobody has.
     pub new_producer_id: Option<ProducerId>,
+    /// The request was sent after this time of the wall clock.
+    pub sent_after_ms: i64,
 }
 
 /// A transaction whose time is up aborts, with a new producer id.

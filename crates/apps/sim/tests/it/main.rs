@@ -7,6 +7,7 @@ mod compacted_replicas;
 mod cores;
 mod failover_times;
 mod gaps;
+mod late_requests;
 mod limits;
 mod moves;
 mod named_cases;

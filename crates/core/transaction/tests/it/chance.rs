@@ -66,6 +66,7 @@ fn play(seed: u64, version: i16) -> usize {
                     committed: wants,
                     client_version: version,
                     new_producer_id,
+                    sent_after_ms: i64::MAX,
                 };
                 if let Some(Ok(next)) = world.ask_with_id(make) {
                     committed += usize::from(wants && was == Some(TransactionState::Ongoing));

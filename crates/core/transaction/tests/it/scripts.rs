@@ -108,6 +108,7 @@ impl Player {
                     committed: verb == "commit",
                     client_version: version,
                     new_producer_id,
+                    sent_after_ms: i64::MAX,
                 };
                 let outcome = self.world.ask_with_id(make);
                 if let Some(Ok(producer)) = outcome

@@ -18,6 +18,7 @@ fn end(world: &mut World, asking: ProducerIdAndEpoch, committed: bool, version: 
         committed,
         client_version: version,
         new_producer_id,
+        sent_after_ms: i64::MAX,
     }))
 }
 

@@ -38,8 +38,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         return Ok(request.answerer.now(&response(error)));
     }
     let (broker, version) = (Arc::clone(request.broker), request.version);
+    let last_heard = request.peer.last_heard.clone();
     Ok(request.answerer.later(async move {
         let error = add(&broker, message).await.unwrap_or_else(|error| error);
+        last_heard.set(broker.runtime.wall_clock_ms());
         response(fenced_in(version, FENCED_FROM, error))
     }))
 }

@@ -54,7 +54,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
     let refused: Vec<Option<Verdicts>> =
         message.transactions.iter().map(|transaction| refuse(request, transaction)).collect();
-    let broker = Arc::clone(request.broker);
+    let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
     Ok(request.answerer.later(async move {
         let mut results = Vec::new();
         for (transaction, refused) in message.transactions.into_iter().zip(refused) {
@@ -71,6 +71,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 ..AddPartitionsToTxnResponse::default()
             };
         }
+        last_heard.set(broker.runtime.wall_clock_ms());
         let only = results.pop().map(|result| result.topic_results).unwrap_or_default();
         AddPartitionsToTxnResponse {
             results_by_topic_v3_and_below: only,

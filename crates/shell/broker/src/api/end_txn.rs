@@ -43,12 +43,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         id: ProducerId(message.producer_id),
         epoch: ProducerEpoch(message.producer_epoch),
     };
+    let last_heard = request.peer.last_heard.clone();
     let question = EndTransaction {
         transactional_id: message.transactional_id,
         producer,
         committed: message.committed,
         client_version: if version >= EPOCH_PER_TRANSACTION.0 { EPOCH_PER_TRANSACTION.1 } else { 0 },
         new_producer_id: None,
+        sent_after_ms: last_heard.get(),
     };
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
@@ -61,6 +63,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             }
             outcome => outcome,
         };
+        last_heard.set(broker.runtime.wall_clock_ms());
         response(outcome.map_err(|error| fenced_in(version, FENCED_FROM, error)))
     }))
 }

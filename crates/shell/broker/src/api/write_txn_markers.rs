@@ -16,9 +16,14 @@ use headwater_protocol::messages::write_txn_markers_response::{
 };
 
 use super::{Close, Decides, Reply, Request, Row};
+use crate::broker::Broker;
 use crate::coordinator::TransactionEnd;
+use crate::request::LastHeard;
 
 pub const ROW: Row = Row { key: ApiKey::WriteTxnMarkers, decides: Decides::Broker(handle) };
+
+/// The level of `transaction.version` from which a marker's epoch says which transaction it ends.
+const EPOCH_PER_TRANSACTION: i16 = 2;
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;
 
@@ -34,7 +39,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let topics = marker.topics.iter();
         topics.flat_map(|it| it.partition_indexes.iter().map(|index| of(&it.name, *index))).collect()
     };
-    let broker = Arc::clone(request.broker);
+    let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
+    let may_be_late = may_be_late(&broker, &last_heard);
     Ok(request.answerer.later(async move {
         // All are begun before the first is waited for: a coordinator sends many, and each is committed by other brokers too.
         let mut begun = Vec::new();
@@ -48,7 +54,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             };
             let begin = |partition: TopicPartition| {
                 let service = &broker.transactions.service;
-                let written = may_write.then(|| service.write_marker(&broker.runtime, &partition, end));
+                let written = if !may_write {
+                    Err(ErrorCode::ClusterAuthorizationFailed)
+                } else if may_be_late && end.transaction_version < EPOCH_PER_TRANSACTION {
+                    Err(ErrorCode::NotLeaderOrFollower)
+                } else {
+                    Ok(service.write_marker(&broker.runtime, &partition, end))
+                };
                 (partition, written)
             };
             begun.push((marker.producer_id, partitions(&marker).into_iter().map(begin).collect::<Vec<_>>()));
@@ -58,15 +70,23 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             let mut verdicts = Verdicts::new();
             for (partition, written) in partitions {
                 let outcome = match written {
-                    Some(written) => written.await,
-                    None => Err(ErrorCode::ClusterAuthorizationFailed),
+                    Ok(written) => written.await,
+                    Err(error) => Err(error),
                 };
                 verdicts.insert(partition, outcome.err().unwrap_or(ErrorCode::None));
             }
             markers.push(WritableTxnMarkerResult { producer_id, topics: by_topic(verdicts) });
         }
+        last_heard.set(broker.runtime.wall_clock_ms());
         WriteTxnMarkersResponse { markers }
     }))
+}
+
+/// Whether another broker may have given this request up: it does so after its `request.timeout.ms`. See [`LastHeard`].
+fn may_be_late(broker: &Broker, last_heard: &LastHeard) -> bool {
+    let silence_ms = u128::try_from(broker.runtime.wall_clock_ms() - last_heard.get()).unwrap_or(0);
+    2 * silence_ms > broker.config.file().request_timeout().as_millis()
+        && broker.image().cluster.brokers().count() > 1
 }
 
 fn by_topic(verdicts: Verdicts) -> Vec<WritableTxnMarkerTopicResult> {

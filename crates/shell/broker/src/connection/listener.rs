@@ -36,6 +36,7 @@ pub(crate) async fn accept(
                 if let Some((incoming, admission)) = admit(&shared, incoming, &name, &quotas) {
                     let (address, listener) = (incoming.peer_addr(), Arc::clone(&name));
                     let peer = Peer::accepted(address, listener, server.scope(), shared.authorizer.clone());
+                    peer.last_heard.set(shared.runtime.wall_clock_ms());
                     let slot = balancer.first(shared.runtime.now());
                     let handoff = ConnectionHandoff::accepted(incoming, peer, slot);
                     let tls = tls.as_ref().map(|tls| tls.load_full());

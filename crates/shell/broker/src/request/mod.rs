@@ -1,12 +1,14 @@
 //! What a connection gives its requests, and what it gets back. Connections and APIs both use it; it knows neither.
 
 mod broker_connections;
+mod last_heard;
 mod peer;
 mod response;
 mod session;
 mod transactional_appends;
 
 pub use broker_connections::{BrokerConnections, HeardBrokers, Incarnation};
+pub use last_heard::LastHeard;
 pub use peer::Peer;
 pub use response::{Piece, Response};
 pub use session::Session;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_base::{AclOperation, Principal, Resource};
 use headwater_security::acl::Client;
 
-use super::{HeardBrokers, Scope, Session, TransactionalAppends};
+use super::{HeardBrokers, LastHeard, Scope, Session, TransactionalAppends};
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::KnownLimits;
 
@@ -35,6 +35,8 @@ pub struct Peer {
     pub limits: KnownLimits,
     /// Appends that wait for a transaction coordinator.
     pub transactional_appends: TransactionalAppends,
+    /// How old its next request about a transaction can be.
+    pub last_heard: LastHeard,
     /// The broker that it is, where it sends heartbeats.
     pub heard_brokers: HeardBrokers,
 }
@@ -59,6 +61,7 @@ impl Peer {
             authorizer,
             limits,
             transactional_appends,
+            last_heard: LastHeard::default(),
             heard_brokers: HeardBrokers::default(),
         }
     }
