@@ -11,6 +11,7 @@ import java.util.Map;
 import kafka.server.KafkaConfig;
 import kafka.server.KafkaRaftServer;
 import kafka.tools.StorageTool;
+import org.apache.kafka.common.utils.Exit;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 
@@ -23,6 +24,12 @@ public class Controllers {
     private static final Map<String, KafkaRaftServer> RUNNING = new HashMap<>();
 
     public static void main(String[] arguments) throws Exception {
+        // A controller that gives up must not take those of the other tests with it.
+        Exit.Procedure stay = (status, message) -> {
+            throw new IllegalStateException("a controller has given up with status " + status);
+        };
+        Exit.setExitProcedure(stay);
+        Exit.setHaltProcedure(stay);
         try (ServerSocket listener = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
             System.out.println(listener.getLocalPort());
             System.setOut(System.err);
