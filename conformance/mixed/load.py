@@ -3,6 +3,7 @@
 Each has an idempotent producer (`send`), a transactional one (`write`) and a member of one group (`classic`). The Java client and ours
 share a second group (`consumer`).
 """
+import itertools
 import os
 import re
 import subprocess
@@ -42,6 +43,7 @@ class Load:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.folder = cluster, Path(cluster.work, "clients")
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.spare_numbers = itertools.count(50)
         self.folder.mkdir()
 
     def history(self, name: str) -> Path:
@@ -56,20 +58,32 @@ class Load:
         for name in ALL:
             self.history(name).touch()
         arguments = [self.cluster.bootstrap, TOPIC, PARTITIONS, PAUSE_MS, str(self.folder)]
-        beside_apache = any(broker.kind == "apache" for broker in self.cluster.brokers.values())
-        commands = {"java": [*JAVA_CLIENT, f"-Dbeside.apache={beside_apache}", "Recorded", *arguments],
+        commands = {"java": [*JAVA_CLIENT, f"-Dbeside.apache={self.is_beside_apache()}", "Recorded", *arguments],
                     "rdkafka": [sys.executable, str(CLIENTS / "rdkafka.py"), *arguments],
                     **{name: self.ours(name, client, *words) for client, (name, words) in enumerate(OURS.items(), 1)}}
         for name, command in commands.items():
-            with open(self.folder / f"{name}.log", "wb") as log:
-                self.processes[name] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.spawn(name, command)
         self.goes_on()
+
+    def spawn(self, name: str, command: list[str]) -> None:
+        with open(self.folder / f"{name}.log", "wb") as log:
+            self.processes[name] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def is_beside_apache(self) -> bool:
+        return any(broker.kind == "apache" for broker in self.cluster.brokers.values())
+
+    def renew_fenced(self) -> None:
+        """A deposed coordinator of Apache Kafka fences a producer by a state that is old. Ours then ends without an error."""
+        if self.processes["ours-write"].poll() == 0 and self.is_beside_apache():
+            print("  our transactional producer was fenced, and is started anew")
+            self.spawn("ours-write", self.ours("ours-write", next(self.spare_numbers), *OURS["ours-write"]))
 
     def goes_on(self, names: list[str] = ALL) -> None:
         """Waits until each of these clients has written or read records, in an operation that began after now."""
         waiting = {name: self.history(name).stat().st_size for name in names}
 
         def all_have() -> None:
+            self.renew_fenced()
             for name, process in self.processes.items():
                 if process.poll() is not None:
                     raise RuntimeError(f"{name} has ended: {(self.folder / f'{name}.log').read_text()[-1200:]}")

@@ -113,6 +113,8 @@ def run(checks: Checks, cluster: Cluster, of_interest: Callable[[], Node]) -> No
     first, count = int(os.environ.get("FROM", "0")), int(os.environ.get("FAULTS", "10"))
     with under_load(checks, cluster) as load:
         nemesis = Nemesis(cluster, load)
+        if load.is_beside_apache():
+            nemesis.network.drop_late_requests()
         for number in range(first, first + count):
             fault, meets = ROUND[number % len(ROUND)]
             node = of_interest()

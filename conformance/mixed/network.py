@@ -64,6 +64,11 @@ class Namespaces(Loopback):
             self.ip(node, "link set lo up", "link set nodes up", f"address add {self.host(node)}/24 dev nodes")
         return ["nsenter", f"--net=/proc/{self.holders[node].pid}/ns/net"]
 
+    def drop_late_requests(self) -> None:
+        """What a closed connection has not delivered is given up at once, instead of minutes later."""
+        for node in [CLIENTS, *self.holders]:
+            subprocess.run([*self.enter(node), "sh", "-c", "echo 1 >/proc/sys/net/ipv4/tcp_orphan_retries"], check=True)
+
     def ip(self, node: int, *lines: str) -> None:
         subprocess.run([*self.enter(node), "ip", "-batch", "-"], input="\n".join(lines), text=True, check=True)
 
