@@ -36,7 +36,7 @@ pub use panic_policy::{Panicked, exempt, install_panic_policy};
 pub use random::Random;
 pub use real::disk::{RealDisk, RealFile, read_file};
 pub use real::executor::{RealConfig, RealGround};
-pub use real::process::{end_with_parent, leave_terminal, terminate};
+pub use real::process::{end_with_parent, leave_terminal, read_variable, terminate};
 pub use real::signal::raise_open_file_limit;
 pub use real::terminal::terminal_columns;
 pub use runtime::{DirLock, DiskSpace, LocalBoxFuture, Runtime, Signal};

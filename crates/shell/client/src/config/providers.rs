@@ -8,16 +8,19 @@
 //! | `${NAME:VARIABLE}` | `EnvVarConfigProvider` | a variable of the environment |
 
 use std::collections::BTreeMap;
-use std::fs;
+use std::io::ErrorKind;
 use std::path::{Component, Path, PathBuf};
 
 use headwater_base::config::ConfigError;
 use headwater_base::config::node::definitions;
 use headwater_base::properties;
+use headwater_runtime::{read_file, read_variable};
 use regex::Regex;
 
 pub(super) const KEY: &str = "config.providers";
 const PACKAGE: &str = "org.apache.kafka.common.config.provider.";
+/// No file of secrets is longer, in bytes.
+const MAX_FILE_BYTES: u64 = 16 << 20;
 
 enum Provider {
     File(AllowedPaths),
@@ -145,7 +148,7 @@ impl Provider {
             Self::Environment(_) if !path.is_empty() => {
                 Err(format!("Path is not supported for EnvVarConfigProvider, invalid value '{path}'"))
             }
-            Self::Environment(names) => Ok(std::env::var(key).ok().filter(|_| names.is_match(key))),
+            Self::Environment(names) => Ok(read_variable(key).filter(|_| names.is_match(key))),
             Self::File(allowed) | Self::Directory(allowed) if path.is_empty() || !allowed.has(path) => {
                 Ok(None)
             }
@@ -153,19 +156,25 @@ impl Provider {
                 let unreadable = |why: &dyn std::fmt::Display| {
                     format!("Could not read properties from file {path}: {why}")
                 };
-                let bytes = fs::read(path).map_err(|error| unreadable(&error))?;
+                let bytes = read_file(Path::new(path), MAX_FILE_BYTES).map_err(|error| unreadable(&error))?;
                 Ok(properties::read(&bytes).map_err(|error| unreadable(&error))?.remove(key))
             }
             Self::Directory(_) => {
                 let file = Path::new(path).join(key);
                 // A name alone: it leads to no other folder.
-                if !file.is_file() || file.file_name() != Some(key.as_ref()) {
+                if file.file_name() != Some(key.as_ref()) {
                     return Ok(None);
                 }
-                let text = fs::read_to_string(&file);
-                text.map(Some).map_err(|error| {
-                    format!("Could not read file {} for property {key}: {error}", file.display())
-                })
+                let unreadable = |why: &dyn std::fmt::Display| {
+                    format!("Could not read file {} for property {key}: {why}", file.display())
+                };
+                match read_file(&file, MAX_FILE_BYTES) {
+                    Ok(bytes) => String::from_utf8(bytes).map(Some).map_err(|error| unreadable(&error)),
+                    Err(error) => match error.kind() {
+                        ErrorKind::NotFound | ErrorKind::IsADirectory | ErrorKind::NotADirectory => Ok(None),
+                        _ => Err(unreadable(&error)),
+                    },
+                }
             }
         }
     }
@@ -211,6 +220,8 @@ fn normalized(path: &str) -> PathBuf {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     /// Values with three providers, the files of which lie below a folder.

@@ -1,4 +1,4 @@
-//! What this process has to do with others: its terminal, its parent, and those that it ends.
+//! What this process has to do with others: its environment, its terminal, its parent, and those that it ends.
 
 use std::io;
 
@@ -7,6 +7,12 @@ use rustix::io::Errno;
 use rustix::process::{
     Pid, PidfdFlags, Signal, getpid, getppid, kill_process, pidfd_open, setsid as new_session,
 };
+
+/// A variable of the environment, for what is configured before there is a ground; none if it is not set, or is no text.
+#[must_use]
+pub fn read_variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
+}
 
 /// Leaves the terminal: what happens to it, and Ctrl-C on it, no longer concerns this process.
 ///
