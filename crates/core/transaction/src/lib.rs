@@ -53,4 +53,4 @@ pub use operation::{
 };
 pub use record::TransactionRecord;
 pub use state::Shard;
-pub use transaction::{ProducerIdAndEpoch, Transaction, TransactionState};
+pub use transaction::{EPOCH_PER_TRANSACTION, ProducerIdAndEpoch, Transaction, TransactionState};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_base::{ProducerEpoch, ProducerId, TopicPartition};
 
 /// The level of `transaction.version` from which on the end of a transaction raises the epoch.
-pub(crate) const EPOCH_PER_TRANSACTION: i16 = 2;
+pub const EPOCH_PER_TRANSACTION: i16 = 2;
 
 /// The last epoch that a client ever sees. The one behind it is for the coordinator to fence that one.
 pub(crate) const LAST_EPOCH: i16 = i16::MAX - 1;

@@ -14,6 +14,7 @@ use headwater_protocol::messages::write_txn_markers_response::{
     WritableTxnMarkerPartitionResult, WritableTxnMarkerResult, WritableTxnMarkerTopicResult,
     WriteTxnMarkersResponse,
 };
+use headwater_transaction::EPOCH_PER_TRANSACTION;
 
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
@@ -21,9 +22,6 @@ use crate::coordinator::TransactionEnd;
 use crate::request::LastHeard;
 
 pub const ROW: Row = Row { key: ApiKey::WriteTxnMarkers, decides: Decides::Broker(handle) };
-
-/// The level of `transaction.version` from which a marker's epoch says which transaction it ends.
-const EPOCH_PER_TRANSACTION: i16 = 2;
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;
 
