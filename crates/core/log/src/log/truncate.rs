@@ -7,6 +7,7 @@ use headwater_base::{Offset, PlantedBug};
 use super::Log;
 use super::sync::SyncState;
 use crate::aside::{SetAside, keep_file};
+use crate::disk::ReadMode;
 use crate::error::LogError;
 use crate::names::{FileKind, Stage, parse_file_name};
 use crate::producer::ProducerState;
@@ -25,6 +26,19 @@ impl Log {
         rest.compacted_to = self.compacted_to;
         rest.poison("it is being truncated");
         std::mem::replace(self, rest)
+    }
+
+    /// The first offset from `offset` on at which a truncation cuts no batch in two.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn batch_boundary(&self, offset: Offset) -> Result<Offset, LogError> {
+        if self.segments.is_empty() {
+            return Ok(offset);
+        }
+        let batch = self.segments[self.segment_for(offset)].locate(offset, u64::MAX, ReadMode::MayWait)?;
+        let around = batch.map(|batch| batch.header).filter(|header| header.base_offset < offset);
+        Ok(around.map_or(offset, |header| header.last_offset() + 1))
     }
 
     /// Cuts the log so that it ends before `offset`. A batch that holds `offset` goes as a whole, so the new end may be

@@ -14,8 +14,6 @@ pub(super) enum Change {
     Append { from: Offset, answer: Arc<Answer>, records: Range<usize>, leader: LeaderOffsets },
     /// It parts from the leader's.
     Truncate(LogEnd),
-    /// It may part from the leader's from this offset on, and the leader cannot tell.
-    FetchAgain(Offset),
     /// The leader's log has other bounds.
     Reset(Reset),
 }
@@ -33,24 +31,21 @@ impl PartitionChange {
         let Self { partition, epoch, change } = self;
         let log_end = partition.extent().1;
         match change {
-            Change::Append { from, answer, records, leader } => partition.append_as_follower(
-                epoch,
-                from,
-                &answer.frame[answer.body..][records],
-                leader,
-                now_ms,
-            ),
+            Change::Append { from, answer, records, leader } => {
+                let Some(offset) = partition.unproven_from(epoch, leader)? else {
+                    let records = &answer.frame[answer.body..][records];
+                    return partition.append_as_follower(epoch, from, records, leader, now_ms);
+                };
+                tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch,
+                    "log truncated: a compacted log is fetched again from its high watermark");
+                partition.truncate_as_follower(epoch, offset, now_ms)
+            }
             Change::Truncate(diverging) => {
                 let known = partition.end_of_known_epoch(diverging.epoch);
                 let local = known.map(|(epoch, offset)| LogEnd { offset, epoch });
                 let offset = truncation_offset(local, diverging);
                 tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch, epoch = %diverging.epoch,
                     "log truncated: the leader has other records from there on");
-                partition.truncate_as_follower(epoch, offset, now_ms)
-            }
-            Change::FetchAgain(offset) => {
-                tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch,
-                    "log truncated: a compacted log is fetched again from its high watermark");
                 partition.truncate_as_follower(epoch, offset, now_ms)
             }
             Change::Reset(Reset::TruncateTo(offset)) => {

@@ -207,12 +207,7 @@ impl ReplicaFetcher {
                     high_watermark: Offset(data.high_watermark),
                     log_start_offset: Offset(data.log_start_offset),
                 };
-                match partition.unproven_from(epoch, leader) {
-                    Some(offset) => Change::FetchAgain(offset),
-                    None => {
-                        Change::Append { from: position.offset, answer: Arc::clone(answer), records, leader }
-                    }
-                }
+                Change::Append { from: position.offset, answer: Arc::clone(answer), records, leader }
             }
             Step::Truncate(diverging) => {
                 // The high watermark of this answer says nothing of this log, and only a new session tells it again.

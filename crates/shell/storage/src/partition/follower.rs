@@ -108,15 +108,35 @@ impl Partition {
         self.state().log.end_offset_for_epoch(epoch)
     }
 
-    /// See [`unproven_from`]; none unless the topic is compacted.
-    #[must_use]
-    pub fn unproven_from(&self, epoch: LeaderEpoch, leader: LeaderOffsets) -> Option<Offset> {
+    /// See [`unproven_from`]; none unless the topic is compacted. A deletion of records can leave the high watermark inside a batch.
+    /// That batch is committed, and stays.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn unproven_from(
+        &self,
+        epoch: LeaderEpoch,
+        leader: LeaderOffsets,
+    ) -> Result<Option<Offset>, FollowError> {
         if !self.settings.load().topic.cleanup_compact {
-            return None;
+            return Ok(None);
         }
-        let state = self.state();
-        let end = LogEnd { offset: state.log.log_end_offset(), epoch: state.log.latest_epoch()? };
-        unproven_from(end, state.high_watermark, epoch, leader.high_watermark)
+        let (boundary, end) = {
+            let state = self.state();
+            let offset = state.log.log_end_offset();
+            let unproven = state.log.latest_epoch().and_then(|last| {
+                unproven_from(
+                    LogEnd { offset, epoch: last },
+                    state.high_watermark,
+                    epoch,
+                    leader.high_watermark,
+                )
+            });
+            let Some(from) = unproven else { return Ok(None) };
+            (state.log.batch_boundary(from), offset)
+        };
+        let boundary = boundary.map_err(|error| self.disk_failed("a read", &error))?;
+        Ok((boundary < end).then_some(boundary))
     }
 
     /// Appends what was fetched from offset `from` on in `epoch`. A batch that was cut off is left out, and so is everything from the

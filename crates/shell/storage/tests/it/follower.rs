@@ -282,3 +282,19 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
         assert_eq!(write(10).await, Ok(()));
     });
 }
+
+#[test]
+fn a_compacted_log_keeps_the_batch_in_which_its_high_watermark_lies() {
+    with_one(&[("cleanup.policy", "compact")], |one| async move {
+        follow(&one.partition, 2);
+        let mut first =
+            BatchBuilder::new(BatchOptions { leader_epoch: LeaderEpoch(1), ..BatchOptions::default() });
+        (0..3).for_each(|_| first.append(1, None, Some(b"value"), &[]));
+        append(&one, 2, 0, &[first.build(), fetched(3, &[1])].concat(), said(1, 1)).expect("appended");
+        position(&one.partition, 2).await;
+        let unproven = || one.partition.unproven_from(LeaderEpoch(2), said(9, 1)).expect("read");
+        assert_eq!((high_watermark(&one.partition), unproven()), (1, Some(Offset(3))));
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(3), 1).expect("cut");
+        assert_eq!((high_watermark(&one.partition), unproven()), (1, None));
+    });
+}
