@@ -5,6 +5,7 @@ mod clock;
 mod clusters;
 mod compacted_replicas;
 mod cores;
+mod damaged_replicas;
 mod failover_times;
 mod gaps;
 mod late_requests;

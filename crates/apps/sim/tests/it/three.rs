@@ -95,7 +95,7 @@ impl Three {
         properties([("bootstrap.servers", servers.as_str())])
     }
 
-    fn write(&self, partition: u8) {
+    pub fn write(&self, partition: u8) {
         let (runtime, config) = (self.clients.clone(), self.client());
         let (written, longest_ms) = (self.written.clone(), self.longest_ms.clone());
         let writing = async move {

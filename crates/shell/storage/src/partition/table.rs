@@ -23,6 +23,12 @@ pub struct TopicPartitions {
 }
 
 impl TopicPartitions {
+    /// How many replicas of this node have a log that could not be opened.
+    #[must_use]
+    pub fn unopened(&self) -> usize {
+        self.partitions.len() - self.partitions.iter().flatten().count() - self.elsewhere.len()
+    }
+
     /// A partition of which this node has a replica.
     ///
     /// # Errors

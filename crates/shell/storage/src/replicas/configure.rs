@@ -18,14 +18,14 @@ impl Replicas {
         }
         let mut reshaped = Vec::new();
         for name in names {
-            let Some(topic) = self.0.partitions.topic(&name) else { continue };
+            let Some(topic) = self.storage.partitions.topic(&name) else { continue };
             let settings = self.settings(&name, image);
             let partitions = topic.partitions.iter().flatten();
             reshaped.extend(partitions.filter(|it| it.configure(settings.clone())).cloned());
         }
         if !reshaped.is_empty() {
             let wait = move || reshaped.iter().for_each(|partition| drop(partition.reshaping()));
-            self.0.data.any().background.run(wait).await;
+            self.storage.data.any().background.run(wait).await;
         }
     }
 
@@ -36,12 +36,12 @@ impl Replicas {
             .flat_map(|configs| configs.iter())
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
-        let node = self.0.config();
+        let node = self.storage.config();
         PartitionSettings {
             topic: node.topic_values(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
             replica_lag_time_max_ms: node.replica_lag_time_max_ms(),
-            planted: self.0.runtime.planted(),
+            planted: self.storage.runtime.planted(),
         }
     }
 }

@@ -23,13 +23,17 @@ use headwater_metadata::{Loaded, LocalChanges};
 
 use crate::Storage;
 
-pub struct Replicas(Arc<Storage>);
+pub struct Replicas {
+    storage: Arc<Storage>,
+    /// Whether the last image had the registration of this process.
+    was_registered: bool,
+}
 
 impl Replicas {
     /// Replicas of a node whose metadata is not read yet.
     #[must_use]
     pub fn new(storage: Arc<Storage>) -> Self {
-        Self(storage)
+        Self { storage, was_registered: false }
     }
 
     /// Follows a change of the metadata. `configured`: the node's own configuration, from which topics inherit, has changed
@@ -40,9 +44,14 @@ impl Replicas {
         self.remove(image, &local.removed).await;
         let LocalChanges { removed, leaders, followers, .. } = &local;
         let touched = removed.iter().chain(leaders).chain(followers).map(|changed| changed.topic_id);
-        let touched: BTreeSet<Uuid> = touched.collect();
-        let opened = self.open_new(image, &touched).await;
+        let mut touched: BTreeSet<Uuid> = touched.collect();
         let is_registered = self.is_registered(image);
+        if !std::mem::replace(&mut self.was_registered, is_registered) && is_registered {
+            // From now on a damaged log may be replaced.
+            let (topics, _) = self.storage.partitions.topics();
+            touched.extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
+        }
+        let opened = self.open_new(image, &touched).await;
         for topic in touched {
             if let Some(topic) = image.topics.by_id(topic) {
                 self.follow(topic, &opened, is_registered);
@@ -52,6 +61,6 @@ impl Replicas {
     }
 
     fn node_id(&self) -> NodeId {
-        self.0.config().node_id
+        self.storage.config().node_id
     }
 }

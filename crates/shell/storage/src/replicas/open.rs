@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::{Offset, TopicIdPartition, TopicPartition, Uuid};
+use headwater_base::{NodeId, Offset, TopicIdPartition, TopicPartition, Uuid};
 use headwater_log::{Log, LogError, OpenContext, RecoveryReport, dir, names};
-use headwater_metadata::Image;
 use headwater_metadata::directory::{self, is_reserved};
+use headwater_metadata::{Image, Partition as Registration};
 
 use super::Replicas;
 use crate::data::{Placed, RecoveryHints};
@@ -25,6 +25,8 @@ struct Opening {
     known: RecoveryHints,
     settings: PartitionSettings,
     is_replicated: bool,
+    /// Another replica leads, and none that is elected in order can be this one before it has caught up.
+    is_replaceable: bool,
 }
 
 impl Replicas {
@@ -34,32 +36,43 @@ impl Replicas {
         image: &Image,
         topics: &BTreeSet<Uuid>,
     ) -> BTreeMap<TopicIdPartition, Arc<Partition>> {
-        let config = self.0.config();
+        let config = self.storage.config();
+        let (node, is_registered) = (self.node_id(), self.is_registered(image));
         let mut openings = Vec::new();
         for topic in topics.iter().filter_map(|id| image.topics.by_id(*id)) {
-            let known = self.0.partitions.topic_by_id(topic.id);
+            let known = self.storage.partitions.topic_by_id(topic.id);
             let settings = self.settings(&topic.name, image);
             for (index, state) in topic.partitions() {
                 let open = known.as_ref().and_then(|known| known.partitions.get(index.0 as usize)?.as_ref());
-                if open.is_some() || !state.replicas.contains(&self.node_id()) {
+                if open.is_some() || !state.replicas.contains(&node) {
                     continue;
                 }
                 let name = TopicPartition { topic: topic.name.to_string(), partition: index };
                 let id = TopicIdPartition { topic_id: topic.id, partition: index };
-                let assigned = state.directory(self.node_id()).unwrap_or(directory::UNASSIGNED);
-                let Some((directory, known)) = self.0.data.place(&name, assigned, &config) else {
+                let assigned = state.directory(node).unwrap_or(directory::UNASSIGNED);
+                let Some((directory, known)) = self.storage.data.place(&name, assigned, &config) else {
                     tracing::error!(partition = %name, dir = %assigned,
                         "the partition is offline because its log directory is");
                     continue;
                 };
                 if directory.id != assigned && !is_reserved(directory.id) {
-                    self.0.data.place_differs(Placed { partition: id, directory: directory.id });
+                    self.storage.data.place_differs(Placed { partition: id, directory: directory.id });
                 }
                 let (settings, is_replicated) = (settings.clone(), self.is_replicated(state));
-                openings.push(Opening { name, id, directory, known, settings, is_replicated });
+                // Before its registration the node may not know yet what the process before it has become.
+                let is_replaceable = is_registered && is_replaceable(state, node);
+                openings.push(Opening {
+                    name,
+                    id,
+                    directory,
+                    known,
+                    settings,
+                    is_replicated,
+                    is_replaceable,
+                });
             }
         }
-        let now_ms = self.0.runtime.wall_clock_ms();
+        let now_ms = self.storage.runtime.wall_clock_ms();
         if openings.len() <= OPEN_INLINE {
             return openings.into_iter().filter_map(|opening| open(opening, now_ms)).collect();
         }
@@ -68,10 +81,11 @@ impl Replicas {
         let mut running = Vec::new();
         while !openings.is_empty() {
             let part = openings.split_off(openings.len().saturating_sub(share));
-            let threads = self.0.data.any().background.clone();
+            let threads = self.storage.data.any().background.clone();
             let work =
                 move || part.into_iter().filter_map(|opening| open(opening, now_ms)).collect::<Vec<_>>();
-            running.push(self.0.runtime.spawn_local("open logs", async move { threads.run(work).await }));
+            running
+                .push(self.storage.runtime.spawn_local("open logs", async move { threads.run(work).await }));
         }
         let mut opened = BTreeMap::new();
         for part in running {
@@ -81,8 +95,14 @@ impl Replicas {
     }
 }
 
+/// Whether the partition has a leader, and no promise rests on this node's replica.
+fn is_replaceable(state: &Registration, node: NodeId) -> bool {
+    let electable = [&state.isr, &state.eligible_leader_replicas, &state.last_known_elr];
+    state.leader != NodeId::NONE && !electable.iter().any(|replicas| replicas.contains(&node))
+}
+
 fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partition>)> {
-    let Opening { name, id, directory, known, settings, is_replicated } = opening;
+    let Opening { name, id, directory, known, settings, is_replicated, is_replaceable } = opening;
     // A replica that kept what lies behind a lost write would fetch on from there, and never get what is missing.
     let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
     let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
@@ -94,15 +114,28 @@ fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partitio
         Log::create(Arc::clone(&directory.disk), &folder, settings.log_config(), Some(id.topic_id), now_ms)
             .map(|log| (log, RecoveryReport::default()))
     };
+    let replace_stray = |found: Uuid| {
+        folders::put_in_order(&directory, &name, &known, now_ms);
+        let renamed = set_aside(&directory, &name, found, now_ms)?;
+        tracing::warn!(dir = %directory.path, %folder, %renamed, topic_id = %found,
+            "the folder belongs to a deleted topic; it is renamed and kept");
+        create()
+    };
     let opened = if has_folder {
         match Log::open(Arc::clone(&directory.disk), &folder, settings.log_config(), &context) {
-            Err(LogError::InconsistentTopicId { found, .. }) => {
-                set_aside(&directory, &name, found, &known, now_ms).and_then(|()| create())
-            }
+            // Of a topic of the same name whose deletion did not get as far as the disk.
+            Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
             // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
             Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
                 drop(log);
-                set_aside(&directory, &name, Uuid::ZERO, &known, now_ms).and_then(|()| create())
+                replace_stray(Uuid::ZERO)
+            }
+            Err(error @ LogError::Corrupt { .. }) if is_replaceable => {
+                set_aside(&directory, &name, id.topic_id, now_ms).and_then(|renamed| {
+                    tracing::warn!(partition = %name, dir = %directory.path, %renamed, %error,
+                        "the log is damaged; its folder is renamed and kept, and the leader's records are fetched");
+                    create()
+                })
             }
             opened => opened,
         }
@@ -147,20 +180,15 @@ fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partitio
     }
 }
 
-/// A folder of a topic of the same name that was deleted, and whose deletion did not get as far as the disk: it is kept under
-/// another name, and what the checkpoints say of it is forgotten.
+/// Keeps a partition's folder under another name, which it gives.
 fn set_aside(
     directory: &LogDirectory,
     name: &TopicPartition,
     found: Uuid,
-    known: &RecoveryHints,
     now_ms: i64,
-) -> Result<(), LogError> {
+) -> Result<String, LogError> {
     let unique = u128::from_be_bytes(found.to_bytes()) ^ u128::from(now_ms.unsigned_abs());
-    let (folder, stray) = (name.to_string(), names::stray_folder_name(name, unique));
-    folders::put_in_order(directory, name, known, now_ms);
-    dir::mark_deleted(&*directory.disk, &folder, &stray)?;
-    tracing::warn!(dir = %directory.path, %folder, renamed = %stray, topic_id = %found,
-        "the folder belongs to a deleted topic; it is renamed and kept");
-    directory.checkpoints.forget(&*directory.disk, &BTreeSet::from([name.clone()]))
+    let stray = names::stray_folder_name(name, unique);
+    dir::mark_deleted(&*directory.disk, &name.to_string(), &stray)?;
+    Ok(stray)
 }

@@ -21,15 +21,15 @@ impl Replicas {
     pub(super) async fn remove(&self, image: &Image, removed: &[LocalPartition]) {
         let is_deleted = |gone: &&LocalPartition| image.topics.by_id(gone.topic_id).is_none();
         let topics: BTreeSet<_> = removed.iter().filter(is_deleted).map(|gone| gone.topic_id).collect();
-        let topics: Vec<_> = topics.into_iter().filter_map(|id| self.0.partitions.remove(id)).collect();
+        let topics: Vec<_> = topics.into_iter().filter_map(|id| self.storage.partitions.remove(id)).collect();
         let mut partitions: Vec<_> =
             topics.iter().flat_map(|topic| topic.partitions.iter().flatten().cloned()).collect();
         for partition in &partitions {
             partition.close(ErrorCode::UnknownTopicOrPartition).wake();
         }
         for gone in removed.iter().filter(|gone| !is_deleted(gone)) {
-            if let Some(partition) = self.0.partitions.take(gone.topic_id, gone.index)
-                && self.0.runtime.planted() != PlantedBug::ReassignedStays
+            if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index)
+                && self.storage.runtime.planted() != PlantedBug::ReassignedStays
             {
                 partition.close(ErrorCode::NotLeaderOrFollower).wake();
                 tracing::info!(partition = %partition.name, "the replica was reassigned to another broker; deleting its log");
@@ -39,10 +39,10 @@ impl Replicas {
         if partitions.is_empty() {
             return;
         }
-        let runtime = self.0.runtime.clone();
+        let runtime = self.storage.runtime.clone();
         let take = move || take_folders(&runtime, &partitions);
-        for Taken { directory, renamed, delay, .. } in self.0.data.any().background.run(take).await {
-            folders::remove_later(&self.0.runtime, &directory, renamed, delay);
+        for Taken { directory, renamed, delay, .. } in self.storage.data.any().background.run(take).await {
+            folders::remove_later(&self.storage.runtime, &directory, renamed, delay);
         }
         for topic in topics {
             tracing::info!(topic = %topic.name, id = %topic.id, "topic deleted");

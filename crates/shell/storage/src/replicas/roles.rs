@@ -18,7 +18,7 @@ impl Replicas {
         opened: &BTreeMap<TopicIdPartition, Arc<Partition>>,
         is_registered: bool,
     ) {
-        let known = self.0.partitions.topic_by_id(topic.id);
+        let known = self.storage.partitions.topic_by_id(topic.id);
         let node = self.node_id();
         let mut partitions = vec![None; topic.partition_count()];
         let mut elsewhere = BTreeSet::new();
@@ -46,7 +46,7 @@ impl Replicas {
                 *slot = partition;
             }
         }
-        self.0.partitions.put(TopicPartitions {
+        self.storage.partitions.put(TopicPartitions {
             name: Arc::clone(&topic.name),
             id: topic.id,
             partitions,
@@ -56,7 +56,7 @@ impl Replicas {
 
     /// Whether the image has the registration of this process. What it leads from then on, it leads in new epochs.
     pub(super) fn is_registered(&self, image: &Image) -> bool {
-        image.cluster.broker(self.node_id()).is_some_and(|broker| broker.epoch == self.0.broker_epoch())
+        image.cluster.broker(self.node_id()).is_some_and(|broker| broker.epoch == self.storage.broker_epoch())
     }
 
     /// Whether other nodes say which records are committed, or may do so.

@@ -71,8 +71,7 @@ impl SeenTopic {
             .map(|partition| (Arc::clone(partition), partition.look()))
             .collect();
         partitions.iter().for_each(|(_, standing)| counts += standing.counts);
-        let unopened = of.partitions.len() - partitions.len() - of.elsewhere.len();
-        Self { unopened, of, partitions, counts }
+        Self { unopened: of.unopened(), of, partitions, counts }
     }
 }
 

@@ -1,0 +1,65 @@
+//! A log that is damaged in the middle is replaced by its leader's, unless a promise rests on it.
+
+use std::time::Duration;
+
+use headwater_log::disk::{Disk, OpenMode, read_whole};
+use headwater_sim::server::{Phase, Server};
+
+use crate::three::{TOPIC, Three, start};
+
+const SEGMENT: &str = "00000000000000000000.log";
+
+fn segment(node: &Server, folder: &str) -> Vec<u8> {
+    let bytes = read_whole(&node.disks()[0], &format!("{folder}/{SEGMENT}"), u64::MAX).unwrap().unwrap();
+    headwater_records::batches(&bytes)
+        .map_while(Result::ok)
+        .flat_map(|batch| batch.bytes().to_vec())
+        .collect()
+}
+
+/// The second batch gets the bytes of another block. Gives the segment as it was.
+fn damage(node: &Server) -> Vec<u8> {
+    let whole = segment(node, &format!("{TOPIC}-0"));
+    let file = node.disks()[0].open(&format!("{TOPIC}-0/{SEGMENT}"), OpenMode::Existing).unwrap();
+    file.write_at(&[7; 40], 100).unwrap();
+    whole
+}
+
+fn strays(node: &Server) -> usize {
+    node.disks()[0].list("").unwrap().iter().filter(|entry| entry.name.ends_with("-stray")).count()
+}
+
+#[test]
+fn d12_a_damaged_replica_fetches_everything_from_its_leader() {
+    for was_gone in [Duration::ZERO, Duration::from_secs(20)] {
+        let three = Three::under_load(1);
+        let node = &three.nodes[2];
+        node.kill();
+        let whole = damage(node);
+        three.sim.run_for(was_gone);
+        start(node);
+        three.until(|it| strays(node) == 1 && it.all_in_sync());
+        assert!(segment(node, &format!("{TOPIC}-0")).starts_with(&whole));
+        three.pause_ms();
+    }
+}
+
+#[test]
+fn the_damaged_log_of_the_last_replica_in_sync_stays_as_it_is() {
+    let three = Three::with_voters(1, &[], headwater_base::PlantedBug::Nothing, vec![3]);
+    three.create_topic();
+    (0..3).for_each(|partition| three.write(partition));
+    three.pause_ms();
+    let [first, second, last] = &three.nodes[..] else { panic!("three nodes") };
+    for node in [first, second] {
+        node.kill();
+        three.until(|it| it.all_partitions(|partition| !partition.isr.contains(&node.id())));
+    }
+    last.kill();
+    damage(last);
+    start(last);
+    three.until(|_| last.phase() == Phase::Serving);
+    three.sim.run_for(Duration::from_secs(5));
+    assert_eq!(strays(last), 0);
+    assert_eq!(last.broker().unwrap().partitions.topic(TOPIC).unwrap().unopened(), 1);
+}
