@@ -170,3 +170,37 @@ fn a_user_of_plain_is_added_while_the_node_runs() {
     assert!(code == 0 && (0..20).any(|_| comes_in()), "{said}");
     stop(&home);
 }
+
+#[test]
+fn s6_secrets_are_in_no_log_and_no_description() {
+    let home = Home::new();
+    let (_, address) = start(&home, "--secure --log trace --override delegation.token.secret.key=s3cret-key");
+    let client = fs::read_to_string(home.path(FOLDER).join("client.properties")).unwrap();
+    let first = client.split("password\\=\"").nth(1).and_then(|rest| rest.split('"').next()).expect(&client);
+    fs::write(home.path("wrong"), client.replace(first, "s3cret-wrong")).unwrap();
+    let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+    let users = format!("{module} user_admin=\"{first}\" user_bob=s3cret-plain;");
+    fs::write(home.path("change"), format!("listener.name.sasl_ssl.plain.sasl.jaas.config={users}")).unwrap();
+    let configs = format!("kafka-configs --bootstrap-server {address}");
+    let mut told = String::new();
+    for (line, code) in [
+        (format!("{configs} --alter --user eve --add-config SCRAM-SHA-256=[password=s3cret-scram]"), 0),
+        (format!("{configs} --alter --broker 1 --add-config ssl.key.password=s3cret-store"), 1),
+        (format!("{configs} --alter --broker 1 --add-config-file {}", home.path("change").display()), 0),
+        (format!("{configs} --describe --all --broker 1"), 0),
+        (format!("{configs} --describe --user eve"), 0),
+        (format!("topics --server {address} --command-config {}", home.path("wrong").display()), 1),
+        ("status".to_owned(), 0),
+        ("why denied".to_owned(), 0),
+    ] {
+        let (ended, said) = home.run(&line);
+        assert_eq!(ended, code, "{line}: {said}");
+        told += &said;
+    }
+    stop(&home);
+    told += &fs::read_to_string(home.path(FOLDER).join("headwater.log")).unwrap();
+    assert!(told.contains("DEBUG") && told.contains("plain.sasl.jaas.config"), "{told}");
+    for line in told.lines() {
+        assert!(!line.contains("s3cret") && !line.contains(first), "{line}");
+    }
+}

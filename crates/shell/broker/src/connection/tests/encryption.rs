@@ -183,7 +183,7 @@ async fn use_store(broker: &Arc<Broker>, path: &str) -> Option<String> {
 }
 
 #[test]
-fn new_certificates_are_shown_without_a_restart() {
+fn s7_new_certificates_are_shown_without_a_restart() {
     let config = config_with(&[
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,TLS://node:9094"),
         ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL"),
