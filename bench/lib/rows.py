@@ -273,7 +273,8 @@ ms = lambda key, label, target=None: plain(label, key, target=target)
 SCENES = [
     Row("start-fresh", START, "empty directory until Metadata answers", NONE, [ms("ready_ms", "ms", at_most(1 / 100)), plain("CPU, s", "cpu_s")], bound="a few syncs"),
     Row("start-again", START, "restart", NONE, [ms("ready_ms", "ms", at_most(1 / 100))], bound="a few syncs"),
-    Row("idle", REST, "idle, no topics", NONE, [plain("memory, MiB", "mib", target=at_most(1 / 25)), plain("% of a core", "percent", target=below(0.1, "%"))]),
+    Row("idle", REST, "idle, no topics", NONE, [plain("memory, MiB", "mib", target=at_most(1 / 25)), plain("% of a core", "percent", target=below(0.1, "%"))],
+        bound="pages of the program's file, which processes share"),
     Row("connections", REST, "1,000 idle connections more", NONE, [plain("memory more, MiB", "grown_mib", target=below(16, "MiB")), plain("opened in, ms", "opened_ms")], bound="a task and a socket's state each"),
     Row("loaded", REST, "the most under the loads of this table", NONE, [plain("memory, MiB", "mib", target=at_most(1 / 10))], bound="requests under way: memory grows with connections × their size"),
     Row("partitions-10000", PARTITIONS, "10,000 partitions", NONE, [
@@ -290,6 +291,7 @@ SCENES = [
     Row("tool-e2e", TOOLS, "kafka-e2e-latency, acks=all", MEMORY, [plain("mean, ms", "mean_ms"), plain("p99, ms", "p99_ms")], bound="the Java clients"),
     Row("kcat-produce", TOOLS, "kcat (librdkafka), 100 B lines, acks=all", MEMORY, [plain("MB/s", "mb_s", True), plain("broker CPU per GB, s", "cpu_gb")], bound="kcat: one core of reading lines"),
     Row("kcat-consume", TOOLS, "kcat (librdkafka) reads them", NONE, [plain("MB/s", "mb_s", True), plain("broker CPU per GB, s", "cpu_gb")], bound="kcat"),
-    Row("binary", BUILD, "release build, all in one file", NONE, [plain("size, MiB", "mib"), plain("cold build, s", "build_s")]),
+    Row("binary", BUILD, "release build, all in one file", NONE, [plain("size, MiB", "mib"), plain("cold build, s", "build_s")],
+        bound="the optimizer, most of all on the broker and the tools"),
 ]
 SECTIONS = [START, REST, ONE, BATCHES, DIRTY, FETCH, END, COMPRESSED, GROUPS, TRANSACTIONS, KEEP, PARTITIONS, TOOLS, BUILD]
