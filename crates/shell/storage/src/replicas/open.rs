@@ -102,46 +102,8 @@ fn is_replaceable(state: &Registration, node: NodeId) -> bool {
 }
 
 fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partition>)> {
-    let Opening { name, id, directory, known, settings, is_replicated, is_replaceable } = opening;
-    // A replica that kept what lies behind a lost write would fetch on from there, and never get what is missing.
-    let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
-    let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
-    let folder = name.to_string();
-    // A log that could not be opened left its folder as it was; a later leader epoch tries again.
-    let has_folder = known.has_folder || directory.disk.exists(&folder).unwrap_or(false);
-    let create = || {
-        directory.checkpoints.forget(&*directory.disk, &BTreeSet::from([name.clone()]))?;
-        Log::create(Arc::clone(&directory.disk), &folder, settings.log_config(), Some(id.topic_id), now_ms)
-            .map(|log| (log, RecoveryReport::default()))
-    };
-    let replace_stray = |found: Uuid| {
-        folders::put_in_order(&directory, &name, &known, now_ms);
-        let renamed = set_aside(&directory, &name, found, now_ms)?;
-        tracing::warn!(dir = %directory.path, %folder, %renamed, topic_id = %found,
-            "the folder belongs to a deleted topic; it is renamed and kept");
-        create()
-    };
-    let opened = if has_folder {
-        match Log::open(Arc::clone(&directory.disk), &folder, settings.log_config(), &context) {
-            // Of a topic of the same name whose deletion did not get as far as the disk.
-            Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
-            // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
-            Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
-                drop(log);
-                replace_stray(Uuid::ZERO)
-            }
-            Err(error @ LogError::Corrupt { .. }) if is_replaceable => {
-                set_aside(&directory, &name, id.topic_id, now_ms).and_then(|renamed| {
-                    tracing::warn!(partition = %name, dir = %directory.path, %renamed, %error,
-                        "the log is damaged; its folder is renamed and kept, and the leader's records are fetched");
-                    create()
-                })
-            }
-            opened => opened,
-        }
-    } else {
-        create()
-    };
+    let opened = open_log(&opening, now_ms);
+    let Opening { name, id, directory, known, settings, is_replicated, .. } = opening;
     directory.note_opening(&name, opened.is_ok());
     match opened {
         Ok((log, report)) => {
@@ -177,6 +139,51 @@ fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partitio
             }
             None
         }
+    }
+}
+
+/// The log that the folder has, or a new one where it has none that can be used.
+fn open_log(opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), LogError> {
+    let Opening { name, id, directory, known, settings, .. } = opening;
+    let Opening { is_replicated, is_replaceable, .. } = *opening;
+    // A replica that kept what lies behind a lost write would fetch on from there, and never get what is missing.
+    let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
+    let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
+    let folder = name.to_string();
+    // A log that could not be opened left its folder as it was; a later leader epoch tries again.
+    let has_folder = known.has_folder || directory.disk.exists(&folder).unwrap_or(false);
+    let create = || {
+        directory.checkpoints.forget(&*directory.disk, &BTreeSet::from([name.clone()]))?;
+        Log::create(Arc::clone(&directory.disk), &folder, settings.log_config(), Some(id.topic_id), now_ms)
+            .map(|log| (log, RecoveryReport::default()))
+    };
+    let replace_stray = |found: Uuid| {
+        folders::put_in_order(directory, name, known, now_ms);
+        let renamed = set_aside(directory, name, found, now_ms)?;
+        tracing::warn!(dir = %directory.path, %folder, %renamed, topic_id = %found,
+            "the folder belongs to a deleted topic; it is renamed and kept");
+        create()
+    };
+    if has_folder {
+        match Log::open(Arc::clone(&directory.disk), &folder, settings.log_config(), &context) {
+            // Of a topic of the same name whose deletion did not get as far as the disk.
+            Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
+            // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
+            Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
+                drop(log);
+                replace_stray(Uuid::ZERO)
+            }
+            Err(error @ LogError::Corrupt { .. }) if is_replaceable => {
+                set_aside(directory, name, id.topic_id, now_ms).and_then(|renamed| {
+                    tracing::warn!(partition = %name, dir = %directory.path, %renamed, %error,
+                        "the log is damaged; its folder is renamed and kept, and the leader's records are fetched");
+                    create()
+                })
+            }
+            opened => opened,
+        }
+    } else {
+        create()
     }
 }
 
