@@ -1,6 +1,7 @@
 //! The command that `headwater run` runs beside a node: it begins when clients are served, and the node ends with it.
 
 use std::ffi::OsString;
+use std::io;
 use std::os::unix::process::ExitStatusExt as _;
 use std::pin::pin;
 use std::process::{Command, ExitCode, ExitStatus};
@@ -24,7 +25,13 @@ pub struct Companion {
 
 impl Companion {
     /// Runs the command to its end and gives its exit code. Ctrl-C reaches it from the terminal; other signals to end are passed on.
-    pub async fn run(&self, runtime: &Runtime, address: &str) -> Result<ExitCode, Failure> {
+    /// `signal` listens already: one that began to listen later would miss a signal that comes while the command starts.
+    pub async fn run(
+        &self,
+        runtime: &Runtime,
+        address: &str,
+        signal: impl Future<Output = io::Result<Signal>>,
+    ) -> Result<ExitCode, Failure> {
         let (program, arguments) =
             self.words.split_first().ok_or_else(|| Failure("there is no command".to_owned()))?;
         let about = |error| Failure::about(program.display(), error);
@@ -36,8 +43,9 @@ impl Companion {
         let wait = move || drop(ended.send(child.wait()));
         std::thread::Builder::new().name("command".to_owned()).spawn(wait).map_err(about)?;
         let mut end = pin!(end);
+        let mut next = select2(end.as_mut(), signal).await;
         loop {
-            match select2(end.as_mut(), runtime.shutdown_signal()).await {
+            match next {
                 Either::First(Ok(status)) => return Ok(code(status.map_err(about)?)),
                 Either::First(Err(closed)) => return Err(Failure::about(program.display(), closed)),
                 Either::Second(Ok(Signal::Interrupt)) => {}
@@ -45,6 +53,7 @@ impl Companion {
                 Either::Second(Ok(_)) => drop(terminate(pid)),
                 Either::Second(Err(error)) => return Err(Failure::about("signals", error)),
             }
+            next = select2(end.as_mut(), runtime.shutdown_signal()).await;
         }
     }
 }

@@ -122,7 +122,7 @@ async fn attend(
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
     let end = async {
         match ready.companion {
-            Some(companion) => companion.run(runtime, &address).await,
+            Some(companion) => companion.run(runtime, &address, signal).await,
             None => {
                 let signal = signal.await.map_err(|error| Failure::about("signals", error))?;
                 tracing::info!(?signal, "stopping");
