@@ -8,6 +8,7 @@ mod cores;
 mod damaged_replicas;
 mod failover_times;
 mod gaps;
+mod isolation;
 mod late_requests;
 mod limits;
 mod moves;

@@ -78,13 +78,17 @@ impl Three {
     }
 
     pub fn create_topic(&self) {
+        let mut topic = NewTopic::new(TOPIC);
+        (topic.partitions, topic.replication_factor) = (Some(3), Some(3));
+        topic.configs.push(("min.insync.replicas".to_owned(), Some("2".to_owned())));
+        self.create(topic);
+    }
+
+    pub fn create(&self, topic: NewTopic) {
         self.until(Self::all_serve);
         let (clients, config) = (self.clients.clone(), self.client());
         self.sim.run_until(async move {
             let admin = Admin::from_properties(&clients, &config).unwrap();
-            let mut topic = NewTopic::new(TOPIC);
-            (topic.partitions, topic.replication_factor) = (Some(3), Some(3));
-            topic.configs.push(("min.insync.replicas".to_owned(), Some("2".to_owned())));
             assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
             admin.close();
         });
@@ -124,9 +128,14 @@ impl Three {
         passed_ms()
     }
 
+    /// Acknowledged records by partition.
+    pub fn acknowledged(&self) -> [u64; 3] {
+        *self.written.borrow()
+    }
+
     /// Waits until all partitions take records. Gives the longest wait for one since the last call.
     pub fn pause_ms(&self) -> u64 {
-        let before = *self.written.borrow();
+        let before = self.acknowledged();
         self.until(|it| it.written.borrow().iter().zip(before).all(|(now, before)| *now > before + 5));
         self.longest_ms.take()
     }

@@ -383,7 +383,7 @@ fn one_node() {
 }
 
 #[test]
-fn registration_refusals() {
+fn b3_registration_refusals() {
     check("registration.txt");
 }
 
@@ -423,7 +423,7 @@ fn reassignments() {
 }
 
 #[test]
-fn in_sync_replicas() {
+fn b3_in_sync_replicas() {
     check("in_sync.txt");
 }
 
