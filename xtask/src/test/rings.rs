@@ -213,6 +213,7 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "command-line",
         budget_s: 300,
+        load: Load::Cores(50),
         again: true,
         run: "conformance/command-line/run headwater",
         ..RING
@@ -225,7 +226,14 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/command-line/run none",
         ..RING
     },
-    Ring { name: "logins", budget_s: 90, again: true, run: "conformance/logins/run headwater", ..RING },
+    Ring {
+        name: "logins",
+        budget_s: 90,
+        load: Load::Cores(50),
+        again: true,
+        run: "conformance/logins/run headwater",
+        ..RING
+    },
     Ring {
         name: "security",
         budget_s: 90,
@@ -318,6 +326,7 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "handover",
         budget_s: 240,
+        load: Load::Cores(50),
         again: true,
         run: "conformance/handover/run standalone $([ $quick ] || echo static refusal)",
         ..RING
@@ -325,6 +334,7 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "handover-crashed",
         budget_s: 200,
+        load: Load::Cores(50),
         when: When::Usually,
         again: true,
         run: "conformance/handover/run crashed old",
