@@ -1,0 +1,1 @@
+//! Hosts the services: runtime, settings, HTTP, TLS, authentication, limits, health and metrics.
