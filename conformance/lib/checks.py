@@ -79,7 +79,7 @@ def run(only=None):
     sys.exit(1 if failed else 0)
 
 
-# The stream that one client writes and another reads (conformance/crossing): record i has one of seven keys and a
+# The stream that one client writes and another reads (conformance/clients/crossing): record i has one of seven keys and a
 # value that follows from i, so the reader can tell every byte.
 def crossing_key(i):
     return b"k%d" % (i % 7)

@@ -10,12 +10,12 @@ python=$venv/bin/python
 export HEADWATER_NODE=$HEADWATER_CACHE/node-$(cat "$conformance/lib/node/package-lock.json" | sha256sum | cut -c1-12)
 # What is compiled here goes by its sources' hash, so that two checkouts can share one cache.
 source_hash() { cat "$@" | sha256sum | cut -c1-12; }
-java_classes=$HEADWATER_CACHE/java-$(source_hash "$conformance"/{java,tools,command-line}/*.java)
+java_classes=$HEADWATER_CACHE/java-$(source_hash "$conformance"/{clients/java,clients/tools,oracles/command-line}/*.java)
 # Kafka Streams and Kafka Connect, and what is compiled against them.
 application_libs=$HEADWATER_CACHE/applications-$kafka_version
-application_classes=$HEADWATER_CACHE/applications-$(source_hash "$conformance"/streams/*.java)
-go_checks=$HEADWATER_CACHE/go-$(source_hash "$conformance"/*/*.go "$conformance"/*/go.sum "$conformance"/lib/frame/*.go)
-monitoring=$HEADWATER_CACHE/monitoring-$(source_hash "$conformance"/packages/monitoring/*)
+application_classes=$HEADWATER_CACHE/applications-$(source_hash "$conformance"/scenarios/streams/*.java)
+go_checks=$HEADWATER_CACHE/go-$(source_hash "$conformance"/clients/*/*.go "$conformance"/clients/*/go.sum "$conformance"/lib/frame/*.go)
+monitoring=$HEADWATER_CACHE/monitoring-$(source_hash "$conformance"/scenarios/packages/monitoring/*)
 headwater_binary=${HEADWATER_BINARY:-${CARGO_TARGET_DIR:-$repository/target}/release/headwater}
 
 say() { printf '%s\n' "$*" >&2; }

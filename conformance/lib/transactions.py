@@ -13,7 +13,7 @@ import groups
 from checks import check, equal, fresh, true
 
 TIMEOUT_MS = 60_000
-# What each writer of conformance/transactions does: so many transactions of so many records; every second one aborts.
+# What each writer of conformance/clients/transactions does: so many transactions of so many records; every second one aborts.
 TRANSACTIONS, RECORDS, PARTITIONS = 10, 10, 3
 
 
@@ -115,7 +115,7 @@ def register(writer, member, read, create, send):
 
 
 def write_series(writer, topic, name):
-    """The part of one client in what conformance/transactions/run reads."""
+    """The part of one client in what conformance/clients/transactions/run reads."""
     one = writer(f"{topic}-{name}", TIMEOUT_MS)
     for i in range(TRANSACTIONS):
         one.begin()
@@ -126,6 +126,6 @@ def write_series(writer, topic, name):
 
 
 def print_all(read, topic, count, isolation):
-    """Every record, a line each, for conformance/transactions/run."""
+    """Every record, a line each, for conformance/clients/transactions/run."""
     for partition, offset, key, value in read(topic, PARTITIONS, count, isolation):
         print(partition, offset, key.decode(), value.decode())

@@ -4,7 +4,7 @@
 //! Then the cases of whole node configurations in `crates/types/base/testdata/node_config.txt`, which the tests of
 //! `base` run, are put to `KafkaConfig`; `--update` writes its outcomes into the file.
 //!
-//! The questions are asked by the Java programs in `conformance/config/`, run from source with the reference's jars.
+//! The questions are asked by the Java programs in `conformance/oracles/config/`, run from source with the reference's jars.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -49,7 +49,7 @@ fn ask(jars: &Path, program: &str, arguments: &[&str]) -> Outcome {
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dfile.encoding=UTF-8"])
         .arg("-cp")
         .arg(jars.join("*"))
-        .arg(workspace_root().join("conformance/config").join(program))
+        .arg(workspace_root().join("conformance/oracles/config").join(program))
         .args(arguments)
         .current_dir(workspace_root())
         .output()

@@ -128,10 +128,10 @@ func runChecks(only string) int {
 	return min(failed, 1)
 }
 
-// Member is a member of a group until SIGTERM (conformance/groups), in the clients that set it.
+// Member is a member of a group until SIGTERM (conformance/scenarios/groups), in the clients that set it.
 var Member func(topic, group string, options map[string]string)
 
-// Transactional is set by the clients that take part in conformance/transactions.
+// Transactional is set by the clients that take part in conformance/clients/transactions.
 var Transactional Transactions
 
 // Run obeys the command line: [PART OF A NAME] | produce TOPIC COUNT CODEC | consume TOPIC COUNT | transact TOPIC NAME |

@@ -152,10 +152,10 @@ func Doubles(numbers []string) []string {
 	return all
 }
 
-// The series that each client writes for conformance/transactions; see lib/transactions.py.
+// The series that each client writes for conformance/clients/transactions; see lib/transactions.py.
 const transactionsOfASeries, recordsOfATransaction, partitionsOfASeries = 10, 10, 3
 
-// WriteSeries is the part of one client in what conformance/transactions/run reads.
+// WriteSeries is the part of one client in what conformance/clients/transactions/run reads.
 func (client Transactions) WriteSeries(topic, name string) {
 	one := client.Writer(topic+"-"+name, longTransaction)
 	defer one.Close()
@@ -176,7 +176,7 @@ func (client Transactions) WriteSeries(topic, name string) {
 	}
 }
 
-// PrintAll writes every record, a line each, for conformance/transactions/run.
+// PrintAll writes every record, a line each, for conformance/clients/transactions/run.
 func (client Transactions) PrintAll(topic string, count int, isolation string) {
 	for _, each := range client.Read(topic, partitionsOfASeries, count, isolation == "read_committed") {
 		fmt.Println(each.Partition, each.Offset, each.Key, each.Value)

@@ -27,10 +27,12 @@ impl Control {
         let Some(files) = ring.files else { return Ok(None) };
         let mut hashes = BTreeMap::new();
         if ring.clients.is_empty() {
-            hashes.insert(ring.name, hash(root, files.iter())?);
+            hashes.insert(ring.name, hash(root, files.iter().copied())?);
         }
         for Client(name, others) in ring.clients {
-            hashes.insert(name, hash(root, files.iter().chain([name]).chain(*others))?);
+            let clients: Vec<String> =
+                [name].into_iter().chain(*others).map(|it| format!("clients/{it}")).collect();
+            hashes.insert(name, hash(root, files.iter().copied().chain(clients.iter().map(String::as_str)))?);
         }
         let memory = root.join("conformance/controls").join(format!("{}.txt", ring.name));
         let text = std::fs::read_to_string(&memory).unwrap_or_default();
@@ -60,10 +62,10 @@ impl Control {
 }
 
 /// The hash of some files and folders, and of what they use of `lib/`.
-fn hash<'n>(root: &Path, named: impl Iterator<Item = &'n &'n str>) -> Result<String, String> {
+fn hash<'n>(root: &Path, named: impl Iterator<Item = &'n str>) -> Result<String, String> {
     let conformance = &root.join("conformance");
     let mut files = BTreeSet::new();
-    for path in named.chain(ALWAYS) {
+    for path in named.chain(ALWAYS.iter().copied()) {
         let path = path.strip_prefix('/').map_or_else(|| conformance.join(path), |path| root.join(path));
         collect(&path, &mut files)?;
     }
@@ -151,7 +153,7 @@ mod tests {
     use super::*;
     use crate::workspace_root;
 
-    const CONTROL: Ring = Ring { name: "ring", files: Some(&["a", "/Cargo.lock"]), ..RING };
+    const CONTROL: Ring = Ring { name: "ring", files: Some(&["clients/a", "/Cargo.lock"]), ..RING };
 
     fn control(root: &Path, ring: &Ring) -> Control {
         Control::of(root, ring).expect("files that are there").expect("a control")
@@ -173,19 +175,19 @@ mod tests {
             ("lib/used.py", "from deeper import x"),
             ("lib/deeper.py", ""),
             ("lib/other.py", ""),
-            ("a/run", "lib/used.py"),
-            ("b/run", ""),
+            ("clients/a/run", "lib/used.py"),
+            ("clients/b/run", ""),
             ("../Cargo.lock", ""),
         ] {
             write(path, text);
         }
         control(&root, &CONTROL).remember().expect("a place to write");
         for (path, counts) in [
-            ("b/run", false),
+            ("clients/b/run", false),
             ("lib/other.py", false),
-            ("a/README.md", false),
+            ("clients/a/README.md", false),
             ("lib/deeper.py", true),
-            ("a/run", true),
+            ("clients/a/run", true),
             ("reference/start", true),
             ("../Cargo.lock", true),
         ] {
@@ -196,11 +198,11 @@ mod tests {
         }
         let clients = &[Client("a", &[]), Client("b", &["c"])];
         let ring = Ring { name: "clients", files: Some(&[]), clients, ..RING };
-        write("c/run", "");
+        write("clients/c/run", "");
         assert_eq!(control(&root, &ring).names(true), ["a", "b"]);
         control(&root, &ring).remember().expect("a place to write");
         assert!(control(&root, &ring).names(true).is_empty());
-        write("c/run", "changed");
+        write("clients/c/run", "changed");
         assert_eq!(
             (control(&root, &ring).names(true), control(&root, &ring).names(false)),
             (vec!["b"], vec!["a", "b"])

@@ -47,13 +47,21 @@ const AREAS: &[Area] = &[
         name: "kills",
         what: "kill -9 under load: nothing acknowledged is lost",
         build: RELEASE,
-        parts: Parts::Counted { total: 200, count: 20, run: "conformance/kills/run headwater $count" },
+        parts: Parts::Counted {
+            total: 200,
+            count: 20,
+            run: "conformance/scenarios/kills/run headwater $count",
+        },
     },
     Area {
         name: "history",
         what: "kill -9 at any step of transactions, of the broker and of its clients",
         build: RELEASE,
-        parts: Parts::Counted { total: 500, count: 50, run: "conformance/history/run headwater $count" },
+        parts: Parts::Counted {
+            total: 500,
+            count: 50,
+            run: "conformance/scenarios/history/run headwater $count",
+        },
     },
     Area {
         name: "policies",
@@ -62,7 +70,7 @@ const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 100,
             count: 10,
-            run: "conformance/kills/run headwater $count policies",
+            run: "conformance/scenarios/kills/run headwater $count policies",
         },
     },
     Area {
@@ -72,7 +80,7 @@ const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 1_000_000,
             count: 100_000,
-            run: "conformance/hostile/run $count $((from + 1))",
+            run: "conformance/scenarios/hostile/run $count $((from + 1))",
         },
     },
     Area {
@@ -82,20 +90,23 @@ const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 200_000,
             count: 20_000,
-            run: "conformance/hostile/strangers $count 6000 70 $((from + 1))",
+            run: "conformance/scenarios/hostile/strangers $count 6000 70 $((from + 1))",
         },
     },
     Area {
         name: "security",
         what: "tokens, every client with every credential, secured directories and clusters; ours and the reference",
         build: RELEASE,
-        parts: Parts::Named { names: &["headwater", "apache"], run: "conformance/security/run $part" },
+        parts: Parts::Named {
+            names: &["headwater", "apache"],
+            run: "conformance/scenarios/security/run $part",
+        },
     },
     Area {
         name: "soak",
         what: "the native client over kills and stops, two minutes a part",
         build: RELEASE,
-        parts: Parts::Counted { total: 10, count: 1, run: "conformance/native/soak headwater 120" },
+        parts: Parts::Counted { total: 10, count: 1, run: "conformance/clients/native/soak headwater 120" },
     },
     Area {
         name: "native",
@@ -104,20 +115,20 @@ const AREAS: &[Area] = &[
         parts: Parts::Named {
             names: &["checks", "soak"],
             run: "if [ $part = checks ]; then conformance/run apache native transactions; \
-                  else conformance/native/soak apache 40; fi",
+                  else conformance/clients/native/soak apache 40; fi",
         },
     },
     Area {
         name: "handover",
         what: "directories of Apache Kafka with all its default features, and with open transactions",
         build: RELEASE,
-        parts: Parts::Named { names: &["full", "pending"], run: "conformance/handover/run $part" },
+        parts: Parts::Named { names: &["full", "pending"], run: "conformance/scenarios/handover/run $part" },
     },
     Area {
         name: "crowd",
         what: "10,000 groups, and one of 1,000 members",
         build: RELEASE,
-        parts: Parts::Named { names: &["10000"], run: "conformance/crowd/run $part 1000" },
+        parts: Parts::Named { names: &["10000"], run: "conformance/scenarios/crowd/run $part 1000" },
     },
     Area {
         name: "seeds",
@@ -173,7 +184,7 @@ const AREAS: &[Area] = &[
                 "exchange",
                 "exchange-static",
             ],
-            run: "conformance/mixed/run headwater $part",
+            run: "conformance/scenarios/mixed/run headwater $part",
         },
     },
     Area {
@@ -183,7 +194,7 @@ const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 100,
             count: 25,
-            run: "FROM=$from FAULTS=$count conformance/mixed/run headwater failovers",
+            run: "FROM=$from FAULTS=$count conformance/scenarios/mixed/run headwater failovers",
         },
     },
     Area {
@@ -192,8 +203,8 @@ const AREAS: &[Area] = &[
         build: RELEASE,
         parts: Parts::Named {
             names: &["replicas", "transactions", "moves", "markers", "failovers", "nemesis", "history"],
-            run: "if [ $part = history ]; then conformance/history/run apache 10; \
-                  else FAULTS=15 conformance/mixed/run apache $part; fi",
+            run: "if [ $part = history ]; then conformance/scenarios/history/run apache 10; \
+                  else FAULTS=15 conformance/scenarios/mixed/run apache $part; fi",
         },
     },
     Area {
@@ -203,14 +214,17 @@ const AREAS: &[Area] = &[
         parts: Parts::Counted {
             total: 200,
             count: 50,
-            run: "FROM=$from FAULTS=$count conformance/mixed/run headwater nemesis",
+            run: "FROM=$from FAULTS=$count conformance/scenarios/mixed/run headwater nemesis",
         },
     },
     Area {
         name: "own-tests",
         what: "Apache Kafka's own integration tests (HEADWATER_SUITES says where they are; default ../shared/suites)",
         build: RELEASE,
-        parts: Parts::Named { names: &["clients", "core"], run: "conformance/kafka-own-tests/run $part" },
+        parts: Parts::Named {
+            names: &["clients", "core"],
+            run: "conformance/clients/kafka-own-tests/run $part",
+        },
     },
     Area {
         name: "own-mixed",
@@ -218,7 +232,7 @@ const AREAS: &[Area] = &[
         build: RELEASE,
         parts: Parts::Named {
             names: &["clients"],
-            run: "CONTROLLERS=apache conformance/kafka-own-tests/run $part",
+            run: "CONTROLLERS=apache conformance/clients/kafka-own-tests/run $part",
         },
     },
     Area {
@@ -227,7 +241,7 @@ const AREAS: &[Area] = &[
         build: RELEASE,
         parts: Parts::Named {
             names: &["franz-go", "librdkafka", "kafka-python"],
-            run: "conformance/suites/run headwater $part",
+            run: "conformance/clients/suites/run headwater $part",
         },
     },
 ];

@@ -46,7 +46,7 @@ pub struct Ring {
     pub run: &'static str,
 }
 
-/// A client's folder below `conformance/`, and the other folders that its checks use.
+/// A client's directory in `conformance/clients/`, and the other directories there that its checks use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Client(pub &'static str, pub &'static [&'static str]);
 
@@ -207,7 +207,7 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         after: &["install", "build"],
         // What a newcomer copies and where he puts the program: helpers for tests, and the container image.
-        run: "conformance/testing/run && conformance/container/run && conformance/packages/run",
+        run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && conformance/scenarios/packages/run",
         ..RING
     },
     Ring {
@@ -215,7 +215,7 @@ pub const RINGS: &[Ring] = &[
         budget_s: 300,
         load: Load::Cores(50),
         again: true,
-        run: "conformance/command-line/run headwater",
+        run: "conformance/oracles/command-line/run headwater",
         ..RING
     },
     Ring {
@@ -223,7 +223,7 @@ pub const RINGS: &[Ring] = &[
         budget_s: 240,
         load: Load::Alone,
         again: true,
-        run: "conformance/command-line/run none",
+        run: "conformance/oracles/command-line/run none",
         ..RING
     },
     Ring {
@@ -231,27 +231,27 @@ pub const RINGS: &[Ring] = &[
         budget_s: 90,
         load: Load::Cores(50),
         again: true,
-        run: "conformance/logins/run headwater",
+        run: "conformance/oracles/logins/run headwater",
         ..RING
     },
     Ring {
         name: "security",
         budget_s: 90,
         again: true,
-        run: "conformance/security/run headwater bearer delegation",
+        run: "conformance/scenarios/security/run headwater bearer delegation",
         ..RING
     },
-    Ring { name: "acls", budget_s: 90, again: true, run: "conformance/acls/run headwater", ..RING },
+    Ring { name: "acls", budget_s: 90, again: true, run: "conformance/oracles/acls/run headwater", ..RING },
     // The pages' commands as they stand, in a home and a network of their own.
-    Ring { name: "docs", run: "conformance/docs/run", ..RING },
-    Ring { name: "flights", budget_s: 60, run: "conformance/flights/run headwater", ..RING },
+    Ring { name: "docs", run: "conformance/scenarios/docs/run", ..RING },
+    Ring { name: "flights", budget_s: 60, run: "conformance/scenarios/flights/run headwater", ..RING },
     Ring {
         name: "streams",
         budget_s: 150,
         load: Load::Cores(50),
         when: When::Usually,
         again: true,
-        run: "conformance/streams/run headwater exactly_once_v2",
+        run: "conformance/scenarios/streams/run headwater exactly_once_v2",
         ..RING
     },
     Ring {
@@ -260,7 +260,7 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         again: true,
-        run: "conformance/connect/run headwater",
+        run: "conformance/scenarios/connect/run headwater",
         ..RING
     },
     Ring {
@@ -269,22 +269,28 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         again: true,
-        run: "conformance/groups/run headwater",
+        run: "conformance/scenarios/groups/run headwater",
         ..RING
     },
-    Ring { name: "quorum", budget_s: 180, again: true, run: "conformance/quorum/run", ..RING },
-    Ring { name: "mixed", budget_s: 70, again: true, run: "conformance/mixed/run headwater sample", ..RING },
+    Ring { name: "quorum", budget_s: 180, again: true, run: "conformance/oracles/quorum/run", ..RING },
+    Ring {
+        name: "mixed",
+        budget_s: 70,
+        again: true,
+        run: "conformance/scenarios/mixed/run headwater sample",
+        ..RING
+    },
     Ring {
         name: "failovers",
         budget_s: 150,
         load: Load::Cores(70),
-        run: "conformance/mixed/run headwater failovers",
+        run: "conformance/scenarios/mixed/run headwater failovers",
         ..RING
     },
     Ring {
         name: "nemesis",
         load: Load::Cores(40),
-        run: "FAULTS=5 conformance/mixed/run headwater nemesis",
+        run: "FAULTS=5 conformance/scenarios/mixed/run headwater nemesis",
         ..RING
     },
     Ring {
@@ -292,7 +298,7 @@ pub const RINGS: &[Ring] = &[
         budget_s: 300,
         load: Load::Alone,
         again: true,
-        run: "conformance/hostile/run $([ $quick ] && echo 5000 || echo 50000)",
+        run: "conformance/scenarios/hostile/run $([ $quick ] && echo 5000 || echo 50000)",
         ..RING
     },
     Ring {
@@ -300,19 +306,19 @@ pub const RINGS: &[Ring] = &[
         budget_s: 120,
         load: Load::Alone,
         again: true,
-        run: "if [ $quick ]; then conformance/crowd/run 500 50; else conformance/crowd/run 2000 200; fi",
+        run: "if [ $quick ]; then conformance/scenarios/crowd/run 500 50; else conformance/scenarios/crowd/run 2000 200; fi",
         ..RING
     },
     Ring {
         name: "kills",
         budget_s: 240,
-        run: "conformance/kills/run headwater $([ $quick ] && echo 5 || echo 50)",
+        run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 5 || echo 50)",
         ..RING
     },
     Ring {
         name: "kills-policies",
         budget_s: 120,
-        run: "conformance/kills/run headwater $([ $quick ] && echo 3 || echo 10) policies",
+        run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 3 || echo 10) policies",
         ..RING
     },
     Ring {
@@ -320,7 +326,7 @@ pub const RINGS: &[Ring] = &[
         budget_s: 120,
         load: Load::Cores(50),
         after: &["install", "build", "unit"],
-        run: "conformance/native/soak headwater $([ $quick ] && echo 15 || echo 40)",
+        run: "conformance/clients/native/soak headwater $([ $quick ] && echo 15 || echo 40)",
         ..RING
     },
     Ring {
@@ -328,7 +334,7 @@ pub const RINGS: &[Ring] = &[
         budget_s: 240,
         load: Load::Cores(50),
         again: true,
-        run: "conformance/handover/run standalone $([ $quick ] || echo static refusal)",
+        run: "conformance/scenarios/handover/run standalone $([ $quick ] || echo static refusal)",
         ..RING
     },
     Ring {
@@ -337,7 +343,7 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         again: true,
-        run: "conformance/handover/run crashed old",
+        run: "conformance/scenarios/handover/run crashed old",
         ..RING
     },
     Ring {
@@ -357,8 +363,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["logins"]),
-        run: "conformance/logins/run apache",
+        files: Some(&["oracles/logins"]),
+        run: "conformance/oracles/logins/run apache",
         ..RING
     },
     Ring {
@@ -367,8 +373,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["acls"]),
-        run: "conformance/acls/run apache",
+        files: Some(&["oracles/acls"]),
+        run: "conformance/oracles/acls/run apache",
         ..RING
     },
     Ring {
@@ -378,8 +384,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["streams"]),
-        run: "conformance/streams/run apache exactly_once_v2",
+        files: Some(&["scenarios/streams"]),
+        run: "conformance/scenarios/streams/run apache exactly_once_v2",
         ..RING
     },
     Ring {
@@ -389,8 +395,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["connect"]),
-        run: "conformance/connect/run apache",
+        files: Some(&["scenarios/connect"]),
+        run: "conformance/scenarios/connect/run apache",
         ..RING
     },
     Ring {
@@ -400,9 +406,9 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["groups"]),
+        files: Some(&["scenarios/groups"]),
         clients: MEMBERS,
-        run: "conformance/groups/run apache $clients",
+        run: "conformance/scenarios/groups/run apache $clients",
     },
     Ring {
         name: "control-flights",
@@ -410,8 +416,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["flights", "franz-go"]),
-        run: "conformance/flights/run apache",
+        files: Some(&["scenarios/flights", "clients/franz-go"]),
+        run: "conformance/scenarios/flights/run apache",
         ..RING
     },
     Ring {
@@ -420,8 +426,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install"],
         again: true,
-        files: Some(&["controller"]),
-        run: "conformance/controller/run",
+        files: Some(&["oracles/controller"]),
+        run: "conformance/oracles/controller/run",
         ..RING
     },
     Ring {
@@ -431,8 +437,8 @@ pub const RINGS: &[Ring] = &[
         // Our client is among the load, and judges.
         after: &["install", "build"],
         again: true,
-        files: Some(&["mixed"]),
-        run: "FAULTS=4 conformance/mixed/run apache sample failovers",
+        files: Some(&["scenarios/mixed"]),
+        run: "FAULTS=4 conformance/scenarios/mixed/run apache sample failovers",
         ..RING
     },
     Ring {
@@ -442,8 +448,8 @@ pub const RINGS: &[Ring] = &[
         // The load generator reads what is there in the end.
         after: &["install", "build"],
         again: true,
-        files: Some(&["kills"]),
-        run: "conformance/kills/run apache 3",
+        files: Some(&["scenarios/kills"]),
+        run: "conformance/scenarios/kills/run apache 3",
         ..RING
     },
 ];

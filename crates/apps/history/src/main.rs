@@ -1,4 +1,4 @@
-//! `headwater-history`: clients that write down what they do, and the judge. `conformance/history/run` kills them and their broker.
+//! `headwater-history`: clients that write down what they do, and the judge. `conformance/scenarios/history/run` kills them and their broker.
 #![allow(clippy::print_stdout)]
 
 mod clients;

@@ -1,4 +1,4 @@
-//! Reads everything that a topic has and holds it against what its writer was told: `conformance/kills` asks this.
+//! Reads everything that a topic has and holds it against what its writer was told: `conformance/scenarios/kills` asks this.
 //!
 //! The values are `NUMBER filler`, and the numbers of a partition were sent in growing order. For each partition there is
 //! a file with a little-endian i64 for each number that was sent: the offset at which it was acknowledged, or −1.

@@ -4,7 +4,7 @@
 //! - `jopt` and `argparse` are the two option libraries of Kafka's tools; `java` is what the tools show of Java itself.
 //! - A tool's standard output is the reference's; so is its exit code, and the first line of its standard error. Stack traces and
 //!   log lines of the reference are left out.
-//! - What differs on purpose stands in `conformance/command-line/differences.txt`, with its reason.
+//! - What differs on purpose stands in `conformance/oracles/command-line/differences.txt`, with its reason.
 //!
 //! It does not know the broker: a tool that asks a cluster does so through `headwater-client`, so that it also works with
 //! Apache Kafka.

@@ -1,4 +1,4 @@
-//! Providers that behave and that do not, on the simulated ground. `conformance/security` has one with TLS and each algorithm.
+//! Providers that behave and that do not, on the simulated ground. `conformance/scenarios/security` has one with TLS and each algorithm.
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -110,7 +110,8 @@ fn ours(root: &Path) -> Vec<String> {
 }
 
 fn theirs(jars: &Path, root: &Path) -> Vec<String> {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/storage/StorageCases.java");
+    let source =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/oracles/storage/StorageCases.java");
     let mut child = Command::new("java")
         .args(["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
         .arg(jars.join("*"))

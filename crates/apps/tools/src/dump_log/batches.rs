@@ -422,7 +422,7 @@ mod tests {
         }
     }
 
-    /// Segments and output of the reference; see `conformance/records/OldFormats.java`.
+    /// Segments and output of the reference; see `conformance/oracles/records/OldFormats.java`.
     #[test]
     fn old_message_formats_are_shown_as_the_reference_shows_them() {
         let data = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../types/records/testdata");

@@ -1,5 +1,5 @@
 //! CreatePartitions, ElectLeaders, reassignments and UpdateFeatures in the scripts' notation, and their answers as text.
-//! `ControllerGolden.java` in `conformance/controller` reads and writes the same.
+//! `ControllerGolden.java` in `conformance/oracles/controller` reads and writes the same.
 
 use headwater_controller::{Decision, UpdateFeatures};
 use headwater_protocol::messages::alter_partition_reassignments_request::{

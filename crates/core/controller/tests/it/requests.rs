@@ -1,5 +1,5 @@
 //! CreateTopics and DeleteTopics in the scripts' notation, and their answers as text. `ControllerGolden.java` in
-//! `conformance/controller` reads and writes the same.
+//! `conformance/oracles/controller` reads and writes the same.
 
 use std::collections::BTreeMap;
 

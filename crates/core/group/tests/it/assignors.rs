@@ -1,4 +1,4 @@
-//! The server-side assignors: against Apache Kafka's own classes on random groups (`conformance/groups/Assign.java`), and
+//! The server-side assignors: against Apache Kafka's own classes on random groups (`conformance/scenarios/groups/Assign.java`), and
 //! what has to hold for any group.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -278,7 +278,7 @@ fn reference_assigns_the_same() {
     }
     let file = std::env::temp_dir().join(format!("headwater-assignors-{}", std::process::id()));
     std::fs::write(&file, text).unwrap();
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/groups/Assign.java");
+    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Assign.java");
     let output = Command::new("java")
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
         .arg(jars.join("*"))

@@ -1,4 +1,4 @@
-//! Regular expressions: what RE2/J takes, refuses and matches (`conformance/groups/Expressions.java`).
+//! Regular expressions: what RE2/J takes, refuses and matches (`conformance/scenarios/groups/Expressions.java`).
 
 use std::process::Command;
 
@@ -124,7 +124,8 @@ fn reference_takes_the_same_expressions() {
     }
     let file = std::env::temp_dir().join(format!("headwater-expressions-{}", std::process::id()));
     std::fs::write(&file, texts.join("\n")).unwrap();
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/groups/Expressions.java");
+    let program =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Expressions.java");
     let output = Command::new("java")
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
         .arg(jars.join("*"))

@@ -1,5 +1,5 @@
 //! The same log compacted by Apache Kafka's own cleaner and by this one, round after round, in
-//! `conformance/log/Compact.java`; see `conformance/log/README.md`.
+//! `conformance/oracles/log/Compact.java`; see `conformance/oracles/log/README.md`.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -227,7 +227,7 @@ fn compact_with_reference(jars: &Path, root: &Path, side: &str, cases: &[Case], 
     }
     let file = root.join("jobs");
     std::fs::write(&file, jobs).unwrap();
-    let program = format!("{REPOSITORY}/conformance/log/Compact.java");
+    let program = format!("{REPOSITORY}/conformance/oracles/log/Compact.java");
     let lines = java(jars, &[&program, file.to_str().unwrap()]);
     lines.lines().map(str::to_owned).collect()
 }

@@ -1,4 +1,4 @@
-//! Segments of message formats 0 and 1, which the reference wrote (`conformance/records/OldFormats.java`).
+//! Segments of message formats 0 and 1, which the reference wrote (`conformance/oracles/records/OldFormats.java`).
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Folders cross between this log and Apache Kafka's; see `conformance/log/README.md`.
+//! Folders cross between this log and Apache Kafka's; see `conformance/oracles/log/README.md`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -226,7 +226,7 @@ impl Broker {
     }
 
     fn client(&self, jars: &Path, what: &str, topic: &str, args: &[&str]) -> String {
-        let program = format!("{REPOSITORY}/conformance/log/LogClient.java");
+        let program = format!("{REPOSITORY}/conformance/oracles/log/LogClient.java");
         let bootstrap = format!("127.0.0.1:{}", self.port);
         let settings = format!("-Dlog4j2.configurationFile={}", self.folder.join("log4j2.yaml").display());
         java(jars, &[&[settings.as_str(), program.as_str(), what, bootstrap.as_str(), topic], args].concat())

@@ -1,4 +1,4 @@
-//! A `__cluster_metadata` log and its snapshots, written by Apache Kafka 4.3.1 (`conformance/metadata/run`): every
+//! A `__cluster_metadata` log and its snapshots, written by Apache Kafka 4.3.1 (`conformance/oracles/metadata/run`): every
 //! record type that its clients can bring about, a clean restart and one after a kill.
 
 use std::collections::BTreeSet;

@@ -155,7 +155,7 @@ fn s1_the_rules_are_those_of_the_model() {
     assert!(allowed > rounds / 10 && allowed < rounds - rounds / 10, "{allowed} of {rounds} allowed");
 }
 
-/// Apache Kafka's own class is asked the same (`conformance/acls/Rules.java`); `testdata/acls.txt` has its answers.
+/// Apache Kafka's own class is asked the same (`conformance/oracles/acls/Rules.java`); `testdata/acls.txt` has its answers.
 #[test]
 fn s1_the_rules_are_those_of_the_reference() {
     const ANSWERS: &str = include_str!("../../testdata/acls.txt");
@@ -196,7 +196,7 @@ impl Case {
     }
 }
 
-/// Prints the questions for `conformance/acls/Rules.java`.
+/// Prints the questions for `conformance/oracles/acls/Rules.java`.
 #[test]
 #[ignore = "writes what the reference is asked"]
 fn questions() {

@@ -1,4 +1,4 @@
-//! The edges of the rules. `conformance/security` shows many more tokens to this node and to the reference.
+//! The edges of the rules. `conformance/scenarios/security` shows many more tokens to this node and to the reference.
 
 use headwater_base::config::oauth::{SignedClaims, UnsecuredClaims};
 use headwater_login::base64::encode_url;

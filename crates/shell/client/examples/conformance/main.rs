@@ -1,4 +1,4 @@
-//! The native client's checks against the broker at `$BOOTSTRAP`; `conformance/native/run` starts it.
+//! The native client's checks against the broker at `$BOOTSTRAP`; `conformance/clients/native/run` starts it.
 //!
 //! A check is a function; one line of output for each, then the sum:
 //!

@@ -1,4 +1,4 @@
-//! This client's part in `conformance/transactions`: `transact TOPIC NAME` and `print TOPIC COUNT ISOLATION`.
+//! This client's part in `conformance/clients/transactions`: `transact TOPIC NAME` and `print TOPIC COUNT ISOLATION`.
 //!
 //! `conformance/lib/transactions.py` says what the series is.
 

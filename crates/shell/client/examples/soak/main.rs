@@ -1,7 +1,7 @@
 //! Writes and reads for `$SECONDS_TO_WRITE` seconds with a broker that is killed and started again meanwhile, drops futures,
 //! producers and consumers at random, then reads all of it and checks every record's topic, partition, number, offset and
 //! checksum: what was acknowledged is there once and in order, what was refused is not there, and a group was given all of it.
-//! `conformance/native/soak` kills the broker.
+//! `conformance/clients/native/soak` kills the broker.
 //!
 //! `REPLICAS` is how many each partition has, `SOAK_PRODUCER` has more of the producer's configuration (`enable.idempotence=false`
 //! is a way to see it fail), `SOAK_TELL` shows readers' errors.

@@ -1,5 +1,5 @@
 //! The assignors of the classic protocol against Apache Kafka's own classes on random groups
-//! (`conformance/native/ClientAssign.java`), which also read what our members say of themselves.
+//! (`conformance/clients/native/ClientAssign.java`), which also read what our members say of themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -231,7 +231,7 @@ fn reference_assigns_the_same() {
     let output = Command::new("java")
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
         .arg(jars.join("*"))
-        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/native/ClientAssign.java"))
+        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/ClientAssign.java"))
         .arg(&file)
         .output()
         .expect("java runs");

@@ -1,4 +1,4 @@
-//! The reference's own message classes as oracle, see `conformance/codec/`.
+//! The reference's own message classes as oracle, see `conformance/oracles/codec/`.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, BufWriter, Read as _, Write as _};
@@ -16,7 +16,7 @@ use crate::notation::{Field, Message};
 use crate::random::rounds;
 use crate::specification::{for_every_version, messages};
 
-const ORACLE: &str = "../../../conformance/codec/CodecOracle.java";
+const ORACLE: &str = "../../../conformance/oracles/codec/CodecOracle.java";
 
 /// The reference's jars; `None` when they are not there and need not be.
 fn jars() -> Option<PathBuf> {

@@ -56,7 +56,8 @@ fn agrees_with_the_reference() {
 }
 
 fn run(jars: &Path, folder: &Path, seed: u64) {
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/records/RecordChecks.java");
+    let program =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/oracles/records/RecordChecks.java");
     let output = Command::new("java")
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
         .arg(jars.join("*"))

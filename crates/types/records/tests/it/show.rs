@@ -1,4 +1,4 @@
-//! Batches as text, in the format of `conformance/records/RecordChecks.java`.
+//! Batches as text, in the format of `conformance/oracles/records/RecordChecks.java`.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! ACLs where no authorizer is set. What they allow is compared in `conformance/acls`.
+//! ACLs where no authorizer is set. What they allow is compared in `conformance/oracles/acls`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_acls_request::{AclCreation, CreateAclsRequest};

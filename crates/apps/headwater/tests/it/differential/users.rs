@@ -1,4 +1,4 @@
-//! Users who log in by SCRAM, and logins where nobody is asked who he is. Real logins are compared in `conformance/logins`.
+//! Users who log in by SCRAM, and logins where nobody is asked who he is. Real logins are compared in `conformance/oracles/logins`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_user_scram_credentials_request::{

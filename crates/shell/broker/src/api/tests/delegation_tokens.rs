@@ -1,4 +1,4 @@
-//! The life of a delegation token, in virtual time. `conformance/security` compares rights and logins with the reference.
+//! The life of a delegation token, in virtual time. `conformance/scenarios/security` compares rights and logins with the reference.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! TLS, with a client whose certificates are in `testdata/tls`. Real clients connect in `conformance/logins`.
+//! TLS, with a client whose certificates are in `testdata/tls`. Real clients connect in `conformance/oracles/logins`.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};

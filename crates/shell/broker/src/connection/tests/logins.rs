@@ -1,4 +1,4 @@
-//! Logins, message by message. Real clients log in in `conformance/logins`.
+//! Logins, message by message. Real clients log in in `conformance/oracles/logins`.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::metadata_request::MetadataRequest;

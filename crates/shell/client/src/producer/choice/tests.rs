@@ -105,7 +105,7 @@ fn jars() -> Option<PathBuf> {
     libs.is_dir().then_some(libs)
 }
 
-/// Asks `conformance/native/Choices.java` line by line; `None` without the jars.
+/// Asks `conformance/clients/native/Choices.java` line by line; `None` without the jars.
 fn ask(questions: &str) -> Option<Vec<String>> {
     let Some(jars) = jars() else {
         let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
@@ -113,7 +113,7 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         eprintln!("skipped: the reference's jars are absent");
         return None;
     };
-    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/native/Choices.java");
+    let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
     let folder = std::env::temp_dir().join(format!("headwater-choices-{}", std::process::id()));
     // Compiled beside the reference's own classes, so that it may override what only its package sees.
     let classes = jars.join("*");

@@ -1,0 +1,322 @@
+"""Runs the commands of the pages and compares what they print with what the page shows.
+
+usage: pages.py [PAGE…]
+
+A page is read from its top to its end as one person would type it:
+
+- In a block fenced as `sh` each line is a command. In one fenced as `console` a command begins with `$ ` (continued after `\\` and inside quotes), and
+  the lines up to the next one are its output, both streams together. Each has to end with 0. Other blocks are not run.
+- A block whose fence names a file, as in "```python broker.py", is written to that file.
+- A node in the foreground keeps its terminal; the next command is typed into another one. At the end of the page such a node gets
+  Ctrl-C and has to end with 0.
+- `…` stands for any text, or, alone on a line, for any lines. What is different each time (`CHANGING`) is not compared.
+
+Then links between all pages of the repository, and the table of APIs against what a node tells.
+"""
+import codecs
+import difflib
+import fcntl
+import json
+import os
+import pathlib
+import pty
+import re
+import shutil
+import signal
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import termios
+import threading
+import time
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+BINARY = pathlib.Path(os.environ["HEADWATER_BINARY"])
+PATIENCE_S = 20
+# Wide enough for the tables of the pages.
+COLUMNS = 160
+MARK = "the-command-has-ended"
+# Ids, times and ports, with what is compared in their place, and what the pages leave out.
+CHANGING = [
+    (r"\x1b\[[\d;]*m", ""),
+    (r"(cluster(?: id)? +)[\w-]{22}", r"\1ID"),
+    (r"\b1\d{12}\b", "TIME"),
+    (r"(CONTROLLER://127\.0\.0\.1:)\d+", r"\1PORT"),
+    (r"\b(took_ms=|crc: )\d+", r"\1N"),
+    (r"(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z +", ""),
+    # Kafka's advice, which its consumer prints each time.
+    (r"(?m)^The consumer rebalance protocol \(KIP-848\).*\n", ""),
+]
+# `headwater status` shows figures: only its words are compared. A machine that is nearly full or busy also gets warnings.
+FIGURES = [(r"(?m)^  warning (.* has \d+ % free|the threads for connections are \d+ % busy)\n", ""), (", with warnings", ""),
+           (r"[█░#.]{5,}", "BAR"), (r"\d[\d.,]*", "N"), (r"\b[KMGT]?i?B\b", "B"), (r" +", " ")]
+# What bash says of jobs, in a terminal or without one.
+JOBS = re.compile(r"^(\[\d+\][-+ ].*|\[\d+\] \d+|.*: line \d+: +\d+ (Killed|Terminated).*)\n", re.MULTILINE)
+# Builds and tests are rings of their own.
+CARGO = f"""#!/bin/bash
+case "$*" in
+  "run --release -- "*) shift 3; exec "{BINARY}" "$@" ;;
+  "install --locked --path "*) grep -q '^name = "headwater"$' "$4/Cargo.toml" && mkdir -p ~/.cargo/bin && ln -s "{BINARY}" ~/.cargo/bin/headwater ;;
+  *) echo "conformance/scenarios/docs: no such call of cargo is known: $*"; exit 1 ;;
+esac
+"""
+TESTS = re.compile(r"^\./test( --quick| --full)?( |$)")
+
+passed, failed = 0, 0
+
+
+def tell(name, why=None):
+    global passed, failed
+    if why is None:
+        passed += 1
+        print(f"ok {name}", flush=True)
+    else:
+        failed += 1
+        print(f"FAIL {name} {why}", flush=True)
+
+
+def blocks(text):
+    """(words behind the fence, lines) of each fenced block."""
+    found, inside, lines = [], None, []
+    for line in text.splitlines():
+        if inside is None and line.startswith("```"):
+            inside, lines = line[3:].split(), []
+        elif inside is not None and line == "```":
+            found.append((inside, lines))
+            inside = None
+        elif inside is not None:
+            lines.append(line)
+    return found
+
+
+def commands(kind, lines):
+    """(command, expected output or None) of a block."""
+    if kind == "sh":
+        return [(line, None) for line in lines if line.strip()]
+    found = []
+    for line in lines:
+        if line.startswith("$ "):
+            found.append([line[2:], []])
+        elif found and (found[-1][0].endswith("\\") or found[-1][0].count("'") % 2) and not found[-1][1]:
+            found[-1][0] += "\n" + line
+        elif found:
+            found[-1][1].append(line)
+    return [(command, "\n".join(output)) for command, output in found]
+
+
+def settled(text, command):
+    """Without what changes each time."""
+    text = JOBS.sub("", text + "\n")
+    for pattern, instead in CHANGING + (FIGURES if command.startswith("headwater status") else []):
+        text = re.sub(pattern, instead, text)
+    return "\n".join(line.rstrip() for line in text.strip("\n").split("\n"))
+
+
+def shows(expected, output, command):
+    """Whether the output is what the page shows."""
+    pattern = ""
+    for line in settled(expected, command).split("\n"):
+        pattern += r"(?:.*\n)*?" if line == "…" else ".*".join(map(re.escape, line.split("…"))) + r"\n"
+    return re.fullmatch(pattern, settled(output, command) + "\n") is not None
+
+
+class Terminal:
+    """A shell whose output goes to a terminal."""
+
+    def __init__(self, folder, environment):
+        self.screen, inside = pty.openpty()
+        fcntl.ioctl(inside, termios.TIOCSWINSZ, struct.pack("HHHH", 50, COLUMNS, 0, 0))
+        self.shell = subprocess.Popen(["bash", "--norc"], stdin=subprocess.PIPE, stdout=inside, stderr=inside, cwd=folder, env=environment, start_new_session=True)
+        os.close(inside)
+        # What it has printed, and where the output of the last command begins.
+        self.pieces, self.begin, self.busy = [], 0, False
+        threading.Thread(target=self.read, daemon=True).start()
+
+    def read(self):
+        decoder = codecs.getincrementaldecoder("utf-8")("replace")
+        try:
+            while piece := os.read(self.screen, 65536):
+                self.pieces.append(decoder.decode(piece).replace("\r", ""))
+        except OSError:
+            pass  # Nothing has the terminal open any more.
+
+    def look(self):
+        """The exit code of the last command, if it has ended, and what was printed since it began."""
+        output = "".join(self.pieces[self.begin:])
+        ended = re.search(rf"\n{MARK} (\d+)\n", output)
+        return (int(ended[1]), output.replace(ended[0], "")) if ended else (None, output)
+
+    def type(self, command, expected):
+        """Runs a command; None, or what is wrong."""
+        self.begin = len(self.pieces)
+        node = re.search(r"(headwater|--) (start|server) ", command + " ") and not command.rstrip().endswith("&")
+        self.shell.stdin.write(f"{{ {command}\n}} </dev/null\nprintf '\\n{MARK} %s\\n' $?\n".encode())
+        self.shell.stdin.flush()
+        end = time.monotonic() + PATIENCE_S
+        while time.monotonic() < end:
+            code, output = self.look()
+            if code:
+                return f"ended with {code}: {output.strip()[-500:]}"
+            right = expected is None or shows(expected, output, command)
+            if right and (code == 0 or node and re.search("is ready|Kafka Server started", output)):
+                self.busy = code is None
+                return None
+            time.sleep(0.01)
+        shown, printed = (settled(text, command).split("\n") for text in (expected or "", output))
+        return "printed something else\n" + "\n".join(difflib.unified_diff(shown, printed, "the page", "printed", lineterm="", n=1))
+
+    def interrupt(self):
+        """Ctrl-C; None, or what is wrong."""
+        os.killpg(self.shell.pid, signal.SIGINT)
+        end = time.monotonic() + PATIENCE_S
+        while time.monotonic() < end:
+            code, output = self.look()
+            if code is not None:
+                return f"ended with {code}: {output[-500:]}" if code else None
+            time.sleep(0.01)
+        return "does not end"
+
+    def close(self):
+        """All that was started in it ends with it."""
+        try:
+            os.killpg(self.shell.pid, signal.SIGKILL)
+        except ProcessLookupError:
+            pass
+        self.shell.wait()
+
+
+def run_page(page):
+    """The commands of one page."""
+    work = pathlib.Path(tempfile.mkdtemp(prefix="headwater-docs."))
+    terminals = []
+    try:
+        home, tools, folder = work / "home", work / "tools", work / "folder"
+        for path in (home, tools, folder):
+            path.mkdir()
+        (tools / "cargo").write_text(CARGO)
+        (tools / "cargo").chmod(0o755)
+        # The README begins in a checkout and installs the program itself.
+        if page == "README.md":
+            folder = ROOT
+        else:
+            (tools / "headwater").symlink_to(BINARY)
+        kept = {name: value for name, value in os.environ.items() if not re.match("HEADWATER|KAFKA|XDG_|LOG_DIR", name)}
+        environment = {**kept, "HOME": str(home), "PATH": f"{home}/.cargo/bin:{tools}:{kept['PATH']}", "HEADWATER_RUN_DIR": str(work / "run"), "LC_ALL": "C.UTF-8", "NO_COLOR": "1"}
+        for (kind, *file), lines in (block for block in blocks((ROOT / page).read_text()) if block[0]):
+            if file:
+                (folder / file[0]).write_text("\n".join(lines) + "\n")
+            for command, expected in commands(kind, lines) if kind in ("sh", "console") and not file else []:
+                name = f"{page}: {command.splitlines()[0]}"
+                if TESTS.match(command):
+                    tell(name, None if os.access(ROOT / "test", os.X_OK) else "there is no ./test")
+                    continue
+                if not terminals or terminals[-1].busy:
+                    terminals.append(Terminal(folder, environment))
+                why = terminals[-1].type(command, expected)
+                tell(name, why)
+                if why:
+                    return
+        for terminal in terminals:
+            if terminal.busy:
+                tell(f"{page}: Ctrl-C", terminal.interrupt())
+    finally:
+        for terminal in terminals:
+            terminal.close()
+        shutil.rmtree(work, ignore_errors=True)
+
+
+def anchor(heading):
+    """The name that a heading gets in a link."""
+    words = re.sub(r"\[([^]]*)\]\([^)]*\)", r"\1", heading.strip().lower())
+    return re.sub(r"[^\w\- ]", "", words).replace(" ", "-")
+
+
+def links():
+    """Links between the pages of the repository."""
+    listed = subprocess.run(["git", "ls-files", "-co", "--exclude-standard", "*.md"], cwd=ROOT, capture_output=True, text=True, check=True)
+    pages = {path: (ROOT / path).read_text() for path in listed.stdout.splitlines() if (ROOT / path).exists()}
+    plain = {path: re.sub(r"(?ms)^```.*?^```$", "", text) for path, text in pages.items()}
+    anchors = {path: {anchor(found) for found in re.findall(r"(?m)^#+ (.+)$", text)} for path, text in plain.items()}
+    wrong = []
+    for path, text in plain.items():
+        for target in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", text)):
+            if re.match(r"\w+:", target):
+                continue
+            file, _, part = target.partition("#")
+            place = os.path.normpath(os.path.join(os.path.dirname(path), file)) if file else path
+            if not (ROOT / place).exists() or part and part not in anchors.get(place, ()):
+                wrong.append(f"{path}: {target}")
+    tell("links", "; ".join(wrong) or None)
+    listed = set(re.findall(r"\(docs/(\w[\w-]*\.md)\)", pages["README.md"]))
+    there = {path.name for path in (ROOT / "docs").glob("*.md")}
+    tell("the README names every page", ", ".join(sorted(there - listed)) or None)
+
+
+def apis():
+    """The table of APIs in docs/compatibility.md, against a node."""
+    rows = re.findall(r"(?m)^\| (\w+) \| (\d+)(?:–(\d+))? \|(?:.*advertised from (\d+))?", (ROOT / "docs/compatibility.md").read_text())
+    written = {name: (int(advertised or least), int(most or least)) for name, least, most, advertised in rows}
+    with tempfile.TemporaryDirectory(prefix="headwater-docs.") as folder:
+        port = pathlib.Path(folder, "port")
+        node = subprocess.Popen([BINARY, "start", "--data", f"{folder}/data", "--listen", "127.0.0.1:0", "--port-file", port, "--quiet"])
+        try:
+            end = time.monotonic() + PATIENCE_S
+            while not port.exists():
+                if node.poll() is not None or time.monotonic() > end:
+                    return tell("apis", "the node does not start")
+                time.sleep(0.01)
+            server = f"127.0.0.1:{port.read_text().strip()}"
+            asked = subprocess.run([BINARY, "kafka-broker-api-versions", "--bootstrap-server", server, "--format", "json"], capture_output=True, check=True)
+        finally:
+            node.terminate()
+            node.wait()
+    served = {api["name"]: (api["minVersion"], api["maxVersion"]) for api in json.loads(asked.stdout)[0]["apis"] if api["minVersion"] is not None}
+    different = sorted(name for name in served.keys() | written.keys() if served.get(name) != written.get(name))
+    tell("apis", "; ".join(f"{name}: served {served.get(name)}, written {written.get(name)}" for name in different) or None)
+
+
+def loopback_up():
+    """A new network has its loopback down."""
+    get_flags, set_flags, up = 0x8913, 0x8914, 1
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as asks:
+        name, flags = struct.unpack("16sH", fcntl.ioctl(asks, get_flags, struct.pack("16sH14x", b"lo", 0))[:18])
+        fcntl.ioctl(asks, set_flags, struct.pack("16sH14x", name, flags | up))
+
+
+def main():
+    if sys.argv[1:2] == ["--inside"]:
+        loopback_up()
+        run_page(sys.argv[2])
+        sys.exit(min(failed, 100))
+    asked = sys.argv[1:]
+    if not asked:
+        links()
+        apis()
+    alone = ["unshare", "--map-root-user", "--net"]
+    if subprocess.run([*alone, "true"], capture_output=True).returncode:
+        if os.environ.get("CI"):
+            tell("commands", "no network namespaces here")
+        else:
+            print("skipped: this system gives no network namespaces, so no command is run")
+        asked = None
+    pages = ["README.md", *sorted(str(path.relative_to(ROOT)) for path in (ROOT / "docs").glob("*.md"))]
+    for page in [] if asked is None else asked or pages:
+        if any(words and words[0] in ("sh", "console") for words, _ in blocks((ROOT / page).read_text())):
+            ran = subprocess.run([*alone, sys.executable, __file__, "--inside", page], stdout=subprocess.PIPE, text=True)
+            print(ran.stdout, end="", flush=True)
+            count(ran)
+    print(f"{passed} passed, {failed} failed")
+    sys.exit(1 if failed else 0)
+
+
+def count(ran):
+    """Adds what a page's own process has told."""
+    global passed, failed
+    passed += len(re.findall("(?m)^ok ", ran.stdout))
+    wrong = len(re.findall("(?m)^FAIL ", ran.stdout))
+    failed += wrong or (ran.returncode != 0)
+
+
+main()
