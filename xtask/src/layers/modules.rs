@@ -6,12 +6,16 @@ use std::path::{Path, PathBuf};
 
 /// Crates that are held to it.
 const CRATES: &[&str] = &[
+    "crates/apps/headwater",
     "crates/shell/broker",
     "crates/shell/client",
     "crates/shell/link",
     "crates/shell/storage",
     "crates/shell/tls",
 ];
+
+/// The commands of the binary are held to the same rule among themselves.
+const COMMANDS: &str = "crates/apps/headwater/src/commands";
 
 /// For each module those that it imports, each with a file that does so.
 type Imports = BTreeMap<String, BTreeMap<String, String>>;
@@ -25,7 +29,21 @@ pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
         collect(&source, &source, &mut files)?;
         findings.extend(circles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")));
     }
+    let mut files = Vec::new();
+    collect(&root.join(COMMANDS), &root.join(COMMANDS), &mut files)?;
+    let files: Vec<_> = files.into_iter().map(|(path, text)| as_own_crate(path, &text)).collect();
+    findings.extend(circles(&imports(&files)).into_iter().map(|what| format!("{COMMANDS}: {what}")));
     Ok(findings)
+}
+
+/// Rewrites the imports of a file in `commands` as if that module were the root of a crate.
+fn as_own_crate(path: PathBuf, text: &str) -> (PathBuf, String) {
+    let mut text = text.replace("crate::", "outer::").replace("outer::commands::", "crate::");
+    let depth = path.iter().count() - usize::from(path.ends_with("mod.rs"));
+    if depth == 1 {
+        text = text.replace("super::", "crate::");
+    }
+    (path, text)
 }
 
 /// All Rust files below a folder, with their paths from `source` on.
@@ -49,7 +67,9 @@ fn imports(files: &[(PathBuf, String)]) -> Imports {
     let modules: BTreeSet<String> = files.iter().filter_map(|(path, _)| module(path)).collect();
     let mut imports = Imports::new();
     for (path, text) in files {
-        let Some(own) = module(path).filter(|own| own != "lib") else { continue };
+        let Some(own) = module(path).filter(|own| !["lib", "main", "mod"].contains(&own.as_str())) else {
+            continue;
+        };
         if path.iter().any(|part| part == "tests" || part == "tests.rs") {
             continue;
         }
@@ -126,6 +146,18 @@ mod tests {
         let files: Vec<_> =
             files.iter().map(|(path, text)| (PathBuf::from(path), (*text).to_owned())).collect();
         imports(&files)
+    }
+
+    #[test]
+    fn a_cycle_between_commands_is_found() {
+        let cycles = |start: &str| {
+            let files =
+                [("run.rs", "use super::start;"), ("start/mod.rs", start), ("storage.rs", "use super::run;")];
+            circles(&imports(&files.map(|(path, text)| as_own_crate(path.into(), text)))).len()
+        };
+        assert_eq!(cycles("use crate::commands::run;"), 1);
+        // The shared module of that name is not the command.
+        assert_eq!(cycles("use crate::storage;"), 0);
     }
 
     #[test]

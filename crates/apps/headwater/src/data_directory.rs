@@ -7,6 +7,17 @@ use crate::failure::Failure;
 /// How many nodes `start --cluster` puts into one folder.
 pub const MOST_NODES: u16 = 9;
 
+/// The log of a node in the background, in its data directory.
+pub const LOG_FILE: &str = "headwater.log";
+/// What the log was before it began anew.
+pub const OLD_LOG_FILE: &str = "headwater.log.old";
+/// Files of the data folder: for clients in Java and our own, for those of librdkafka, and the certificate that both trust.
+pub const CLIENT_FILE: &str = "client.properties";
+pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
+pub const AUTHORITY_FILE: &str = "authority.pem";
+/// What readers of the metrics show.
+pub const METRICS_TOKEN_FILE: &str = "metrics.token";
+
 /// The folder that was given, or the one for a user's data (XDG base directories).
 pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     if let Some(given) = given {

@@ -1,43 +1,36 @@
 //! `headwater`: a Kafka node in one binary.
 //!
 //! This crate is the command line only: it reads arguments, files and the environment, formats storage, and starts the
-//! node of `headwater-broker` on the real ground. One file per command.
+//! node of `headwater-broker` on the real ground.
+//!
+//! [`commands`] has one file or directory for each command. The other modules are what commands share; none of them imports a
+//! command, and `cargo xtask layers` refuses an import cycle.
+//!
+//! | Module | Job |
+//! | --- | --- |
+//! | [`launch`] | a node's life, from its start to the signal that stops it |
+//! | [`cluster`] | views and changes of a running cluster |
+//! | [`remote`] | how a command reaches a node: addresses, credentials, metrics |
+//! | [`nodes`] | the registry of running nodes |
+//! | [`storage`] | formats and inspects log directories |
+//! | [`terminal`] | log lines and other terminal output |
 
 mod address;
-mod banner;
-mod cli;
 mod cluster;
-mod companion;
-mod credentials;
+mod commands;
 mod data_directory;
-mod ephemeral;
-mod everyday;
 mod failure;
-mod first_format;
-mod first_topics;
-mod from_env;
-mod help_files;
-mod hidden_overrides;
-mod kafka;
 mod launch;
-mod log_json;
-mod logging;
 mod nodes;
-mod port_file;
-mod run;
-mod server;
-mod servers;
+mod remote;
 mod settings;
-mod start;
-mod status;
 mod storage;
-mod tools;
-mod why;
-mod words;
+mod terminal;
 
 use std::process::ExitCode;
 
-use cli::{Cli, Command};
+use commands::{Cli, tools};
+use terminal::logging;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -48,29 +41,8 @@ fn main() -> ExitCode {
         return code;
     }
     let cli = Cli::read();
-    let outcome = logging::start(cli.log.as_deref(), cli.command.default_log(), cli.log_format).and_then(
-        |()| match &cli.command {
-            Command::Start(arguments) => start::run(arguments),
-            Command::Run(arguments) => run::run(arguments),
-            Command::RemoveAtEnd { dir } => ephemeral::remove_at_end(dir),
-            Command::Server(arguments) => server::run(arguments),
-            Command::Storage(arguments) => storage::run(arguments),
-            Command::Cluster(arguments) => cluster::run(arguments),
-            Command::Topics(arguments) => everyday::topics(arguments),
-            Command::Produce(arguments) => everyday::produce(arguments),
-            Command::Consume(arguments) => everyday::consume(arguments),
-            Command::Groups(arguments) => everyday::groups(arguments),
-            Command::Completion { shell } => help_files::completion(*shell),
-            Command::Manual { dir } => help_files::manual(dir),
-            Command::List(arguments) => nodes::list(arguments),
-            Command::Stop(arguments) => nodes::stop(arguments),
-            Command::Logs(arguments) => nodes::logs(arguments),
-            Command::Reset(arguments) => nodes::reset(arguments),
-            Command::Status(arguments) => status::run(arguments),
-            Command::Why(arguments) => why::run(arguments),
-            Command::Tools(arguments) => tools::administer(&arguments.command),
-        },
-    );
+    let outcome = logging::start(cli.log.as_deref(), cli.command.default_log(), cli.log_format)
+        .and_then(|()| cli.command.run());
     match outcome {
         Ok(code) => code,
         Err(failure) => {

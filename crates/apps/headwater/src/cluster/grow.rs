@@ -10,7 +10,7 @@ use super::session::{CLAIM_PREFIX, Session};
 use super::view::View;
 use super::voters::{self, VOTERS};
 use crate::failure::Failure;
-use crate::words::{nodes, things};
+use crate::terminal::words::{nodes, things};
 
 const REPLICAS: usize = 3;
 const MIN_IN_SYNC: usize = 2;

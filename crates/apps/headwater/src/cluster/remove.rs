@@ -8,7 +8,7 @@ use super::session::Session;
 use super::view::View;
 use super::voters;
 use crate::failure::Failure;
-use crate::words::{nodes, things};
+use crate::terminal::words::{nodes, things};
 
 pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     let view = voters::with_candidates(session).await?;

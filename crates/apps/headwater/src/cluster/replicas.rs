@@ -10,7 +10,7 @@ use super::placement::plan;
 use super::session::Session;
 use super::view::Placed;
 use crate::failure::Failure;
-use crate::words::things;
+use crate::terminal::words::things;
 
 /// Partitions in one request: a controller refuses more than 10,000 records at once.
 const AT_ONCE: usize = 1_000;

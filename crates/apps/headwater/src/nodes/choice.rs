@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use super::list::table;
 use super::run_files::{self, Running};
+use super::table::table;
 use crate::failure::Failure;
 
 /// The node that `wanted` names. Without a name the only one; those of tests have to be named.

@@ -1,8 +1,7 @@
-//! `headwater storage format` (`kafka.tools.StorageTool`, `org.apache.kafka.metadata.storage.Formatter`).
+//! Formats log directories (`org.apache.kafka.metadata.storage.Formatter`).
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::ExitCode;
 
 use headwater_base::NodeId;
 use headwater_base::config::node::NodeConfig;
@@ -17,11 +16,9 @@ use headwater_tools::java::{hash_order_sized, string_hash};
 
 use super::directory::{self, META_PROPERTIES};
 use super::features::Levels;
+use super::random_uuid;
 use super::voters::{self, Voter};
-use super::{random_uuid, scram};
-use crate::cli::FormatArguments;
 use crate::failure::Failure;
-use crate::settings;
 
 /// What is to be formatted, and how.
 #[derive(Debug)]
@@ -48,32 +45,6 @@ pub struct Plan {
     pub ignore_formatted: bool,
 }
 
-pub fn run(arguments: &FormatArguments, out: &mut Vec<String>) -> Result<ExitCode, Failure> {
-    let config = settings::check(&settings::read(&arguments.config)?)?;
-    format_directories(&plan(arguments, &config)?, out)?;
-    Ok(ExitCode::SUCCESS)
-}
-
-fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, Failure> {
-    let levels = Levels::parse(arguments.release_version.as_deref(), &arguments.feature)?;
-    let initial_voters = initial_voters(arguments, config)?;
-    check_quorum(arguments, config, levels)?;
-    let controller_listener = config.listeners.controller_names[0].clone();
-    let credentials = arguments.add_scram.iter().map(|it| scram::parse(it)).collect::<Result<_, _>>()?;
-    Ok(Plan {
-        cluster_id: arguments.cluster_id.clone(),
-        node_id: config.node_id,
-        directories: directories(config),
-        metadata_directory: config.metadata_log_dir.clone(),
-        initial_voters,
-        controller_listener,
-        levels,
-        cluster_level: BTreeMap::new(),
-        credentials,
-        ignore_formatted: arguments.ignore_formatted,
-    })
-}
-
 /// All directories of a node, in the order of their names.
 pub fn directories(config: &NodeConfig) -> Vec<String> {
     let mut directories = config.log_dirs.clone();
@@ -81,35 +52,6 @@ pub fn directories(config: &NodeConfig) -> Vec<String> {
     directories.sort();
     directories.dedup();
     directories
-}
-
-fn initial_voters(arguments: &FormatArguments, config: &NodeConfig) -> Result<Option<Vec<Voter>>, Failure> {
-    let fixed = !config.quorum.voters.is_empty();
-    if fixed && (arguments.standalone || arguments.initial_controllers.is_some()) {
-        return Err(Failure(
-            "You cannot specify controller.quorum.voters and format the node with --initial-controllers or \
-             --standalone. If you want to use dynamic quorum, please remove controller.quorum.voters and specify \
-             controller.quorum.bootstrap.servers instead."
-                .to_owned(),
-        ));
-    }
-    if let Some(text) = &arguments.initial_controllers {
-        return voters::parse(text).map(Some);
-    }
-    if arguments.standalone {
-        if !config.roles.controller {
-            return Err(Failure("You can only use --standalone on a controller.".to_owned()));
-        }
-        return Ok(Some(vec![standalone(config)?]));
-    }
-    if config.roles.controller && !fixed && !arguments.no_initial_controllers {
-        return Err(Failure(
-            "Because controller.quorum.voters is not set on this controller, you must specify one of the following: \
-             --standalone, --initial-controllers, or --no-initial-controllers."
-                .to_owned(),
-        ));
-    }
-    Ok(None)
 }
 
 /// The node itself as the only member of its quorum.
@@ -125,27 +67,6 @@ pub fn standalone(config: &NodeConfig) -> Result<Voter, Failure> {
         port: listener.address.port,
         directory_id: random_uuid()?,
     })
-}
-
-fn check_quorum(arguments: &FormatArguments, config: &NodeConfig, levels: Levels) -> Result<(), Failure> {
-    let chosen =
-        arguments.standalone || arguments.initial_controllers.is_some() || arguments.no_initial_controllers;
-    let dynamic = config.quorum.voters.is_empty() && chosen;
-    match levels.kraft_version {
-        Some(0) if dynamic => Err(Failure(
-            "Cannot set kraft.version to 0 if controller.quorum.voters is empty and one of the flags --standalone, \
-             --initial-controllers, or --no-initial-controllers is used. For dynamic controllers support, try removing \
-             the --feature flag for kraft.version."
-                .to_owned(),
-        )),
-        Some(level) if level > 0 && !dynamic => Err(Failure(format!(
-            "Cannot set kraft.version to {level} unless controller.quorum.voters is empty and one of the flags \
-             --standalone, --initial-controllers, or --no-initial-controllers is used. For dynamic controllers \
-             support, try using one of --standalone, --initial-controllers, or --no-initial-controllers and removing \
-             controller.quorum.voters."
-        ))),
-        _ => Ok(()),
-    }
 }
 
 /// What is known of one directory before it is formatted.

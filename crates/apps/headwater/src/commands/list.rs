@@ -1,0 +1,46 @@
+//! `headwater list`: the nodes that run.
+
+use std::io::Write as _;
+use std::process::ExitCode;
+
+use headwater_tools::json::Json;
+
+use crate::failure::Failure;
+use crate::nodes::{self, Running};
+use crate::terminal::OutputFormat;
+
+/// Arguments of `list`.
+#[derive(Debug, clap::Args)]
+pub struct ListArguments {
+    /// For a person, or for a program.
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    pub format: OutputFormat,
+}
+
+pub fn run(arguments: &ListArguments) -> Result<ExitCode, Failure> {
+    let nodes = nodes::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
+    let text = match arguments.format {
+        OutputFormat::Json => format!("{}\n", Json::Array(nodes.iter().map(json).collect())),
+        OutputFormat::Text if nodes.is_empty() => "No node runs.\n".to_owned(),
+        OutputFormat::Text => nodes::table(&nodes),
+    };
+    let written = std::io::stdout().lock().write_all(text.as_bytes());
+    written.map_err(|error| Failure::about("standard output", error))?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn json(node: &Running) -> Json {
+    let texts = |all: &[String]| Json::Array(all.iter().map(Json::text).collect());
+    let optional = |text: &Option<String>| text.as_ref().map_or(Json::Null, Json::text);
+    Json::object([
+        ("pid", Json::Number(node.pid.into())),
+        ("nodeId", node.node_id.parse().map_or(Json::Null, Json::Number)),
+        ("command", Json::text(&node.command)),
+        ("ready", Json::Bool(node.is_ready())),
+        ("listeners", texts(&node.listeners)),
+        ("logDirs", texts(&node.data)),
+        ("metrics", optional(&node.metrics)),
+        ("log", optional(&node.log)),
+        ("ownedByStarter", Json::Bool(node.owned)),
+    ])
+}

@@ -1,0 +1,156 @@
+//! The command line. Each command has a file or a directory here, with its arguments; what commands share lies outside this module.
+
+mod cluster;
+mod consume;
+mod groups;
+mod help_files;
+mod kafka;
+mod list;
+mod logs;
+mod produce;
+mod reset;
+mod run;
+mod server;
+mod start;
+mod status;
+mod stop;
+mod storage;
+pub mod tools;
+mod topics;
+mod why;
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{CommandFactory as _, Parser, Subcommand};
+
+use crate::failure::Failure;
+use crate::launch::{ephemeral, hidden_overrides};
+use crate::terminal::logging::LogFormat;
+
+/// A Kafka platform in one binary, compatible with Apache Kafka 4.3.1.
+#[derive(Debug, Parser)]
+#[command(name = "headwater", version, propagate_version = true, arg_required_else_help = true)]
+pub struct Cli {
+    /// What to log on standard error: error, warn, info, debug, or pairs such as `warn,headwater_broker=debug`. The
+    /// environment variable HEADWATER_LOG does the same.
+    #[arg(long, global = true, value_name = "FILTER")]
+    pub log: Option<String>,
+    /// How a log line looks: text for people, or one JSON object.
+    #[arg(long, global = true, value_enum, value_name = "FORMAT", default_value_t = LogFormat::Text)]
+    pub log_format: LogFormat,
+    /// What to do.
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+impl Cli {
+    /// Reads this process's arguments, or ends it.
+    pub fn read() -> Self {
+        let mut cli = Self::parse();
+        if let Command::Start(arguments) = &mut cli.command {
+            let format = (cli.log_format == LogFormat::Json).then(|| "--log-format=json".to_owned());
+            arguments.logging =
+                cli.log.iter().map(|filter| format!("--log={filter}")).chain(format).collect();
+            if arguments.detached_in.is_some() {
+                let hidden = hidden_overrides::receive();
+                arguments.overrides.extend(hidden.unwrap_or_else(|error| clap::Error::from(error).exit()));
+            }
+        }
+        cli
+    }
+}
+
+/// The commands.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Start a node of its own on this machine, with its storage made on the first start.
+    Start(start::StartArguments),
+    /// Run a command, such as a test suite, with a node of its own; BOOTSTRAP_SERVERS tells it where that is.
+    Run(run::RunArguments),
+    /// Start a node from a server.properties file, exactly as Kafka would read it.
+    Server(server::ServerArguments),
+    /// Format storage and look at it, as kafka-storage does.
+    Storage(storage::StorageArguments),
+    /// Give a cluster three replicas of everything, or remove one of its nodes.
+    Cluster(cluster::ClusterArguments),
+    /// List topics, or create and delete some.
+    Topics(topics::TopicsArguments),
+    /// Write each line of standard input as a record.
+    Produce(produce::ProduceArguments),
+    /// Show the records of a topic.
+    Consume(consume::ConsumeArguments),
+    /// List groups, or show how far one is behind.
+    Groups(groups::GroupsArguments),
+    /// List the nodes that run.
+    List(list::ListArguments),
+    /// Stop a node, and wait until it has ended.
+    Stop(stop::StopArguments),
+    /// Show what a node in the background has logged.
+    Logs(logs::LogsArguments),
+    /// Delete all data of `headwater start`, and stop the node if it runs.
+    Reset(reset::ResetArguments),
+    /// Show how a running node is, on one screen. The exit code is 0 for a healthy one, 1 for one that needs somebody, 2
+    /// when nothing answers.
+    Status(status::StatusArguments),
+    /// Say why something did not work.
+    Why(why::WhyArguments),
+    /// Print the completion of this command line for a shell.
+    Completion {
+        /// Which one.
+        shell: clap_complete::Shell,
+    },
+    /// Write the manual's pages into a folder.
+    #[command(hide = true)]
+    Manual {
+        /// The folder.
+        dir: PathBuf,
+    },
+    /// Delete a node's temporary folder when standard input ends.
+    #[command(hide = true)]
+    RemoveAtEnd {
+        /// The folder.
+        dir: PathBuf,
+    },
+    /// Kafka's command-line tools; `headwater kafka-dump-log …` runs one.
+    Tools(tools::ToolsArguments),
+}
+
+impl Command {
+    /// Runs the command.
+    pub fn run(&self) -> Result<ExitCode, Failure> {
+        match self {
+            Command::Start(arguments) => start::run(arguments),
+            Command::Run(arguments) => run::run(arguments),
+            Command::RemoveAtEnd { dir } => ephemeral::remove_at_end(dir),
+            Command::Server(arguments) => server::run(arguments),
+            Command::Storage(arguments) => storage::run(arguments),
+            Command::Cluster(arguments) => cluster::run(arguments),
+            Command::Topics(arguments) => topics::run(arguments),
+            Command::Produce(arguments) => produce::run(arguments),
+            Command::Consume(arguments) => consume::run(arguments),
+            Command::Groups(arguments) => groups::run(arguments),
+            Command::Completion { shell } => help_files::completion(Cli::command(), *shell),
+            Command::Manual { dir } => help_files::manual(Cli::command(), dir),
+            Command::List(arguments) => list::run(arguments),
+            Command::Stop(arguments) => stop::run(arguments),
+            Command::Logs(arguments) => logs::run(arguments),
+            Command::Reset(arguments) => reset::run(arguments),
+            Command::Status(arguments) => status::run(arguments),
+            Command::Why(arguments) => why::run(arguments),
+            Command::Tools(arguments) => tools::administer(&arguments.command),
+        }
+    }
+
+    /// What is logged when nobody says: a server tells its story, a command that a person watches only its troubles.
+    pub fn default_log(&self) -> &'static str {
+        match self {
+            Command::Server(_) => "info",
+            // Nobody watches it; who looks later wants to know what happened.
+            Command::Start(arguments) if arguments.detached_in.is_some() => "info",
+            // They tell of nodes that are down in their own words.
+            Command::Cluster(_) | Command::Status(_) => "warn,headwater_link=error",
+            _ => "warn",
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! `headwater reset`: deletes the data of a node or a cluster that `headwater start` made, and nothing else that lies beside it.
+
+use std::fs;
+use std::io::{self, BufRead as _, IsTerminal as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use headwater_log::names::{self, Folder, parse_file_name, parse_folder_name};
+use headwater_raft::snapshot::BOOTSTRAP_FILE_NAME;
+
+use crate::data_directory::{
+    self, AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE, LOG_FILE, METRICS_TOKEN_FILE, OLD_LOG_FILE,
+};
+use crate::failure::Failure;
+use crate::nodes::{self, node_on};
+
+/// Arguments of `reset`.
+#[derive(Debug, clap::Args)]
+pub struct ResetArguments {
+    /// The folder that `start` was given. Without it: `$XDG_DATA_HOME/headwater`, by default `~/.local/share/headwater`.
+    #[arg(long, value_name = "DIR")]
+    pub data: Option<PathBuf>,
+    /// Do not ask.
+    #[arg(long, short)]
+    pub yes: bool,
+}
+
+/// The files of a log directory, beside the partitions' folders.
+const FILES: &[&str] = &[
+    names::RECOVERY_POINT_CHECKPOINT,
+    names::LOG_START_OFFSET_CHECKPOINT,
+    names::HIGH_WATERMARK_CHECKPOINT,
+    names::CLEANER_OFFSET_CHECKPOINT,
+    names::CLEAN_SHUTDOWN,
+    names::LOCK,
+    BOOTSTRAP_FILE_NAME,
+    LOG_FILE,
+    OLD_LOG_FILE,
+    AUTHORITY_FILE,
+    CLIENT_FILE,
+    LIBRDKAFKA_FILE,
+    METRICS_TOKEN_FILE,
+];
+
+/// What the names of our own files begin with.
+const OWN_PREFIX: &str = ".headwater_";
+
+pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
+    let folder = data_directory::choose(arguments.data.as_deref())?;
+    let mut said = io::stdout().lock();
+    let folders = if data_directory::is_of_node(&folder) {
+        vec![folder.clone()]
+    } else {
+        data_directory::nodes_in(&folder)
+    };
+    if folders.is_empty() {
+        let _ = writeln!(said, "{} holds no data of a node.", folder.display());
+        return Ok(ExitCode::SUCCESS);
+    }
+    let folder = folder.canonicalize().map_err(|error| Failure::about(folder.display(), error))?;
+    let nodes: Vec<_> =
+        folders.iter().filter_map(|folder| node_on(folder).transpose()).collect::<Result<_, _>>()?;
+    if !arguments.yes && !agreed(&folder, !nodes.is_empty())? {
+        return Err(Failure("Nothing was deleted.".to_owned()));
+    }
+    nodes.iter().try_for_each(nodes::end)?;
+    for folder in &folders {
+        folder
+            .canonicalize()
+            .and_then(|it| delete(&it))
+            .map_err(|error| Failure::about(folder.display(), error))?;
+    }
+    let _ = writeln!(said, "Deleted the data in {}", folder.display());
+    Ok(ExitCode::SUCCESS)
+}
+
+fn agreed(folder: &Path, runs: bool) -> Result<bool, Failure> {
+    if !io::stdin().is_terminal() {
+        return Err(Failure(format!(
+            "This deletes all topics and records in {}. Add --yes to do so.",
+            folder.display()
+        )));
+    }
+    let first = if runs { "Stop the node and delete" } else { "Delete" };
+    print(&format!("{first} all topics and records in {}? [y/N] ", folder.display()));
+    let mut answer = String::new();
+    io::stdin().lock().read_line(&mut answer).map_err(|error| Failure::about("standard input", error))?;
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+}
+
+fn print(text: &str) {
+    // A question that cannot be shown is not answered with yes.
+    let mut screen = io::stderr().lock();
+    let _ = screen.write_all(text.as_bytes()).and_then(|()| screen.flush());
+}
+
+/// Deletes what a node has written. `meta.properties` goes last: until then the rest can be deleted again.
+fn delete(folder: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if entry.file_type()?.is_dir() {
+            let is_ours = match parse_folder_name(&name) {
+                Folder::Other => false,
+                Folder::Partition(_) => is_partition(&entry.path())?,
+                // Nobody else gives such names, and they may be empty.
+                Folder::Deleting(_) | Folder::Future(_) | Folder::Stray(_) => true,
+            };
+            if is_ours {
+                fs::remove_dir_all(entry.path())?;
+            }
+        } else if FILES.contains(&name.as_str()) || name.starts_with(OWN_PREFIX) {
+            fs::remove_file(entry.path())?;
+        }
+    }
+    fs::remove_file(folder.join(names::META_PROPERTIES))?;
+    match fs::remove_dir(folder) {
+        // Somebody else's files are in it, or it is a mount.
+        Err(_) if folder.exists() => Ok(()),
+        outcome => outcome,
+    }
+}
+
+/// A folder such as `project-2` may be somebody's own: a partition's has a log.
+fn is_partition(folder: &Path) -> io::Result<bool> {
+    let mut files = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?.into_iter();
+    Ok(files.any(|file| {
+        let name = file.file_name().to_string_lossy().into_owned();
+        name == names::PARTITION_METADATA || parse_file_name(&name).is_some()
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_no_node_wrote_stays() {
+        let folder = std::env::temp_dir().join(format!("headwater-reset-{}", std::process::id()));
+        let file = |name: &str| {
+            let path = folder.join(name);
+            fs::create_dir_all(path.parent().expect("a folder")).expect("made");
+            fs::write(path, "").expect("written");
+        };
+        let ours = [
+            "meta.properties",
+            ".lock",
+            "a-0/00000000000000000000.log",
+            "b-1/partition.metadata",
+            "c-0.0123456789abcdef0123456789abcdef-delete/rest",
+            LOG_FILE,
+            OLD_LOG_FILE,
+            ".headwater_boot",
+        ];
+        let theirs = ["notes.txt", "project-2/main.rs", "photos/1.jpg"];
+        ours.iter().chain(&theirs).for_each(|name| file(name));
+        delete(&folder).expect("deleted");
+        for name in ours {
+            assert!(!folder.join(name).exists(), "{name}");
+        }
+        for name in theirs {
+            assert!(folder.join(name).exists(), "{name}");
+        }
+        fs::remove_dir_all(&folder).expect("removed");
+    }
+}

@@ -1,0 +1,56 @@
+//! `headwater server`: a node as its file, or its environment, describes it, with Kafka's defaults.
+
+mod from_env;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use crate::failure::Failure;
+use crate::launch::{self, Ready};
+use crate::settings;
+use crate::storage::first_format;
+
+/// Arguments of `server`.
+#[derive(Debug, clap::Args)]
+pub struct ServerArguments {
+    /// The server.properties file.
+    #[arg(long, short, value_name = "FILE", required_unless_present = "from_env")]
+    pub config: Option<PathBuf>,
+    /// Take the configuration from variables such as KAFKA_NODE_ID and CLUSTER_ID, as the image apache/kafka does, and format the
+    /// storage at the first start.
+    #[arg(long, conflicts_with = "config")]
+    pub from_env: bool,
+    /// Set a configuration key over the file; can be repeated.
+    #[arg(long = "override", value_name = "KEY=VALUE")]
+    pub overrides: Vec<String>,
+    /// Write the port of the first listener into this file once the node is ready.
+    #[arg(long, value_name = "FILE")]
+    pub port_file: Option<PathBuf>,
+}
+
+/// What the image `apache/kafka` prints when it serves, and those wait for who start it.
+const RUNNING: &str = "The broker has been unfenced. Transitioning from RECOVERY to RUNNING.";
+
+pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
+    let (mut texts, cluster_id) = match &arguments.config {
+        Some(file) => (settings::read(file)?, None),
+        None => {
+            let found = from_env::read()?;
+            (found.texts, Some(found.cluster_id))
+        }
+    };
+    settings::apply_overrides(&mut texts, &arguments.overrides)?;
+    let config = settings::check(&texts)?;
+    if let Some(cluster_id) = &cluster_id {
+        first_format::if_new(&config, cluster_id, BTreeMap::new())?;
+    }
+    let ready = Ready {
+        command: "server",
+        port_file: arguments.port_file.clone(),
+        says: cluster_id.is_some().then_some(RUNNING),
+        ..Ready::default()
+    };
+    let outcome = launch::run(config, &ready);
+    if cluster_id.is_none() { outcome } else { outcome.map_err(from_env::in_variables) }
+}

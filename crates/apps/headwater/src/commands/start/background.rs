@@ -1,0 +1,151 @@
+//! `headwater start --background`: the same command as a process that belongs to no terminal.
+
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use crate::data_directory::{LOG_FILE, OLD_LOG_FILE};
+use crate::failure::Failure;
+use crate::launch::banner;
+use crate::launch::hidden_overrides;
+use crate::nodes::{self, Running};
+
+/// A log that is longer begins anew, with the old one beside it until the next time.
+const MOST_LOG_BYTES: u64 = 10 << 20;
+
+/// How often the new process is looked at.
+pub const INTERVAL: Duration = Duration::from_millis(2);
+
+/// Starts the process and returns when it is ready, or tells why it is not.
+pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
+    if let Some(node) = nodes::node_on(directory)? {
+        let (port, program) = (node.port().unwrap_or_default(), banner::program());
+        let directory = directory.display();
+        return Err(Failure(format!(
+            "A node runs on {directory} already. `{program} stop {port}` stops it."
+        )));
+    }
+    let mut process =
+        Detached::spawn(directory, std::env::args_os().skip(1).filter(|word| word != "--background"))?;
+    // However long it takes: a node that looks through its logs may need minutes, and Ctrl-C here leaves it alone.
+    let node = loop {
+        match process.ready()? {
+            Some(node) => break node,
+            None => std::thread::sleep(INTERVAL),
+        }
+    };
+    if !quiet {
+        let program = banner::program();
+        let port = node.port().unwrap_or_default();
+        let ending = format!("`{program} stop {port}` stops it, `{program} logs {port}` shows its log.");
+        let text = banner::text(&node, &program, &ending);
+        let written = io::stdout().lock().write_all(text.as_bytes());
+        written.map_err(|error| Failure::about("standard output", error))?;
+    }
+    Ok(node)
+}
+
+/// The log, and where this node's part of it begins.
+fn open_log(directory: &Path) -> io::Result<(File, u64)> {
+    let path = directory.join(LOG_FILE);
+    if path.metadata().is_ok_and(|found| found.len() > MOST_LOG_BYTES) {
+        fs::rename(&path, directory.join(OLD_LOG_FILE))?;
+    }
+    let log = File::options().create(true).append(true).open(&path)?;
+    let begin = log.metadata()?.len();
+    Ok((log, begin))
+}
+
+/// A node's process, which logs into its folder.
+pub struct Detached {
+    pub child: Child,
+    pub directory: PathBuf,
+    log_begin: u64,
+}
+
+impl Detached {
+    /// This program with these arguments.
+    pub fn spawn(directory: &Path, words: impl Iterator<Item = OsString>) -> Result<Self, Failure> {
+        fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
+        let (log, log_begin) =
+            open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
+        // This very file, even when another release has its name by now.
+        let mut command = Command::new("/proc/self/exe");
+        let (words, overrides) = apart(words);
+        command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
+        command.stdout(Stdio::null()).stderr(log);
+        let child = hidden_overrides::spawn(&mut command, &overrides)
+            .map_err(|error| Failure::about("a process of its own", error))?;
+        Ok(Self { child, directory: directory.to_owned(), log_begin })
+    }
+
+    /// The node, once it says that it is ready. Fails when it has ended instead.
+    pub fn ready(&mut self) -> Result<Option<Running>, Failure> {
+        let failed = |error| Failure::about("the node's process", error);
+        if self.child.try_wait().map_err(failed)?.is_some() {
+            let said = tail(&self.directory.join(LOG_FILE), self.log_begin);
+            return Err(Failure(format!("The node did not start.\n{}", reasons(&said))));
+        }
+        Ok(nodes::find(&nodes::own_folder().map_err(failed)?, self.child.id()).filter(Running::is_ready))
+    }
+}
+
+/// The words without `--override`, and the values of that.
+fn apart(mut words: impl Iterator<Item = OsString>) -> (Vec<OsString>, Vec<String>) {
+    let (mut others, mut overrides) = (Vec::new(), Vec::new());
+    while let Some(word) = words.next() {
+        if word == "--override" {
+            overrides.extend(words.next().map(|pair| pair.to_string_lossy().into_owned()));
+        } else if let Some(pair) = word.to_str().and_then(|word| word.strip_prefix("--override=")) {
+            overrides.push(pair.to_owned());
+        } else {
+            others.push(word);
+        }
+    }
+    (others, overrides)
+}
+
+/// What a node that did not start has said, without the lines of its log that tell of what went well.
+fn reasons(said: &str) -> String {
+    let is_story = |line: &str| {
+        let level = line.split_whitespace().nth(1);
+        level.is_some_and(|level| ["INFO", "DEBUG"].contains(&level))
+            || ["INFO", "DEBUG"]
+                .iter()
+                .any(|level| line.starts_with('{') && line.contains(&format!("\"{level}\"")))
+    };
+    said.lines().filter(|line| !is_story(line)).collect::<Vec<_>>().join("\n")
+}
+
+/// What a log says from a place on, at most 64 KiB of it.
+fn tail(path: &Path, from: u64) -> String {
+    const MOST_BYTES: u64 = 64 << 10;
+    let read = || {
+        let mut file = File::open(path)?;
+        file.seek(SeekFrom::Start(from))?;
+        let mut bytes = Vec::new();
+        file.take(MOST_BYTES).read_to_end(&mut bytes)?;
+        io::Result::Ok(String::from_utf8_lossy(&bytes).into_owned())
+    };
+    read().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_reasons_are_told() {
+        let said = "2026-01-01T00:00:00Z  INFO headwater: storage is formatted\n\
+                    {\"level\":\"INFO\",\"message\":\"x\"}\n\
+                    2026-01-01T00:00:00Z  WARN headwater: something\n127.0.0.1:9092: the port is taken\n";
+        assert_eq!(
+            reasons(said),
+            "2026-01-01T00:00:00Z  WARN headwater: something\n127.0.0.1:9092: the port is taken"
+        );
+    }
+}

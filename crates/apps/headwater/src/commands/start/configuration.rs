@@ -1,0 +1,47 @@
+//! The configuration of a node, from its folder and the command line.
+
+use std::path::Path;
+
+use headwater_base::config::node::NodeConfig;
+
+use super::StartArguments;
+use super::member::Member;
+use super::private;
+use super::secure::Secured;
+use crate::failure::Failure;
+use crate::settings;
+
+/// Checks all of it; nothing is written.
+pub fn configuration(
+    directory: &Path,
+    member: &Member,
+    arguments: &StartArguments,
+    secured: Option<&Secured>,
+) -> Result<NodeConfig, Failure> {
+    let directory =
+        std::path::absolute(directory).map_err(|error| Failure::about(directory.display(), error))?;
+    let text =
+        directory.to_str().ok_or_else(|| Failure::about(directory.display(), "the name is not UTF-8"))?;
+    if text.contains(',') {
+        return Err(Failure(format!(
+            "{text}: a folder with a comma in its name cannot hold data (log.dirs is a list)"
+        )));
+    }
+    let mut texts = member.properties(text);
+    if let Some(secured) = secured {
+        secured.configure(&mut texts);
+    }
+    if member.listen.port == 0 {
+        // Who takes any port for clients has more than one node in mind.
+        texts.insert("headwater.metrics.listener".to_owned(), "127.0.0.1:0".to_owned());
+    }
+    if !arguments.preparations.faults.is_empty() {
+        texts.insert("headwater.faults".to_owned(), arguments.preparations.faults.join(","));
+    }
+    settings::apply_overrides(&mut texts, &arguments.overrides)?;
+    let config = settings::check(&texts)?;
+    if !arguments.allow_public {
+        private::check(&config)?;
+    }
+    Ok(config)
+}

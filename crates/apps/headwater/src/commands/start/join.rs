@@ -1,0 +1,276 @@
+//! `headwater start --join`: a folder becomes that of a new node of a running cluster.
+
+use std::net::{IpAddr, TcpListener};
+use std::path::Path;
+use std::time::Duration;
+
+use headwater_client::admin::{ConfigResource, NewTopic, ResourceType};
+use headwater_client::config::Properties;
+use headwater_client::{ErrorCode, Runtime};
+
+use super::StartArguments;
+use super::configuration::configuration;
+use super::member::{CONTROLLER, Member};
+use super::secure::Secured;
+use crate::address;
+use crate::cluster::{self, CLAIM_PREFIX, Session, View};
+use crate::failure::Failure;
+use crate::nodes::{self, Running};
+use crate::remote::connect;
+use crate::remote::{credentials, servers};
+use crate::storage::{self, first_format};
+
+/// How long a node may take to accept a connection, and a cluster to answer a new node or one that needs no answer.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const FIRST_TIMEOUT_MS: u32 = 15_000;
+const LATER_TIMEOUT_MS: u32 = 2_000;
+/// How many ports or node ids are tried, one after the other.
+const TRIES: u16 = 100;
+
+/// Formats a new folder for the cluster of the broker at `server`. One that has joined learns where the controllers are now.
+pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Result<(), Failure> {
+    let server = &servers::whole(server).ok_or_else(|| Failure("--join: expected HOST:PORT".to_owned()))?;
+    let occupied = |by: &str| {
+        Failure(format!("{} {by}. A new node needs a folder of its own: --data DIR", folder.display()))
+    };
+    if nodes::node_on(folder)?.is_some() {
+        return Err(occupied("belongs to a node that runs"));
+    }
+    let mut member = Member::of(folder, arguments)?;
+    let formatted =
+        storage::read_meta_properties(folder).map_err(|error| Failure::about(folder.display(), error))?;
+    let Some(formatted) = formatted else { return first(folder, server, member, arguments) };
+    let given = client(server, Secured::of(folder, arguments)?.as_ref(), LATER_TIMEOUT_MS)?;
+    let look = async |runtime| open(&runtime, server, given).await?.view().await;
+    match reach(server).and_then(|_| headwater_client::run(look)) {
+        Ok(view) if formatted.cluster_id.as_ref() != Some(&view.cluster_id) => {
+            Err(occupied("holds the data of another cluster"))
+        }
+        Ok(view) => {
+            enter(&mut member, &view);
+            member.save(folder)
+        }
+        // When all nodes start again, the others wait for this one.
+        Err(_) if member.controller_port.is_some() => Ok(()),
+        Err(failure) => Err(failure),
+    }
+}
+
+fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArguments) -> Result<(), Failure> {
+    let own = reach(server)?;
+    let secured = Secured::of_joining(folder, server, arguments)?;
+    let given = client(server, secured.as_ref(), FIRST_TIMEOUT_MS)?;
+    headwater_client::run(async |runtime| {
+        let session = open(&runtime, server, given).await?;
+        let view = session.view().await?;
+        if arguments.listen.is_none() {
+            member.listen.host = own.to_string();
+            member.listen.port = free_port(own, &member, &view)?;
+        }
+        check_addresses(&view, server, &member)?;
+        enter(&mut member, &view);
+        // What is refused is refused before an id is taken.
+        let config = configuration(folder, &member, arguments, secured.as_ref())?;
+        check_listeners(&session, &view, &config.listeners.inter_broker).await?;
+        member.node_id = claim_id(&session, &view).await?;
+        let config = configuration(folder, &member, arguments, secured.as_ref())?;
+        member.save(folder)?;
+        first_format::with_voters(&config, &view.cluster_id, None, storage::Levels::LATEST, Properties::new())
+    })
+}
+
+/// The node serves: the cluster grows if this is its third.
+pub async fn complete(runtime: &Runtime, node: &Running, quiet: bool) -> Result<(), Failure> {
+    let grown = async {
+        let address = node.address().unwrap_or_default();
+        let mut given = credentials::of(node.client_config.as_deref().map(Path::new), &address)?;
+        given.insert("bootstrap.servers".to_owned(), address);
+        let session = Session::open(runtime, given, quiet).await?;
+        session.say("");
+        cluster::after_join(&session, node.node_id.parse().unwrap_or(-1)).await
+    };
+    grown.await.map_err(|failure| {
+        Failure(format!("{failure}\nThe node runs. `headwater cluster grow` goes on from here."))
+    })
+}
+
+fn enter(member: &mut Member, view: &View) {
+    member.controller_port.get_or_insert(0);
+    member.controllers = view.controllers().map(|(_, at)| at.to_string()).collect::<Vec<_>>().join(",");
+}
+
+/// The address of this machine from which it reaches `server`.
+fn reach(server: &str) -> Result<IpAddr, Failure> {
+    let stream = connect(server, CONNECT_TIMEOUT).map_err(|failure| match address::split(server) {
+        Ok((host, _)) if !address::is_loopback(&host) => Failure(format!(
+            "{failure}\nA node that was started without --listen can only be reached on its own machine. {}",
+            reopening(server, &[])
+        )),
+        _ => Failure(format!("{failure}\n`headwater list` shows the nodes of this machine.")),
+    })?;
+    Ok(stream.local_addr().map_err(|error| Failure::about(server, error))?.ip())
+}
+
+/// How the node at `server` is opened for other machines. `taken` are the ports that other nodes are known to have.
+fn reopening(server: &str, taken: &[u16]) -> String {
+    let (host, port) = address::split(server).unwrap_or_default();
+    let listen = if address::is_loopback(&host) {
+        format!("{}:{port}", address::host_name())
+    } else {
+        server.to_owned()
+    };
+    let controller_port = (port..=u16::MAX).skip(1).find(|it| !taken.contains(it)).unwrap_or(0);
+    format!(
+        "To open it, type there, with its --data:\n  headwater stop {port}\n  \
+         headwater start --listen {listen} --controller-port {controller_port} --secure\n\
+         The controller can have any free port. --allow-public in place of --secure asks nobody for a password."
+    )
+}
+
+fn client(server: &str, secured: Option<&Secured>, timeout_ms: u32) -> Result<Properties, Failure> {
+    let mut given =
+        secured.map(|it| crate::settings::read(&it.client_file())).transpose()?.unwrap_or_default();
+    given.insert("bootstrap.servers".to_owned(), server.to_owned());
+    given.extend(
+        ["default.api.timeout.ms", "request.timeout.ms"].map(|key| (key.to_owned(), timeout_ms.to_string())),
+    );
+    Ok(given)
+}
+
+async fn open(runtime: &Runtime, server: &str, given: Properties) -> Result<Session, Failure> {
+    let hint = if given.contains_key("security.protocol") { "" } else { "\nIf it is secured, add --secure." };
+    let opened = Session::open(runtime, given, true).await;
+    opened.map_err(|failure| Failure(format!("{server} does not answer as a broker: {failure}{hint}")))
+}
+
+/// Kafka's port or the next one that is free, and that no node has which is down.
+fn free_port(own: IpAddr, member: &Member, view: &View) -> Result<u16, Failure> {
+    let known = || {
+        view.members.values().filter_map(|it| it.broker.as_ref()).chain(view.controllers().map(|(_, at)| at))
+    };
+    let is_free = |port: &u16| {
+        let is_known = known().any(|at| at.port == *port && at.host == member.listen.host);
+        !is_known && member.controller_port != Some(*port) && TcpListener::bind((own, *port)).is_ok()
+    };
+    (member.listen.port..)
+        .take(TRIES.into())
+        .find(is_free)
+        .ok_or_else(|| Failure("No port is free: name one with --listen.".to_owned()))
+}
+
+/// All nodes have to reach each other: either all are for this machine alone, or none is.
+fn check_addresses(view: &View, server: &str, member: &Member) -> Result<(), Failure> {
+    let is_private = address::is_loopback(&member.listen.host);
+    let is_near = address::split(server).is_ok_and(|(host, _)| address::is_loopback(&host));
+    let brokers = view.members.values().filter_map(|it| it.broker.as_ref());
+    let known = brokers.chain(view.controllers().map(|(_, at)| at)).chain([&member.listen]);
+    let taken: Vec<u16> = known.map(|at| at.port).collect();
+    for (id, node) in &view.members {
+        let Some((_, at)) = &node.controller else { continue };
+        match (address::is_loopback(&at.host), is_private) {
+            (true, true) if is_near => {}
+            (true, _) => {
+                let how =
+                    reopening(&node.broker.as_ref().map_or(server.to_owned(), ToString::to_string), &taken);
+                return Err(Failure(format!(
+                    "The controller of node {id} is at {at}, so it can only be reached on its own machine. {how}"
+                )));
+            }
+            (false, true) => {
+                return Err(Failure(format!(
+                    "Node {id} is at {}, and this one could only be reached on its own machine. Add --listen HOST:PORT.",
+                    at.host
+                )));
+            }
+            (false, false) => {}
+        }
+    }
+    Ok(())
+}
+
+/// Nodes find each other by the names of their listeners, which a cluster made from files may have chosen otherwise.
+async fn check_listeners(session: &Session, view: &View, own: &str) -> Result<(), Failure> {
+    if view.has_static_voters() {
+        return Err(Failure(
+            "The voters of this cluster cannot change. docs/quorum.md tells how they become dynamic."
+                .to_owned(),
+        ));
+    }
+    let broker = view.brokers().first().map(i32::to_string).unwrap_or_default();
+    let asked = (
+        ConfigResource::new(ResourceType::Broker, &broker),
+        Some(vec!["inter.broker.listener.name".to_owned()]),
+    );
+    let mut names: Vec<_> = view.controllers().map(|(name, _)| (name.clone(), CONTROLLER)).collect();
+    for (_, described) in session.admin.describe_configs(vec![asked], false, false).await {
+        names.extend(described?.into_iter().filter_map(|it| Some((it.value?, own))));
+    }
+    match names.into_iter().find(|(theirs, ours)| !theirs.eq_ignore_ascii_case(ours)) {
+        None => Ok(()),
+        Some((theirs, ours)) => Err(Failure(format!(
+            "The nodes of this cluster use the listener {theirs}, and this one has {ours}. See \"From files\" in docs/cluster.md."
+        ))),
+    }
+}
+
+/// An id that no node has had. Of nodes that join at the same time only one can create the topic that stands for it.
+async fn claim_id(session: &Session, view: &View) -> Result<i32, Failure> {
+    let controllers = session.controllers(view).await?;
+    let highest = view.members.keys().chain(controllers.keys()).max().map_or(0, |id| *id);
+    for id in (1..=TRIES).filter_map(|step| highest.checked_add(step.into())) {
+        let name = format!("{CLAIM_PREFIX}{id}");
+        let claim = NewTopic { partitions: Some(1), replication_factor: Some(1), ..NewTopic::new(&name) };
+        for (_, outcome) in session.admin.create_topics(vec![claim], false).await? {
+            match outcome {
+                Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {}
+                Err(error) => return Err(Failure::about(name, error)),
+                // Another node has had the topic, has registered, and has deleted it.
+                Ok(_) if session.controllers(view).await?.contains_key(&id) => {
+                    session.admin.delete_topics(std::slice::from_ref(&name)).await?;
+                }
+                Ok(_) => return Ok(id),
+            }
+        }
+    }
+    Err(Failure(format!(
+        "No node id above {highest} is free. Delete the topics whose names begin with {CLAIM_PREFIX}."
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_others_cannot_reach_is_named_with_the_way_out() {
+        let check = |controller: &str, server: &str, own: &str| {
+            let mut view = View::sample("v", &[]);
+            for (_, at) in view.members.values_mut().filter_map(|it| it.controller.as_mut()) {
+                at.host = controller.to_owned();
+            }
+            let listen = headwater_base::config::host_port::HostPort { host: own.to_owned(), port: 1 };
+            let member = Member { node_id: 2, listen, controller_port: None, controllers: String::new() };
+            check_addresses(&view, server, &member).err().map(|failure| failure.0).unwrap_or_default()
+        };
+        assert_eq!(check("127.0.0.1", "localhost:9092", "127.0.0.1"), "");
+        assert_eq!(check("host", "host:9092", "other"), "");
+        assert!(check("host", "host:9092", "127.0.0.1").ends_with("Add --listen HOST:PORT."));
+        let said = check("127.0.0.1", "host:9092", "other");
+        assert!(
+            said.contains("\n  headwater start --listen host:9092 --controller-port 9093 --secure\n"),
+            "{said}"
+        );
+    }
+
+    #[test]
+    fn the_port_that_is_suggested_for_a_controller_is_no_other_nodes() {
+        let mut view = View::sample("vb", &[]);
+        for (_, at) in view.members.values_mut().filter_map(|it| it.controller.as_mut()) {
+            at.host = "127.0.0.1".to_owned();
+        }
+        let listen = headwater_base::config::host_port::HostPort { host: "host".to_owned(), port: 9094 };
+        let member = Member { node_id: 3, listen, controller_port: None, controllers: String::new() };
+        let said = check_addresses(&view, "host:9092", &member).expect_err("it is private").0;
+        assert!(said.contains("--listen host:9092 --controller-port 9095 "), "{said}");
+    }
+}

@@ -1,0 +1,139 @@
+//! `headwater start`: a node for people. Listens on this machine only, makes its storage on the first start, and gives a
+//! new cluster the defaults that suit its size. One file per step.
+
+mod arguments;
+mod authority;
+mod background;
+mod configuration;
+mod files;
+mod join;
+mod member;
+mod private;
+mod secure;
+mod several;
+
+use std::path::Path;
+use std::process::ExitCode;
+
+use headwater_base::config::node::cluster_level_defaults;
+use headwater_runtime::{end_with_parent, leave_terminal};
+
+use crate::data_directory;
+use crate::failure::Failure;
+use crate::launch::companion::Companion;
+use crate::launch::ephemeral::{self, Ephemeral};
+use crate::launch::port_file::PortFile;
+use crate::launch::{self, Ready, Sequel};
+use crate::storage;
+use crate::storage::first_format;
+
+pub use arguments::{Preparations, StartArguments};
+use configuration::configuration;
+use member::Member;
+use secure::Secured;
+
+pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
+    if let Some(file) = &arguments.port_file {
+        PortFile::clear(file)?;
+    }
+    if arguments.with_parent || arguments.watched {
+        end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
+    }
+    if let Some(count) = arguments.cluster {
+        return several::run(count, arguments).map_err(with_way_out);
+    }
+    if let Some(server) = joins(arguments) {
+        join::prepare(&data_directory::choose(arguments.data.as_deref())?, server, arguments)?;
+    }
+    if arguments.background {
+        let directory = if arguments.ephemeral {
+            ephemeral::new_path()?
+        } else {
+            data_directory::choose(arguments.data.as_deref())?
+        };
+        // What is refused is refused here, before anything is made.
+        configuration(
+            &directory,
+            &Member::of(&directory, arguments)?,
+            arguments,
+            Secured::of(&directory, arguments)?.as_ref(),
+        )?;
+        let node = background::start(&directory, arguments.quiet)?;
+        if joins(arguments).is_some() {
+            headwater_client::run(async |runtime| join::complete(&runtime, &node, arguments.quiet).await)?;
+        }
+        return Ok(ExitCode::SUCCESS);
+    }
+    if arguments.detached_in.is_some()
+        && let Err(error) = leave_terminal()
+    {
+        tracing::warn!(%error, "this node ends with its terminal");
+    }
+    let given = arguments.detached_in.as_deref().or(arguments.data.as_deref());
+    if !arguments.ephemeral {
+        return run_in(&data_directory::choose(given)?, None, None, arguments);
+    }
+    let folder = Ephemeral::at(given.map_or_else(ephemeral::new_path, |path| Ok(path.to_owned()))?)?;
+    run_in(folder.path(), Some(&folder), None, arguments)
+}
+
+/// The broker of `--join`, in the process that the person watches.
+fn joins(arguments: &StartArguments) -> Option<&str> {
+    arguments.join.as_deref().filter(|_| arguments.detached_in.is_none())
+}
+
+/// An ephemeral node that ends with a command.
+pub fn run_beside(arguments: &StartArguments, companion: &Companion) -> Result<ExitCode, Failure> {
+    let folder = Ephemeral::at(ephemeral::new_path()?)?;
+    run_in(folder.path(), Some(&folder), Some(companion), arguments)
+}
+
+fn run_in(
+    directory: &Path,
+    ephemeral: Option<&Ephemeral>,
+    companion: Option<&Companion>,
+    arguments: &StartArguments,
+) -> Result<ExitCode, Failure> {
+    let count = data_directory::nodes_in(directory).len();
+    if count > 0 && !data_directory::is_of_node(directory) {
+        return Err(Failure(format!(
+            "{} holds a cluster. `--cluster {count}` starts it.",
+            directory.display()
+        )));
+    }
+    let secured = Secured::of(directory, arguments)?;
+    let member = Member::of(directory, arguments)?;
+    let config = configuration(directory, &member, arguments, secured.as_ref())?;
+    if let Some(secured) = &secured {
+        secured.write(&config)?;
+    }
+    first_format::if_new(&config, &storage::random_uuid()?.to_string(), cluster_level_defaults(1))?;
+    if crate::nodes::node_on(directory).ok().flatten().is_none() {
+        member.save(directory)?;
+    }
+    let quiet = arguments.quiet;
+    let complete: &Sequel =
+        &move |runtime, node| Box::pin(async move { join::complete(&runtime, &node, quiet).await });
+    let ready = Ready {
+        then: joins(arguments).map(|_| complete),
+        command: if companion.is_some() { "run" } else { "start" },
+        port_file: arguments.port_file.clone(),
+        banner: !arguments.quiet && arguments.detached_in.is_none(),
+        owned: arguments.with_parent || companion.is_some(),
+        must_be_found: arguments.detached_in.is_some(),
+        ephemeral,
+        topics: &arguments.preparations.topics,
+        companion,
+        client_config: secured.map(|secured| secured.client_file()),
+        ..Ready::default()
+    };
+    launch::run(config, &ready).map_err(with_way_out)
+}
+
+/// Where a first node wants to listen, a Kafka often does already.
+fn with_way_out(failure: Failure) -> Failure {
+    if !failure.0.contains("the port is taken") {
+        return failure;
+    }
+    Failure(format!("{failure}\n`--listen 9192` takes another port, `headwater list` shows your nodes."))
+}

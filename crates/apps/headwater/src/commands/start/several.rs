@@ -1,0 +1,240 @@
+//! `headwater start --cluster`: several nodes on this machine. Each is a process with a folder of its own, which `stop` and `start`
+//! take as any other.
+
+use std::ffi::OsString;
+use std::io::Write as _;
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::pin::pin;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use headwater_base::NodeId;
+use headwater_base::config::host_port::HostPort;
+use headwater_base::config::node::cluster_level_defaults;
+use headwater_broker::node::CONTROLLER_PORT_FILE;
+use headwater_runtime::sync::{Either, select2};
+use headwater_runtime::{Runtime, terminate};
+
+use super::StartArguments;
+use super::background::{Detached, INTERVAL};
+use super::configuration::configuration;
+use super::files::{self, PUBLIC};
+use super::member::{CONTROLLER, Member};
+use super::secure::{self, Secured};
+use crate::cluster::VOTERS;
+use crate::failure::Failure;
+use crate::launch::ephemeral::{self, Ephemeral};
+use crate::launch::port_file::PortFile;
+use crate::launch::{self, Ready};
+use crate::launch::{banner, first_topics};
+use crate::nodes::{self, Running};
+use crate::storage::first_format;
+use crate::storage::{self, Levels, Voter};
+use crate::{address, data_directory};
+
+/// How often nodes that serve are looked at.
+const WATCH: Duration = Duration::from_millis(200);
+
+pub fn run(count: u16, arguments: &StartArguments) -> Result<ExitCode, Failure> {
+    if arguments.background && (arguments.ephemeral || arguments.port_file.is_some()) {
+        return Err(Failure("--cluster with --background takes neither --ephemeral nor --port-file: nobody would delete them.".to_owned()));
+    }
+    let ephemeral = arguments.ephemeral.then(|| Ephemeral::at(ephemeral::new_path()?)).transpose()?;
+    let root =
+        data_directory::of_cluster(ephemeral.as_ref().map(Ephemeral::path).or(arguments.data.as_deref()))?;
+    let folders = prepare(&root, count, arguments)?;
+    headwater_client::run(async |runtime| {
+        let mut started = Started(Vec::new());
+        let serve = async {
+            let nodes = started.start(&runtime, &folders, arguments).await?;
+            let _port_file = announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
+            if arguments.background {
+                started.0.clear();
+            }
+            started.watch(&runtime, arguments.quiet).await;
+            Ok(ExitCode::SUCCESS)
+        };
+        match select2(pin!(runtime.shutdown_signal()), serve).await {
+            Either::First(_) => Ok(ExitCode::SUCCESS),
+            Either::Second(outcome) => outcome,
+        }
+    })
+}
+
+/// The nodes' folders, formatted.
+fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<PathBuf>, Failure> {
+    if data_directory::is_of_node(root) {
+        return Err(Failure(format!(
+            "{} holds a single node. Others join it with `headwater start --join`.",
+            root.display()
+        )));
+    }
+    let found = data_directory::nodes_in(root);
+    if !found.is_empty() && found.len() != usize::from(count) {
+        let (root, found) = (root.display(), found.len());
+        return Err(Failure(format!(
+            "{root} holds {found} nodes. `--cluster {found}` starts them, and `--join` adds one."
+        )));
+    }
+    let is_new = found.is_empty();
+    let folders =
+        if is_new { (1..=count).map(|id| data_directory::of_node(root, id)).collect() } else { found };
+    let mut members = Vec::new();
+    for (index, folder) in (0..).zip(&folders) {
+        let mut member = Member::of(folder, arguments)?;
+        if (is_new || arguments.listen.is_some()) && member.listen.port > 0 {
+            // By id: a node keeps its port when one before it is removed.
+            let offset = if is_new { Some(index) } else { u16::try_from(member.node_id - 1).ok() };
+            member.listen.port = offset
+                .and_then(|offset| member.listen.port.checked_add(offset))
+                .ok_or_else(|| Failure("--listen: the port is too high".to_owned()))?;
+        }
+        member.controller_port.get_or_insert(0);
+        members.push(member);
+    }
+    let secured = Secured::of(&folders[0], arguments)?;
+    let config = configuration(&folders[0], &members[0], arguments, secured.as_ref())?;
+    if let Some(secured) = &secured {
+        secured.write(&config)?;
+        folders[1..].iter().try_for_each(|folder| secure::share(&folders[0], folder))?;
+    }
+    if is_new {
+        format(&folders, &mut members, arguments)?;
+    }
+    members.iter().zip(&folders).try_for_each(|(member, folder)| member.save(folder))?;
+    Ok(folders)
+}
+
+fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArguments) -> Result<(), Failure> {
+    // Held until all are chosen, so that no two are the same.
+    let mut ports = Vec::new();
+    let mut voters = Vec::new();
+    let voting = if members.len() < VOTERS { 1 } else { VOTERS };
+    for (id, (member, folder)) in (1..).zip(members.iter().zip(folders)).take(voting) {
+        let host = Some(member.listen.host.clone()).filter(|host| !host.is_empty());
+        let failed = |error| Failure::about(&member.listen, error);
+        let listener = TcpListener::bind((host.as_deref().unwrap_or("0.0.0.0"), 0)).map_err(failed)?;
+        let port = listener.local_addr().map_err(failed)?.port();
+        ports.push(listener);
+        files::put(folder, CONTROLLER_PORT_FILE, PUBLIC, &format!("{CONTROLLER}={port}\n"))?;
+        let host = host.unwrap_or_else(address::host_name);
+        voters.push(Voter { node_id: NodeId(id), host, port, directory_id: storage::random_uuid()? });
+    }
+    let controllers: Vec<_> =
+        voters.iter().map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string()).collect();
+    let cluster_id = storage::random_uuid()?.to_string();
+    // Without eligible leader replicas, partitions wait for the node that stopped last.
+    let levels = Levels { eligible_leader_replicas: i16::from(folders.len() > 1), ..Levels::LATEST };
+    for (id, (member, folder)) in (1..).zip(members.iter_mut().zip(folders)) {
+        (member.node_id, member.controllers) = (id, controllers.join(","));
+        let config = configuration(folder, member, arguments, Secured::of(folder, arguments)?.as_ref())?;
+        let own = voters.iter().any(|it| it.node_id == config.node_id).then(|| voters.clone());
+        let mut defaults = cluster_level_defaults(folders.len());
+        // They would win over what the command line says.
+        defaults.retain(|key, _| !config.is_set(key));
+        member.save(folder)?;
+        first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;
+    }
+    Ok(())
+}
+
+/// The processes of this command; they are stopped with this value.
+struct Started(Vec<Detached>);
+
+impl Started {
+    /// Starts the nodes that do not run, all at once: none is ready before most are there.
+    async fn start(
+        &mut self,
+        runtime: &Runtime,
+        folders: &[PathBuf],
+        arguments: &StartArguments,
+    ) -> Result<Vec<Running>, Failure> {
+        for folder in folders {
+            if nodes::node_on(folder)?.is_none() {
+                self.0.push(Detached::spawn(folder, words(arguments))?);
+            }
+        }
+        if self.0.is_empty() {
+            return Err(Failure("These nodes run already. `headwater list` shows them.".to_owned()));
+        }
+        loop {
+            self.0.iter_mut().try_for_each(|node| node.ready().map(drop))?;
+            let found: Vec<_> =
+                folders.iter().map(|folder| nodes::node_on(folder)).collect::<Result<_, _>>()?;
+            if let Some(all) = found.into_iter().map(|node| node.filter(Running::is_ready)).collect() {
+                return Ok(all);
+            }
+            runtime.sleep(INTERVAL).await;
+        }
+    }
+
+    /// Until all have ended. The others go on when one does: that is what a cluster is tried for.
+    async fn watch(&mut self, runtime: &Runtime, quiet: bool) {
+        while !self.0.is_empty() {
+            runtime.sleep(WATCH).await;
+            for node in
+                self.0.extract_if(.., |node| !matches!(node.child.try_wait(), Ok(None))).filter(|_| !quiet)
+            {
+                let (program, folder) = (banner::program(), node.directory.display());
+                // The others go on when nobody reads.
+                let _ = writeln!(
+                    std::io::stdout(),
+                    "A node has ended. `{program} start --data {folder}` starts it again."
+                );
+            }
+        }
+    }
+}
+
+impl Drop for Started {
+    fn drop(&mut self) {
+        // The id of a process that was waited for may be another's by now.
+        self.0.retain_mut(|node| {
+            matches!(node.child.try_wait(), Ok(None)) && terminate(node.child.id()).is_ok()
+        });
+        for node in &mut self.0 {
+            let _ = node.child.wait();
+        }
+    }
+}
+
+/// The command line of one node. The rest stands in its folder.
+fn words(arguments: &StartArguments) -> impl Iterator<Item = OsString> {
+    let flags = [
+        ("start", true),
+        ("--allow-public", arguments.allow_public),
+        ("--insecure", arguments.insecure),
+        ("--with-parent", arguments.with_parent),
+        ("--watched", !arguments.background),
+    ];
+    let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned());
+    let overrides = arguments.overrides.iter().map(|pair| format!("--override={pair}"));
+    let faults = arguments.preparations.faults.iter().map(|fault| format!("--fault={fault}"));
+    flags.chain(overrides).chain(faults).chain(arguments.logging.clone()).map(OsString::from)
+}
+
+async fn announce(
+    runtime: &Runtime,
+    nodes: &[Running],
+    ephemeral: Option<&Ephemeral>,
+    arguments: &StartArguments,
+) -> Result<Option<PortFile>, Failure> {
+    let first = &nodes[0];
+    let ending = match arguments.background {
+        true => format!("`{} stop --all` stops them.", banner::program()),
+        false => "Ctrl-C stops them.".to_owned(),
+    };
+    let ready = Ready { port_file: arguments.port_file.clone(), ephemeral, ..Ready::default() };
+    let (address, client_config) = (first.address().unwrap_or_default(), first.client_config.as_deref());
+    first_topics::make(runtime, &address, client_config.map(Path::new), &arguments.preparations.topics)
+        .await?;
+    let port_file = launch::announce(first, &ready)?;
+    if !arguments.quiet {
+        let text = banner::of_cluster(nodes, &banner::program(), &ending);
+        std::io::stdout()
+            .write_all(text.as_bytes())
+            .map_err(|error| Failure::about("standard output", error))?;
+    }
+    Ok(port_file)
+}

@@ -1,0 +1,164 @@
+//! Asks a broker in Kafka's protocol, each API in the newest version that both sides have.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_client::admin::{ConfigResource, ResourceType};
+use headwater_client::config::Properties;
+use headwater_client::messages::describe_log_dirs_request::DescribeLogDirsRequest;
+use headwater_client::messages::metadata_request::MetadataRequest;
+use headwater_client::messages::metadata_response::MetadataResponse;
+use headwater_client::{Admin, ErrorKind, Request, Target};
+
+use super::health::Health;
+use super::rows::cluster::Cluster;
+use super::rows::directories::Directory;
+use super::rows::quorum::Quorum;
+use crate::cluster::View;
+use crate::failure::Failure;
+use crate::remote::connect;
+
+/// Asks the broker at `HOST:PORT` for all that can be known from outside. `given` says how to encrypt and log in.
+pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<Health, Failure> {
+    // A client would try again for as long as it may.
+    connect(bootstrap, timeout)?;
+    let mut given = given.clone();
+    given.insert("bootstrap.servers".to_owned(), bootstrap.to_owned());
+    for key in ["default.api.timeout.ms", "request.timeout.ms"] {
+        given.insert(key.to_owned(), timeout.as_millis().to_string());
+    }
+    let mut health = headwater_client::run(async |runtime| {
+        let broker = Broker { admin: Admin::from_properties(&runtime, &given)?, bootstrap };
+        broker.health().await
+    })?;
+    if health.nodes.view.members.len() > 1 && health.quorum.as_ref().is_some_and(|it| !it.is_active) {
+        probe_brokers(&mut health, timeout);
+    }
+    Ok(health)
+}
+
+/// Without a controller nobody is fenced, and the metadata is of the past. A broker that accepts no connection is down.
+fn probe_brokers(health: &mut Health, timeout: Duration) {
+    let view = &mut health.nodes.view;
+    let down: Vec<i32> = std::thread::scope(|scope| {
+        let up = view.members.iter().filter(|(_, it)| it.is_up);
+        let probes: Vec<_> = up
+            .filter_map(|(id, it)| Some((*id, it.broker.as_ref()?.to_string())))
+            .map(|(id, address)| scope.spawn(move || connect(&address, timeout).is_err().then_some(id)))
+            .collect();
+        probes.into_iter().filter_map(|probe| probe.join().expect("connecting does not panic")).collect()
+    });
+    for id in down {
+        view.mark_down(id);
+    }
+    let (led, offline): (Vec<_>, Vec<_>) = view.partitions.iter().partition(|it| it.leader >= 0);
+    health.cluster.brokers = view.brokers().len() as u64;
+    health.cluster.offline = offline.len() as u64;
+    health.cluster.under_replicated = led.iter().filter(|it| it.isr.len() < it.replicas.len()).count() as u64;
+}
+
+fn of_metadata(metadata: &MetadataResponse) -> Health {
+    let partitions = || metadata.topics.iter().flat_map(|topic| &topic.partitions);
+    let behind = partitions().filter(|it| it.leader_id >= 0 && it.isr_nodes.len() < it.replica_nodes.len());
+    let mut health = Health {
+        cluster_id: metadata.cluster_id.clone().unwrap_or_default(),
+        cluster: Cluster {
+            brokers: metadata.brokers.len() as u64,
+            fenced: None,
+            topics: metadata.topics.len() as u64,
+            partitions: partitions().count() as u64,
+            offline: partitions().filter(|partition| partition.leader_id < 0).count() as u64,
+            under_replicated: behind.count() as u64,
+            offline_replicas: 0,
+        },
+        ..Health::default()
+    };
+    if metadata.brokers.is_empty() {
+        health.problem("there is no broker".to_owned());
+    }
+    health
+}
+
+struct Broker<'a> {
+    admin: Admin,
+    bootstrap: &'a str,
+}
+
+impl Broker<'_> {
+    async fn health(&self) -> Result<Health, Failure> {
+        let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
+        let metadata = self
+            .call(&request)
+            .await?
+            .ok_or_else(|| Failure(format!("{} does not serve Metadata: it is no broker", self.bootstrap)))?;
+        let mut health = of_metadata(&metadata);
+        health.directories = self.directories().await?;
+        let mut view = View::of_brokers(&self.admin, &metadata).await?;
+        if view.members.len() > 1 {
+            health.cluster.fenced = Some(view.those(|it| !it.is_up && it.broker.is_some()).len() as u64);
+            health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
+        }
+        // Last: without a leader it holds up the connection.
+        health.quorum = self.quorum(&mut view).await;
+        health.nodes.view = view;
+        Ok(health)
+    }
+
+    /// `None` where the broker has none, or does not tell this user.
+    async fn quorum(&self, view: &mut View) -> Option<Quorum> {
+        match self.admin.describe_quorum().await {
+            Ok((quorum, response)) => {
+                view.add_quorum(&quorum, &response);
+                let (leader, epoch) = (quorum.leader_id.into(), quorum.leader_epoch.into());
+                Some(Quorum { leader, epoch, high_watermark: quorum.high_watermark, is_active: true })
+            }
+            Err(error) => (error.kind() == ErrorKind::Timeout).then_some(Quorum {
+                leader: -1,
+                epoch: -1,
+                high_watermark: -1,
+                is_active: false,
+            }),
+        }
+    }
+
+    async fn min_in_sync(&self, metadata: &MetadataResponse) -> BTreeMap<String, usize> {
+        let topics = metadata.topics.iter().filter_map(|topic| topic.name.as_deref());
+        let asked = topics.map(|name| {
+            (ConfigResource::new(ResourceType::Topic, name), Some(vec!["min.insync.replicas".to_owned()]))
+        });
+        let described = self.admin.describe_configs(asked.collect(), false, false).await.into_iter();
+        described
+            .filter_map(|(topic, keys)| Some((topic.name, keys.ok()?.pop()?.value?.parse().ok()?)))
+            .collect()
+    }
+
+    async fn directories(&self) -> Result<Vec<Directory>, Failure> {
+        let answer = self.call(&DescribeLogDirsRequest { topics: None }).await?;
+        let results = answer.map(|answer| answer.results).unwrap_or_default();
+        let size = |bytes: i64| u64::try_from(bytes).unwrap_or(0);
+        Ok(results
+            .into_iter()
+            .map(|found| Directory {
+                online: found.error_code == 0,
+                log_bytes: found
+                    .topics
+                    .iter()
+                    .flat_map(|topic| &topic.partitions)
+                    .map(|partition| size(partition.partition_size))
+                    .sum(),
+                total_bytes: size(found.total_bytes),
+                available_bytes: size(found.usable_bytes),
+                path: found.log_dir,
+            })
+            .collect())
+    }
+
+    /// `None` for what the broker does not offer.
+    async fn call<R: Request>(&self, request: &R) -> Result<Option<R::Response>, Failure> {
+        match self.admin.call(&Target::Any, request).await {
+            Ok(answer) => Ok(Some(answer)),
+            Err(error) if error.kind() == ErrorKind::UnsupportedVersion => Ok(None),
+            Err(error) => Err(Failure(format!("{} does not answer: {error:#}", self.bootstrap))),
+        }
+    }
+}

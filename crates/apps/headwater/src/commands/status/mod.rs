@@ -1,0 +1,145 @@
+//! `headwater status`: the health of a node and its cluster on one screen.
+//!
+//! The node is this user's, by its run file, unless an address is given. Numbers come from its metrics, looked at twice so that
+//! rates are those of now. With `--bootstrap-server` alone the node, or any broker of Kafka's, is asked in Kafka's protocol, which
+//! knows less.
+//!
+//! [`rows`] is the list of what is shown: the screen, the JSON object and the findings follow from it.
+//!
+//! The exit code is 0 for a healthy node, 1 for one that needs somebody, 2 when nothing answers.
+
+mod health;
+mod json;
+mod kafka;
+mod metrics;
+mod paint;
+mod rows;
+mod scrape;
+mod screen;
+mod text;
+
+use std::io::{IsTerminal as _, Write as _};
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use headwater_client::config::Properties;
+use headwater_tools::table::wants_colours;
+
+use crate::failure::Failure;
+use crate::nodes;
+use crate::remote::credentials;
+use crate::terminal::OutputFormat;
+use health::Health;
+use paint::Paint;
+
+/// Arguments of `status`.
+#[derive(Debug, clap::Args)]
+pub struct StatusArguments {
+    /// The node's port, or its data folder; not needed when only one runs.
+    #[arg(conflicts_with_all = ["metrics", "bootstrap_server"])]
+    pub node: Option<String>,
+    /// Where a node gives its metrics, such as 127.0.0.1:9404, or https://localhost:9404 with TLS.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub metrics: Option<String>,
+    /// A broker to ask in Kafka's protocol: alone, for what can be known of any broker; with --metrics, to see that
+    /// clients are served.
+    #[arg(long, value_name = "HOST:PORT")]
+    pub bootstrap_server: Option<String>,
+    /// A file with the properties of a client, such as security.protocol, for a broker that asks for them.
+    #[arg(long, value_name = "FILE")]
+    pub command_config: Option<PathBuf>,
+    /// For a person, or for a program.
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    pub format: OutputFormat,
+    /// Seconds between two looks, from which rates are computed.
+    #[arg(long, value_name = "SECONDS", default_value_t = 1.0)]
+    pub interval_s: f64,
+    /// Seconds after which nothing is expected any more.
+    #[arg(long, value_name = "SECONDS", default_value_t = 5.0)]
+    pub timeout_s: f64,
+}
+
+/// Nobody answered.
+const NO_ANSWER: u8 = 2;
+
+pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
+    let mut health = match look(arguments) {
+        Ok(health) => health,
+        Err(failure) => {
+            eprintln!("{failure}");
+            return Ok(ExitCode::from(NO_ANSWER));
+        }
+    };
+    health.judge();
+    let text = match arguments.format {
+        OutputFormat::Json => json::text(&health),
+        OutputFormat::Text => {
+            let wanted = std::io::stdout().is_terminal() && wants_colours();
+            screen::draw(&health, Paint::new(wanted))
+        }
+    };
+    match std::io::stdout().lock().write_all(text.as_bytes()) {
+        // Whoever pipes into `head` has seen enough.
+        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+            return Err(Failure::about("standard output", error));
+        }
+        _ => {}
+    }
+    Ok(if health.is_healthy() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
+    let timeout = Duration::from_secs_f64(arguments.timeout_s.clamp(0.1, 3_600.0));
+    let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
+    match (&arguments.metrics, &arguments.bootstrap_server) {
+        (Some(metrics), bootstrap) => {
+            let mut health = look_twice(metrics, interval, timeout)?;
+            if let Some(bootstrap) = bootstrap {
+                let given = security(arguments, bootstrap)?;
+                health.compare(kafka::look(bootstrap, &given, timeout), bootstrap);
+            }
+            Ok(health)
+        }
+        (None, Some(bootstrap)) => kafka::look(bootstrap, &security(arguments, bootstrap)?, timeout),
+        (None, None) => {
+            let node = nodes::choose_in_cluster(arguments.node.as_deref(), "status")?;
+            let mut health = match (&node.metrics, node.address()) {
+                (Some(metrics), address) => {
+                    let mut health = look_twice(metrics, interval, timeout)?;
+                    // A broker that asks for a login which this user does not have is shown by its metrics alone.
+                    let is_open = node.client_config.is_some()
+                        || arguments.command_config.is_some()
+                        || node
+                            .listeners
+                            .first()
+                            .is_some_and(|it| !it.contains("SSL") && !it.contains("SASL"));
+                    if let Some(address) = address.filter(|_| is_open)
+                        && let Ok(seen) = security(arguments, &address)
+                            .and_then(|given| kafka::look(&address, &given, timeout))
+                    {
+                        health.compare(Ok(seen), &address);
+                    }
+                    health
+                }
+                (None, Some(address)) => kafka::look(&address, &security(arguments, &address)?, timeout)?,
+                (None, None) => return Err(Failure(format!("Process {} does not serve yet.", node.pid))),
+            };
+            health.listeners = node.listeners;
+            Ok(health)
+        }
+    }
+}
+
+/// How to encrypt and log in.
+fn security(arguments: &StatusArguments, address: &str) -> Result<Properties, Failure> {
+    credentials::of(arguments.command_config.as_deref(), address)
+}
+
+fn look_twice(metrics: &str, interval: Duration, timeout: Duration) -> Result<Health, Failure> {
+    let first = scrape::get(metrics, timeout)?;
+    let began = Instant::now();
+    std::thread::sleep(interval);
+    let second = scrape::get(metrics, timeout)?;
+    Ok(Health::of_metrics(&first, &second, began.elapsed().as_secs_f64()))
+}

@@ -1,0 +1,177 @@
+//! `nodes` and `at risk`: each node of a cluster of several, and what would stop without it.
+
+use std::collections::BTreeMap;
+
+use super::{Row, line};
+use crate::cluster::{Member, VOTERS, View};
+use crate::commands::status::health::{Health, Severity};
+use crate::commands::status::json::{Object, list, object, optional, quoted};
+use crate::commands::status::paint::{Paint, Style};
+use crate::terminal::words::{listed, things};
+
+/// Metrics do not know the other nodes.
+pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
+
+#[derive(Debug, Default)]
+pub struct Nodes {
+    pub view: View,
+    /// `min.insync.replicas` by topic.
+    pub min_in_sync: BTreeMap<String, usize>,
+}
+
+/// What a node does, and what depends on it.
+#[derive(Default)]
+struct Share {
+    leads: u64,
+    replicas: u64,
+    out_of_sync: u64,
+    /// Partitions that would have no leader without it.
+    only_copies: u64,
+    /// Others that would have too few replicas in sync for `acks=all`.
+    needed_for_writes: u64,
+    needed_for_quorum: bool,
+}
+
+impl Nodes {
+    fn each(&self) -> impl Iterator<Item = (i32, &Member, Share)> {
+        self.view.members.iter().map(|(id, member)| (*id, member, self.share(*id)))
+    }
+
+    fn share(&self, id: i32) -> Share {
+        let voting = self.view.those(|it| it.is_voter && it.is_up);
+        let needed_for_quorum = voting.contains(&id) && voting.len() - 1 <= self.view.voters().len() / 2;
+        let mut share = Share { needed_for_quorum, ..Share::default() };
+        for partition in self.view.partitions.iter().filter(|it| it.replicas.contains(&id)) {
+            let needed =
+                self.min_in_sync.get(&partition.name.topic).map_or(1, |it| partition.replicas.len().min(*it));
+            share.replicas += 1;
+            share.leads += u64::from(partition.leader == id);
+            match partition.isr.len() {
+                _ if !partition.isr.contains(&id) => share.out_of_sync += 1,
+                1 => share.only_copies += u64::from(partition.leader == id),
+                in_sync => share.needed_for_writes += u64::from(in_sync == needed),
+            }
+        }
+        share
+    }
+
+    fn role(&self, id: i32, member: &Member) -> &'static str {
+        match self.view.leader {
+            None => "unknown",
+            Some(leader) if leader == id => "leader",
+            _ if member.is_voter => "voter",
+            _ => "observer",
+        }
+    }
+
+    /// A sentence for each thing that the loss of one more node would bring.
+    fn risks(&self) -> Vec<String> {
+        let mut risks: BTreeMap<String, Vec<i32>> = BTreeMap::new();
+        for (id, _, share) in self.each() {
+            let of =
+                |count, what| (count > 0).then(|| format!("{} would {what}", things(count, "partition")));
+            let quorum = share.needed_for_quorum.then(|| "there would be no controller".to_owned());
+            for risk in
+                [quorum, of(share.only_copies, "be offline"), of(share.needed_for_writes, "refuse acks=all")]
+                    .into_iter()
+                    .flatten()
+            {
+                risks.entry(risk).or_default().push(id);
+            }
+        }
+        risks.into_iter().map(|(risk, ids)| format!("without node {}, {risk}", listed(&ids, "or"))).collect()
+    }
+}
+
+fn address(member: &Member) -> Option<String> {
+    member.broker.as_ref().or(member.controller.as_ref().map(|(_, at)| at)).map(ToString::to_string)
+}
+
+fn lines(health: &Health, paint: Paint) -> Vec<String> {
+    let nodes = &health.nodes;
+    if nodes.view.members.len() < 2 {
+        return Vec::new();
+    }
+    let heading = "id   state  quorum     lag  leads      in sync  address";
+    let mut lines = vec![line(paint, "nodes", &paint.text(Style::Faint, heading))];
+    for (id, member, Share { leads, replicas, out_of_sync, .. }) in nodes.each() {
+        let state = if member.is_up { "up  ".to_owned() } else { paint.text(Style::Bad, "DOWN") };
+        let (role, lag) = (nodes.role(id, member), member.lag.map_or("-".to_owned(), |lag| lag.to_string()));
+        let (in_sync, address) =
+            (format!("{} of {replicas}", replicas - out_of_sync), address(member).unwrap_or_default());
+        lines.push(line(
+            paint,
+            "",
+            &format!("{id:<4} {state}   {role:<8} {lag:>5} {leads:>6} {in_sync:>12}  {address}"),
+        ));
+    }
+    let risks = nodes.risks();
+    if risks.is_empty() && nodes.view.leader.is_some() {
+        lines.push(line(paint, "at risk", "nothing if one more node is lost"));
+    }
+    let titles = std::iter::once("at risk").chain(std::iter::repeat(""));
+    lines
+        .extend(titles.zip(risks).map(|(title, risk)| line(paint, title, &paint.text(Style::Warning, risk))));
+    lines
+}
+
+fn fields(health: &Health, out: &mut Object) {
+    let nodes = health.nodes.each().map(|(id, member, share)| {
+        let if_lost = [
+            ("no_controller", share.needed_for_quorum.to_string()),
+            ("offline", share.only_copies.to_string()),
+            ("under_min_isr", share.needed_for_writes.to_string()),
+        ];
+        object(&[
+            ("id", id.to_string()),
+            ("address", optional(address(member).map(quoted))),
+            ("up", member.is_up.to_string()),
+            ("quorum", quoted(health.nodes.role(id, member))),
+            ("metadata_lag", optional(member.lag)),
+            ("leads", share.leads.to_string()),
+            ("replicas", share.replicas.to_string()),
+            ("out_of_sync", share.out_of_sync.to_string()),
+            ("if_lost", object(&if_lost)),
+        ])
+    });
+    out.field("nodes", list(nodes));
+}
+
+fn findings(health: &Health) -> Vec<(Severity, String)> {
+    let view = &health.nodes.view;
+    // Brokers are counted as fenced, if there is a controller to fence them.
+    let down = view.those(|it| !it.is_up && (it.broker.is_none() || view.leader.is_none()));
+    let mut found: Vec<_> = down.iter().map(|id| (Severity::Problem, format!("node {id} is down"))).collect();
+    if view.voters().len() == VOTERS - 1 {
+        found.push((
+            Severity::Warning,
+            "two voters stop when either does; see headwater cluster --help".to_owned(),
+        ));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shown(nodes: &str, partitions: &[&[i32]]) -> String {
+        let nodes =
+            Nodes { view: View::sample(nodes, partitions), min_in_sync: [("t".to_owned(), 2)].into() };
+        lines(&Health { nodes, ..Health::default() }, Paint::new(false)).join("\n")
+    }
+
+    #[test]
+    fn what_the_next_loss_would_bring() {
+        let expected = "  nodes     id   state  quorum     lag  leads      in sync  address
+            1    up     leader       0      1       2 of 2  host:9092
+            2    up     voter        0      2       3 of 3  host:9093
+            3    DOWN   voter        0      0       0 of 2  host:9094
+  at risk   without node 2, 1 partition would be offline
+            without node 1 or 2, 2 partitions would refuse acks=all
+            without node 1 or 2, there would be no controller";
+        assert_eq!(shown("vvV", &[&[1, 2, 3], &[3, 2, 1], &[2]]), expected);
+        assert!(shown("vvv", &[&[1, 2, 3]]).ends_with("at risk   nothing if one more node is lost"));
+        assert_eq!(shown("v", &[&[1]]), "");
+    }
+}

@@ -1,0 +1,102 @@
+//! `open`: transactions under way, and whose readers wait for.
+
+use super::{Row, line, things};
+use crate::commands::status::health::{Health, Severity};
+use crate::commands::status::json::{Object, float, list, null, object, quoted};
+use crate::commands::status::metrics::Metrics;
+use crate::commands::status::paint::Paint;
+use crate::commands::status::text::duration;
+
+pub const ROW: Row = Row { read, lines, fields, findings };
+
+/// So many partitions are shown; JSON has all.
+const SHOWN: usize = 3;
+
+#[derive(Debug)]
+pub struct Transactions {
+    /// Each is counted in every partition that it has written to.
+    pub open: u64,
+    /// Partitions with one that is older than any may become.
+    pub late: u64,
+    /// The longest wait first.
+    pub held_back: Vec<HeldBack>,
+}
+
+/// A partition whose readers of committed records wait for a transaction.
+#[derive(Debug)]
+pub struct HeldBack {
+    pub topic: String,
+    pub partition: String,
+    pub producer_id: String,
+    /// Empty where no coordinator knows it.
+    pub transactional_id: String,
+    pub seconds: f64,
+}
+
+fn read(health: &mut Health, metrics: &Metrics<'_>) {
+    let samples = metrics.second;
+    let held_back = samples.of("headwater_partition_held_back_seconds").iter().map(|(labels, seconds)| {
+        let label = |name: &str| labels.get(name).cloned().unwrap_or_default();
+        HeldBack {
+            topic: label("topic"),
+            partition: label("partition"),
+            producer_id: label("producer_id"),
+            transactional_id: label("transactional_id"),
+            seconds: *seconds,
+        }
+    });
+    health.transactions = samples.plain("headwater_open_transactions").map(|open| Transactions {
+        open: open as u64,
+        late: metrics.count("kafka_server_replicamanager_partitionswithlatetransactionscount"),
+        held_back: held_back.collect(),
+    });
+}
+
+impl HeldBack {
+    fn text(&self) -> String {
+        let who = match &*self.transactional_id {
+            "" => format!("producer {}, which has no transactional id", self.producer_id),
+            id => format!("{id} (producer {})", self.producer_id),
+        };
+        format!("{}-{} waits {} for {who}", self.topic, self.partition, duration(self.seconds))
+    }
+}
+
+fn lines(health: &Health, paint: Paint) -> Vec<String> {
+    let Some(known) = health.transactions.as_ref().filter(|known| known.open > 0) else { return Vec::new() };
+    let how = if known.open > 1 { ", each counted once per partition" } else { "" };
+    let mut lines = vec![line(paint, "open", &format!("{}{how}", things(known.open, "transaction")))];
+    lines.extend(known.held_back.iter().take(SHOWN).map(|it| line(paint, "", &it.text())));
+    lines
+}
+
+fn fields(health: &Health, out: &mut Object) {
+    let transactions = health.transactions.as_ref().map_or_else(null, |known| {
+        let held_back = known.held_back.iter().map(|it| {
+            let id = Some(&it.transactional_id).filter(|id| !id.is_empty());
+            object(&[
+                ("topic", quoted(&it.topic)),
+                ("partition", it.partition.clone()),
+                ("producer_id", it.producer_id.clone()),
+                ("transactional_id", id.map_or_else(null, quoted)),
+                ("seconds", float(it.seconds)),
+            ])
+        });
+        object(&[
+            ("open", known.open.to_string()),
+            ("late_partitions", known.late.to_string()),
+            ("held_back", list(held_back)),
+        ])
+    });
+    out.field("transactions", transactions);
+}
+
+fn findings(health: &Health) -> Vec<(Severity, String)> {
+    let late = health.transactions.as_ref().map_or(0, |known| known.late);
+    if late == 0 {
+        return Vec::new();
+    }
+    let text =
+        format!("hanging transactions hold back {}; see kafka-transactions", things(late, "partition"));
+    vec![(Severity::Warning, text)]
+}

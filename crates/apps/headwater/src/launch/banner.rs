@@ -1,0 +1,95 @@
+//! What a person sees when a node is ready: where it listens, where its data is, what to type next.
+
+use std::path::Path;
+
+use crate::data_directory::LIBRDKAFKA_FILE;
+use crate::nodes::Running;
+use crate::remote::Endpoint;
+
+/// The text for `node`; `ending` says how it is stopped.
+pub fn text(node: &Running, program: &str, ending: &str) -> String {
+    let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
+    let text = format!(
+        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n  cluster id  {}\n",
+        env!("CARGO_PKG_VERSION"),
+        node.listeners.join(", "),
+        node.data.join(", "),
+        metrics.as_deref().unwrap_or("-"),
+        node.cluster_id,
+    );
+    text + &next_steps(node, program, ending)
+}
+
+/// The text for the nodes of one cluster.
+pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
+    let mut text = format!("A cluster of Headwater {} is ready.\n\n", env!("CARGO_PKG_VERSION"));
+    for node in nodes {
+        let (address, data) = (node.address().unwrap_or_default(), node.data.join(", "));
+        text.push_str(&format!("  node {}  {address}  {data}\n", node.node_id));
+    }
+    text + &next_steps(&nodes[0], program, ending)
+}
+
+fn next_steps(node: &Running, program: &str, ending: &str) -> String {
+    let mut text = String::new();
+    if let Some(address) = node.address() {
+        text.push_str(&to_try(program, &address));
+        if let Some(file) = &node.client_config {
+            text.push_str(&for_clients(Path::new(file), &address));
+        }
+    }
+    text.push_str(&format!("\n{ending}\n"));
+    text
+}
+
+/// The first record and the way back, with nothing but this program.
+fn to_try(program: &str, address: &str) -> String {
+    // Without a server the commands mean the only node, or the one at Kafka's port.
+    let server = if address.ends_with(":9092") { String::new() } else { format!(" --server {address}") };
+    format!(
+        "\nTo try it:\n  echo hello | {program} produce greetings{server}\n  {program} consume greetings{server}\n"
+    )
+}
+
+/// What clients need that are not this program. The password stands in the files alone.
+fn for_clients(file: &Path, address: &str) -> String {
+    let librdkafka = file.with_file_name(LIBRDKAFKA_FILE);
+    let (file, librdkafka) = (file.display(), librdkafka.display());
+    format!(
+        "\nEverybody else has to log in, over TLS. These files have all that a client needs, with the password:\n  \
+         Java    {file}\n  \
+         kcat    kcat -F {librdkafka} -b {address} -L\n  \
+         Python  dict(line.strip().split(\"=\", 1) for line in open(\"{librdkafka}\"))\n"
+    )
+}
+
+/// This program as it was called: whoever typed `target/release/headwater` can type it again.
+pub fn program() -> String {
+    std::env::args().next().unwrap_or_else(|| "headwater".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_says_what_to_type() {
+        let node = Running {
+            listeners: vec!["PLAINTEXT://0.0.0.0:9092".to_owned()],
+            data: vec!["/data".to_owned()],
+            metrics: Some("127.0.0.1:9404".to_owned()),
+            cluster_id: "c".to_owned(),
+            roles: "broker,controller".to_owned(),
+            ..Running::default()
+        };
+        let said = |node: &Running| text(node, "bin/headwater", "Ctrl-C stops it.");
+        let first = "| bin/headwater produce greetings\n  bin/headwater consume greetings\n";
+        for part in ["PLAINTEXT://0.0.0.0:9092", "data in     /data", "http://127.0.0.1:9404/metrics", first]
+        {
+            assert!(said(&node).contains(part), "{part}: {}", said(&node));
+        }
+        assert!(said(&node).ends_with("\n\nCtrl-C stops it.\n"));
+        let other = Running { listeners: vec!["PLAINTEXT://127.0.0.1:9192".to_owned()], ..node };
+        assert!(said(&other).contains(" consume greetings --server 127.0.0.1:9192\n"), "{}", said(&other));
+    }
+}

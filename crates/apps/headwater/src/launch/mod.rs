@@ -1,0 +1,223 @@
+//! A node from its start to the signal that stops it.
+
+pub mod banner;
+pub mod companion;
+pub mod ephemeral;
+pub mod first_topics;
+pub mod hidden_overrides;
+pub mod port_file;
+
+use std::io::{self, Write as _};
+use std::path::PathBuf;
+use std::pin::pin;
+use std::process::ExitCode;
+
+use headwater_base::config::node::NodeConfig;
+use headwater_broker::api::Scope;
+use headwater_broker::node::{self, Node};
+use headwater_runtime::sync::{Either, Either3, select2, select3};
+use headwater_runtime::{
+    LocalBoxFuture, RealConfig, RealGround, Runtime, Signal, install_panic_policy, raise_open_file_limit,
+};
+
+use crate::failure::Failure;
+use crate::nodes::{RunFile, Running};
+use crate::storage::directories;
+use crate::terminal::logging;
+use companion::Companion;
+use ephemeral::Ephemeral;
+use first_topics::FirstTopic;
+use port_file::PortFile;
+
+/// In place of the port file's name.
+const STANDARD_OUTPUT: &str = "-";
+
+/// Who starts a node, and what is done once it is ready.
+#[derive(Default)]
+pub struct Ready<'a> {
+    /// The command, as `headwater list` shows it.
+    pub command: &'static str,
+    /// File that gets the port; `-` is standard output.
+    pub port_file: Option<PathBuf>,
+    /// A person is told on standard output where the node is and what to type; else the log alone tells of it.
+    pub banner: bool,
+    /// The node belongs to the process that started it, such as a test.
+    pub owned: bool,
+    /// Somebody waits for its run file: without it the node does not start.
+    pub must_be_found: bool,
+    /// What goes even when the node is killed.
+    pub ephemeral: Option<&'a Ephemeral>,
+    /// Topics that are made first.
+    pub topics: &'a [FirstTopic],
+    /// A command with whose end the node ends.
+    pub companion: Option<&'a Companion>,
+    /// The properties of clients on this machine, where they have to log in.
+    pub client_config: Option<PathBuf>,
+    /// A line on standard output.
+    pub says: Option<&'static str>,
+    /// What is done while the node serves. The node goes on if it fails.
+    pub then: Option<&'a Sequel>,
+}
+
+/// Work that needs a node which serves.
+pub type Sequel = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
+
+/// Runs the node until SIGINT, SIGTERM, SIGHUP or the end of its companion; a second signal does not wait for a clean stop.
+pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
+    install_panic_policy();
+    if let Some(file) = &ready.port_file {
+        PortFile::clear(file)?;
+    }
+    match raise_open_file_limit() {
+        Ok(limit) => tracing::debug!(limit, "open files"),
+        Err(error) => tracing::warn!(%error, "cannot raise the limit of open files"),
+    }
+    let mut ground = RealConfig::default();
+    if config.cores() > 0 {
+        ground.data_cores = config.cores();
+    }
+    let ground = RealGround::start(&ground).map_err(|error| Failure::about("threads", error))?;
+    ground.block_on(|runtime| serve(runtime, config, ready))
+}
+
+async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
+    let mut this = starting(&config, ready);
+    let run_file = run_file(&this, ready)?;
+    let started = runtime.now();
+    let mut signal = pin!(runtime.shutdown_signal());
+    let mut node = match select2(signal.as_mut(), node::start(&runtime, config)).await {
+        Either::First(_) => return Ok(ExitCode::SUCCESS),
+        Either::Second(node) => node.map_err(|error| Failure(error.to_string()))?,
+    };
+    let took_ms = (runtime.now() - started).as_millis();
+    logging::attach(&node.broker().loggers);
+    complete(&mut this, &node);
+    let outcome = attend(&runtime, &mut node, (&this, run_file.as_ref()), ready, signal, took_ms).await;
+    let stopped = match select2(node.stop(), runtime.impatient_signal()).await {
+        Either::First(stopped) => stopped,
+        Either::Second(_) => {
+            return Err(Failure(
+                "stopped at once by a second signal; the next start looks through its logs".to_owned(),
+            ));
+        }
+    };
+    let code = outcome?;
+    stopped.map_err(|error| Failure(error.to_string()))?;
+    tracing::info!("stopped");
+    Ok(code)
+}
+
+/// Tells that the node is ready, and waits until it is to stop.
+async fn attend(
+    runtime: &Runtime,
+    node: &mut Node,
+    (this, run_file): (&Running, Option<&RunFile>),
+    ready: &Ready<'_>,
+    signal: impl Future<Output = io::Result<Signal>>,
+    took_ms: u128,
+) -> Result<ExitCode, Failure> {
+    let address = this.address().unwrap_or_default();
+    first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
+    // `start --background` waits for this.
+    if let Some(Err(error)) = run_file.map(|file| file.rewrite(this)) {
+        tracing::warn!(%error, "`headwater list` does not know where this node listens");
+    }
+    let _port_file = announce(this, ready)?;
+    // In Kafka's words: what waits for a broker by looking at its log finds them here too.
+    let metrics = this.metrics.as_deref().unwrap_or("off");
+    tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
+    let end = async {
+        match ready.companion {
+            Some(companion) => companion.run(runtime, &address, signal).await,
+            None => {
+                let signal = signal.await.map_err(|error| Failure::about("signals", error))?;
+                tracing::info!(?signal, "stopping");
+                Ok(ExitCode::SUCCESS)
+            }
+        }
+    };
+    let sequel = async {
+        if let Some(then) = ready.then
+            && let Err(failure) = then(runtime.clone(), this.clone()).await
+        {
+            tracing::warn!("{failure}");
+        }
+        std::future::pending().await
+    };
+    match select3(end, node.failed(), sequel).await {
+        Either3::First(outcome) | Either3::Third(outcome) => outcome,
+        Either3::Second(why) => Err(Failure(why)),
+    }
+}
+
+/// What is known of the node before it runs.
+fn starting(config: &NodeConfig, ready: &Ready<'_>) -> Running {
+    let of = |key: &str| config.file_texts().get(key).map(|text| text.trim().to_owned()).unwrap_or_default();
+    Running {
+        node_id: config.node_id.0.to_string(),
+        roles: of("process.roles"),
+        command: ready.command.to_owned(),
+        // Commands look for it from other folders.
+        data: directories(config).into_iter().map(whole_path).collect(),
+        log: log_file(),
+        owned: ready.owned,
+        client_config: ready.client_config.as_ref().map(|file| file.display().to_string()),
+        ..Running::this_process()
+    }
+}
+
+fn whole_path(folder: String) -> String {
+    std::path::absolute(&folder).map_or(folder, |path| path.display().to_string())
+}
+
+/// The file behind standard error, if it is one.
+fn log_file() -> Option<String> {
+    let path = std::fs::read_link("/proc/self/fd/2").ok()?;
+    path.metadata().ok().filter(std::fs::Metadata::is_file)?;
+    path.to_str().map(str::to_owned)
+}
+
+/// A node that cannot be found is a node all the same, unless somebody waits for it.
+fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failure> {
+    match RunFile::of_this_user(this) {
+        Ok(file) => Ok(Some(file)),
+        Err(error) if ready.must_be_found => Err(Failure::about("the folder for what runs", error)),
+        Err(error) => {
+            tracing::warn!(%error, "`headwater list` and `stop` will not find this node");
+            Ok(None)
+        }
+    }
+}
+
+/// What the node has chosen, what clients connect to first.
+fn complete(this: &mut Running, node: &Node) {
+    let mut bound: Vec<_> = node.bound().iter().collect();
+    bound.sort_by_key(|bound| bound.scope != Scope::Broker);
+    this.listeners = bound.iter().map(|bound| format!("{}://{}", bound.name, bound.address)).collect();
+    let scheme = if node.encrypts_metrics() { "https://" } else { "" };
+    this.metrics = node.metrics_address().map(|address| format!("{scheme}{address}"));
+    this.cluster_id = node.cluster_id().to_owned();
+}
+
+/// Tells those who wait where the node is.
+pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, Failure> {
+    let mut text = ready.says.map(|line| format!("{line}\n")).unwrap_or_default();
+    let file = match (&ready.port_file, this.port()) {
+        (Some(file), Some(port)) if file.as_os_str() == STANDARD_OUTPUT => {
+            text.push_str(&format!("{port}\n"));
+            None
+        }
+        (Some(file), Some(port)) => Some(PortFile::write(file, port)?),
+        _ => None,
+    };
+    if let (Some(ephemeral), Some(file)) = (ready.ephemeral, &file) {
+        ephemeral.keep(file);
+    }
+    if ready.banner {
+        text.push_str(&banner::text(this, &banner::program(), "Ctrl-C stops it."));
+    }
+    let mut out = io::stdout().lock();
+    let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());
+    written.map_err(|error| Failure::about("standard output", error))?;
+    Ok(file)
+}

@@ -1,0 +1,20 @@
+//! The running nodes as a table.
+
+use headwater_tools::table::{Screen, Table};
+
+use super::run_files::Running;
+
+/// The nodes, a line each.
+pub fn table(nodes: &[Running]) -> String {
+    let mut table = Table::new(&["PORT", "STATE", "PROCESS", "DATA"]);
+    for node in nodes {
+        let port = node.port().map_or_else(|| "-".to_owned(), |port| port.to_string());
+        let state = match (node.is_ready(), node.owned) {
+            (false, _) => "starting",
+            (true, true) => "of a test",
+            (true, false) => "ready",
+        };
+        table.row([port, state.to_owned(), node.pid.to_string(), node.data.join(", ")]);
+    }
+    table.render(Screen::of_process())
+}

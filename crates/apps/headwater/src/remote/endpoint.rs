@@ -1,0 +1,147 @@
+//! One request to the address at which a node gives its metrics, by HTTP or HTTPS.
+
+use std::io::{self, Read, Write};
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use headwater_base::config::stores::Store;
+use headwater_tls::{Authorities, ClientTerms, Connector, Protocols, Unusable};
+
+use crate::data_directory::{AUTHORITY_FILE, METRICS_TOKEN_FILE};
+use crate::failure::Failure;
+use crate::{address, nodes};
+
+/// The most that is read: a node with a million partitions has less.
+const MAX_BYTES: u64 = 1 << 30;
+/// The first byte of an alert of TLS.
+const TLS_ALERT: u8 = 21;
+const TOKEN_VARIABLE: &str = "HEADWATER_METRICS_TOKEN";
+const AUTHORITY_VARIABLE: &str = "HEADWATER_METRICS_AUTHORITY";
+
+/// Where a node gives its metrics.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Endpoint<'a> {
+    /// `HOST:PORT`.
+    address: &'a str,
+    is_encrypted: bool,
+}
+
+impl<'a> Endpoint<'a> {
+    /// From `HOST:PORT`, or from the whole address of the metrics.
+    pub fn parse(text: &'a str) -> Self {
+        let text = text.trim_end_matches('/').trim_end_matches("/metrics");
+        match text.strip_prefix("https://") {
+            Some(address) => Self { address, is_encrypted: true },
+            None => Self { address: text.trim_start_matches("http://"), is_encrypted: false },
+        }
+    }
+
+    /// The whole address of the metrics.
+    pub fn url(self) -> String {
+        format!("http{}://{}/metrics", if self.is_encrypted { "s" } else { "" }, self.address)
+    }
+
+    /// The data folder of this user's secured node that is found here.
+    fn secured_folder(self) -> Option<PathBuf> {
+        let is_here =
+            |node: &nodes::Running| node.metrics.as_deref().is_some_and(|it| Endpoint::parse(it) == self);
+        let node = nodes::all_running().ok()?.into_iter().find(is_here)?;
+        Path::new(&node.client_config?).parent().map(Path::to_owned)
+    }
+}
+
+/// Opens a connection to `HOST:PORT`.
+pub fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Failure> {
+    let failed = |error: &dyn std::fmt::Display| Failure(format!("{address} does not answer: {error}"));
+    let addresses: Vec<SocketAddr> = address.to_socket_addrs().map_err(|error| failed(&error))?.collect();
+    let mut outcome = Err(failed(&"the name has no address"));
+    for address in addresses {
+        match TcpStream::connect_timeout(&address, timeout) {
+            Ok(stream) => {
+                let limits = stream.set_read_timeout(Some(timeout));
+                limits.and(stream.set_write_timeout(Some(timeout))).map_err(|error| failed(&error))?;
+                return Ok(stream);
+            }
+            Err(error) => outcome = Err(failed(&error)),
+        }
+    }
+    outcome
+}
+
+/// What a node tells at a path of the address that has its metrics. The token and the authority are those of this user's secured
+/// node there, or those of the environment.
+pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Failure> {
+    let endpoint = Endpoint::parse(metrics);
+    let (address, folder) = (endpoint.address, endpoint.secured_folder());
+    let socket = connect(address, timeout).map_err(|failure| {
+        Failure(format!(
+            "{failure}\nIs a node running, with its metrics there? Say where with --metrics HOST:PORT \
+             (its log line `Kafka Server started` tells), or ask in Kafka's protocol with --bootstrap-server HOST:PORT."
+        ))
+    })?;
+    let token = folder.as_ref().and_then(|it| std::fs::read_to_string(it.join(METRICS_TOKEN_FILE)).ok());
+    let token = token.or_else(|| std::env::var(TOKEN_VARIABLE).ok());
+    let authorization =
+        token.map(|it| format!("Authorization: Bearer {}\r\n", it.trim())).unwrap_or_default();
+    // HTTP/1.0, so that the text comes in one piece up to the end of the connection.
+    let request =
+        format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n{authorization}\r\n");
+    let answer = if endpoint.is_encrypted {
+        exchange(encrypt(socket, address, folder)?, &request)
+    } else {
+        exchange(socket, &request)
+    };
+    body(address, &answer.map_err(|error| Failure(format!("{address} does not answer: {error}")))?)
+}
+
+fn encrypt(socket: TcpStream, address: &str, folder: Option<PathBuf>) -> Result<impl Read + Write, Failure> {
+    let of_node = folder.map(|it| it.join(AUTHORITY_FILE).display().to_string());
+    let path = of_node.or_else(|| std::env::var(AUTHORITY_VARIABLE).ok());
+    let store = path.map(|path| Store::PemFile { path, key_password: None });
+    let unusable = |why: Unusable| Failure(why.0);
+    let terms = ClientTerms {
+        authorities: Authorities::load(store.as_ref(), &|path| std::fs::read(path)).map_err(unusable)?,
+        identity: None,
+        protocols: Protocols::new(&["TLSv1.2", "TLSv1.3"].map(str::to_owned), &[]).map_err(unusable)?,
+        checks_names: true,
+    };
+    let (host, _) = address::split(address)?;
+    let host = if address::is_any(&host) { "localhost" } else { &host };
+    Connector::connect_blocking(&terms, host, socket).map_err(|error| {
+        Failure(format!(
+            "{address}: {error}\nFor metrics, {AUTHORITY_VARIABLE} names the authority's certificate."
+        ))
+    })
+}
+
+fn exchange(mut stream: impl Read + Write, request: &str) -> io::Result<Vec<u8>> {
+    stream.write_all(request.as_bytes())?;
+    let mut answer = Vec::new();
+    match stream.take(MAX_BYTES).read_to_end(&mut answer) {
+        // Who expects TLS says so and hangs up.
+        Err(error) if answer.first() != Some(&TLS_ALERT) => Err(error),
+        _ => Ok(answer),
+    }
+}
+
+fn body(address: &str, answer: &[u8]) -> Result<String, Failure> {
+    if answer.first() == Some(&TLS_ALERT) {
+        return Err(Failure(format!("{address} speaks TLS: say --metrics https://{address}")));
+    }
+    let text = String::from_utf8_lossy(answer);
+    let (head, body) = text
+        .split_once("\r\n\r\n")
+        .ok_or_else(|| Failure(format!("{address} gives no metrics: it does not speak HTTP")))?;
+    let status = head.lines().next().unwrap_or_default();
+    if status.contains(" 401 ") {
+        return Err(Failure(format!(
+            "{address} wants its headwater.metrics.token: set {TOKEN_VARIABLE} to it"
+        )));
+    }
+    if !status.contains(" 200 ") {
+        let what = if status.contains(" 503 ") { body.trim() } else { status };
+        return Err(Failure(format!("{address} gives no metrics: {what}")));
+    }
+    Ok(body.to_owned())
+}

@@ -1,0 +1,8 @@
+//! How commands reach running nodes: addresses, credentials, the metrics endpoint.
+
+pub mod admin;
+pub mod credentials;
+mod endpoint;
+pub mod servers;
+
+pub use endpoint::{Endpoint, connect, read};
