@@ -17,6 +17,12 @@ struct Row {
     others: &'static [&'static str],
 }
 
+/// The directories of `crates`, from the lowest floor up.
+const FLOORS: &[&str] = &["types", "core", "shell", "services", "apps"];
+
+/// Services reach a broker only through the client, so that they also work in front of Apache Kafka.
+const NOT_FOR_SERVICES: &[&str] = &["broker", "storage"];
+
 const LAYERS: &[Row] = &[
     Row { folder: "crates/types/base", ours: &[], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
@@ -64,6 +70,12 @@ const LAYERS: &[Row] = &[
         folder: "crates/core/transaction",
         ours: &["base", "protocol", "metadata", "coordinator"],
         others: &["regex"],
+    },
+    // JSON Schema is validated by `jsonschema`; `protox` parses Protobuf without `protoc`.
+    Row {
+        folder: "crates/core/schema",
+        ours: &[],
+        others: &["base64", "jsonschema", "md-5", "prost-reflect", "protox", "serde", "serde_json"],
     },
     Row {
         folder: "crates/shell/runtime",
@@ -132,6 +144,27 @@ const LAYERS: &[Row] = &[
         folder: "crates/shell/client",
         ours: &["base", "protocol", "records", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
+    },
+    // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process.
+    Row {
+        folder: "crates/services/host",
+        ours: &["base", "runtime", "tls", "client"],
+        others: &[
+            "axum",
+            "base64",
+            "http-body-util",
+            "hyper",
+            "hyper-util",
+            "rustix",
+            "serde",
+            "serde_json",
+            "sha2",
+            "tokio",
+            "tokio-rustls",
+            "tokio-util",
+            "tower",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/apps/sim",
@@ -203,9 +236,9 @@ const LAYERS: &[Row] = &[
 pub fn run(_: &[String]) -> Outcome {
     let root = workspace_root();
     let mut manifests = BTreeMap::new();
-    for floor in ["crates/types", "crates/core", "crates/shell", "crates/apps"] {
-        for folder in folders(&root.join(floor))? {
-            manifests.insert(format!("{floor}/{folder}"), String::new());
+    for floor in FLOORS {
+        for folder in folders(&root.join("crates").join(floor))? {
+            manifests.insert(format!("crates/{floor}/{folder}"), String::new());
         }
     }
     manifests.insert("xtask".to_owned(), String::new());
@@ -215,6 +248,7 @@ pub fn run(_: &[String]) -> Outcome {
     }
     let mut findings = check(&manifests);
     findings.extend(check_order());
+    findings.extend(check_floors(LAYERS));
     findings.extend(modules::check(&root)?);
     if findings.is_empty() {
         return Ok(format!("the imports of {} crates point downward", manifests.len()));
@@ -276,6 +310,25 @@ fn check_order() -> Vec<String> {
     findings
 }
 
+/// No row may allow an edge to a higher floor, from a service to the broker, or between the broker's crates and schemas.
+fn check_floors(rows: &[Row]) -> Vec<String> {
+    let floor = |row: &Row| FLOORS.iter().position(|floor| row.folder.split('/').nth(1) == Some(floor));
+    let find = |name: &str| rows.iter().find(|row| row.folder.rsplit('/').next() == Some(name));
+    let mut findings = Vec::new();
+    for row in rows {
+        let is_service = row.folder.starts_with("crates/services/");
+        let is_broker = NOT_FOR_SERVICES.iter().any(|name| row.folder.ends_with(name));
+        for used in row.ours {
+            let is_above = floor(row).is_some() && find(used).and_then(floor) > floor(row);
+            if is_above || (is_service && NOT_FOR_SERVICES.contains(used)) || (is_broker && *used == "schema")
+            {
+                findings.push(format!("{}: its floor may not use {used}", row.folder));
+            }
+        }
+    }
+    findings
+}
+
 /// Names in one table of a manifest.
 fn dependencies(manifest: &str, table: &str) -> Vec<String> {
     let mut inside = false;
@@ -324,6 +377,22 @@ mod tests {
             "crates/core/raft: may not use tokio",
         ];
         assert_eq!(findings, expected);
+    }
+
+    #[test]
+    fn services_and_the_broker_do_not_know_each_other() {
+        let row = |folder, ours| Row { folder, ours, others: &[] };
+        let rows = [
+            row("crates/shell/client", &[]),
+            row("crates/shell/broker", &["host", "schema"]),
+            row("crates/services/host", &["client", "broker"]),
+        ];
+        let expected = [
+            "crates/shell/broker: its floor may not use host",
+            "crates/shell/broker: its floor may not use schema",
+            "crates/services/host: its floor may not use broker",
+        ];
+        assert_eq!(check_floors(&rows), expected);
     }
 
     #[test]

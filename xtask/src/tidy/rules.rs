@@ -12,6 +12,8 @@ enum Floor {
     Shell,
     /// The one crate of the product that names the system and the executor.
     Runtime,
+    /// Services: they run on tokio in a process of their own, with clocks, files and hash maps.
+    Services,
     /// What people run, and project tasks.
     Apps,
     /// The load generator. It knows none of our crates, so that it cannot share their errors, and asks the system itself.
@@ -26,6 +28,8 @@ fn floor(path: &str) -> Floor {
         Floor::Runtime
     } else if path.starts_with("crates/shell/") || path.starts_with("crates/apps/sim/") {
         Floor::Shell
+    } else if path.starts_with("crates/services/") {
+        Floor::Services
     } else if path.starts_with("crates/apps/lean/") {
         Floor::Generator
     } else {
@@ -77,7 +81,7 @@ const BANS: &[Ban] = &[
         rule: "executor",
         tokens: &["tokio", "rustix", "libc", "io_uring"],
         floors: &[Floor::Pure, Floor::Shell, Floor::Apps],
-        instead: "only runtime names the system and the executor",
+        instead: "only runtime and the services name the system and the executor",
     },
     Ban {
         rule: "async",
@@ -116,13 +120,13 @@ const BANS: &[Ban] = &[
     Ban {
         rule: "unsafe",
         tokens: &["unsafe"],
-        floors: &[Floor::Pure, Floor::Shell, Floor::Apps, Floor::Generator],
+        floors: &[Floor::Pure, Floor::Shell, Floor::Services, Floor::Apps, Floor::Generator],
         instead: "only runtime may contain unsafe code",
     },
     Ban {
         rule: "unwrap",
         tokens: &[".unwrap()", "todo!", "unimplemented!", "dbg!"],
-        floors: &[Floor::Pure, Floor::Shell, Floor::Runtime, Floor::Apps, Floor::Generator],
+        floors: &[Floor::Pure, Floor::Shell, Floor::Runtime, Floor::Services, Floor::Apps, Floor::Generator],
         instead: "an error, or expect(\"why this cannot be\")",
     },
 ];
@@ -173,7 +177,11 @@ mod tests {
         let machine = "crates/shell/broker/src/machine/x.rs";
         let runtime = "crates/shell/runtime/src/real.rs";
         let generator = "crates/apps/lean/src/driver.rs";
-        let cases: [(&str, &str, &[&str]); 14] = [
+        let service = "crates/services/host/src/server.rs";
+        let cases: [(&str, &str, &[&str]); 17] = [
+            (service, "tokio::spawn(async { (Instant::now(), HashMap::new()) })", &[]),
+            (service, "unsafe { x.unwrap() }", &["unsafe", "unwrap"]),
+            ("crates/services/host/src/machine/x.rs", "Instant::now()", &["clock"]),
             (core, "let t = Instant::now();", &["clock"]),
             (core, "use std::collections::HashMap;", &["random-order"]),
             (core, "async fn x() {}", &["async"]),

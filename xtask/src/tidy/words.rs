@@ -28,6 +28,9 @@ const LOCAL: &[(&str, &str)] = &[
     (".inter", "nal/"),
 ];
 
+/// Pronouns that hide the subject of a sentence. The services were written without them and stay so.
+const VAGUE: &[&str] = &["whoever", "nobody", "somebody"];
+
 /// Endings of the files whose words are looked at.
 const TEXTS: &[&str] =
     &["rs", "toml", "md", "txt", "py", "java", "go", "js", "mjs", "ts", "sh", "yml", "yaml", ""];
@@ -58,6 +61,12 @@ fn check_text(path: &str, text: &str, findings: &mut Vec<Finding>) {
                 find("unfinished", format!("`{left}{right}`: finish it, or say what is"));
             }
         }
+        if path.starts_with("crates/services/") {
+            let line = line.to_lowercase();
+            for word in VAGUE.iter().filter(|word| has_word(&line, word)) {
+                find("vague", format!("`{word}`: name the subject"));
+            }
+        }
         for (left, right) in LOCAL {
             if line.contains(&format!("{left}{right}")) {
                 find("machine", format!("`{left}{right}`: a name of somebody's machine"));
@@ -75,6 +84,15 @@ fn has_word(line: &str, word: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn vague_pronouns_are_refused_in_services_only() {
+        for (path, expected) in [("crates/services/host/src/a.rs", 2), ("crates/shell/link/src/a.rs", 0)] {
+            let mut findings = Vec::new();
+            check_text(path, "// Whoever asks, nobody responds.", &mut findings);
+            assert_eq!(findings.len(), expected, "{path}");
+        }
+    }
 
     #[test]
     fn planted_words_are_found() {
