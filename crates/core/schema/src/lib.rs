@@ -1,1 +1,22 @@
-//! Avro, JSON Schema and Protobuf schemas: models, normal forms, compatibility rules and record validation.
+//! Avro, JSON Schema and Protobuf schemas as a Confluent-compatible registry sees them: the stored text, the normal
+//! form, the GUID and the compatibility rules.
+//!
+//! **Invariants.** The stored text is Confluent's byte for byte, because ids and GUIDs depend on it; `testdata/` has
+//! the recordings. Parsing a stored text gives the same text. Every call ends within the [`limits`] on any input, on
+//! a stack of 2 MiB.
+//!
+//! **It does not know** subjects, versions, ids or compatibility levels, and it loads nothing: a reference, `$ref` or
+//! import is resolved only from the [`Dependency`] texts that the caller passes.
+
+mod avro;
+mod error;
+mod guid;
+mod incompatibility;
+pub mod limits;
+mod schema;
+mod value;
+
+pub use error::SchemaError;
+pub use guid::guid;
+pub use incompatibility::Incompatibility;
+pub use schema::{Dependency, Schema, SchemaType};

@@ -1,0 +1,174 @@
+//! Avro schemas, with the behaviour of Apache Avro 1.12 for Java, which Confluent's registry uses.
+//!
+//! A schema is a graph in one vector. A named type has one node however often it is used; every other type has one
+//! node for each place where it is written.
+
+mod compatibility;
+mod parse;
+mod print;
+mod validate;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::error::Quoted;
+use crate::value::{Object, Value};
+
+pub(crate) use compatibility::incompatibilities;
+pub(crate) use parse::parse;
+pub(crate) use print::{Form, print};
+pub(crate) use validate::{validate, validate_normalized};
+
+/// A position in [`AvroSchema::nodes`].
+type NodeId = usize;
+
+#[derive(Debug)]
+pub(crate) struct AvroSchema {
+    nodes: Vec<Node>,
+    root: NodeId,
+    /// The top-level types of the references. The stored text has only their names.
+    referenced: BTreeSet<NodeId>,
+}
+
+#[derive(Debug)]
+struct Node {
+    shape: Shape,
+    /// Present for records, enums and fixed types.
+    naming: Option<Box<Naming>>,
+    /// Attributes that Avro does not define for this type, including those of logical types.
+    properties: Object,
+}
+
+#[derive(Debug, PartialEq)]
+enum Shape {
+    Primitive(Primitive),
+    Array(NodeId),
+    Map(NodeId),
+    Union(Vec<NodeId>),
+    Record(Record),
+    Enum { symbols: Vec<String>, default: Option<String> },
+    Fixed(usize),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Primitive {
+    Null,
+    Boolean,
+    Int,
+    Long,
+    Float,
+    Double,
+    Bytes,
+    String,
+}
+
+#[derive(Debug)]
+struct Naming {
+    name: Name,
+    doc: Option<String>,
+    aliases: Vec<Name>,
+}
+
+/// A full name.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Name(String);
+
+#[derive(Debug, Default, PartialEq)]
+struct Record {
+    is_error: bool,
+    fields: Vec<Field>,
+    /// Positions in `fields` by name.
+    positions: BTreeMap<String, usize>,
+}
+
+#[derive(Debug, PartialEq)]
+struct Field {
+    name: String,
+    node: NodeId,
+    doc: Option<String>,
+    default: Option<Value>,
+    /// `descending` or `ignore`; `None` is ascending.
+    order: Option<&'static str>,
+    aliases: Vec<String>,
+    properties: Object,
+}
+
+impl Primitive {
+    fn from_name(name: &str) -> Option<Self> {
+        [
+            Self::Null,
+            Self::Boolean,
+            Self::Int,
+            Self::Long,
+            Self::Float,
+            Self::Double,
+            Self::Bytes,
+            Self::String,
+        ]
+        .into_iter()
+        .find(|primitive| primitive.name() == name)
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Null => "null",
+            Self::Boolean => "boolean",
+            Self::Int => "int",
+            Self::Long => "long",
+            Self::Float => "float",
+            Self::Double => "double",
+            Self::Bytes => "bytes",
+            Self::String => "string",
+        }
+    }
+}
+
+impl Name {
+    /// `namespace` applies only if `name` has no dot. The empty namespace is the null namespace.
+    fn new(name: &str, namespace: &str) -> Self {
+        let (namespace, name) = name.rsplit_once('.').unwrap_or((namespace, name));
+        Self(if namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") })
+    }
+
+    fn simple(&self) -> &str {
+        self.0.rsplit_once('.').map_or(&self.0, |(_, simple)| simple)
+    }
+
+    fn namespace(&self) -> &str {
+        self.0.rsplit_once('.').map_or("", |(namespace, _)| namespace)
+    }
+}
+
+impl Record {
+    fn field(&self, name: &str) -> Option<&Field> {
+        self.positions.get(name).map(|position| &self.fields[*position])
+    }
+}
+
+impl Shape {
+    fn type_name(&self) -> &'static str {
+        match self {
+            Self::Primitive(primitive) => primitive.name(),
+            Self::Array(_) => "array",
+            Self::Map(_) => "map",
+            Self::Union(_) => "union",
+            Self::Record(_) => "record",
+            Self::Enum { .. } => "enum",
+            Self::Fixed(_) => "fixed",
+        }
+    }
+}
+
+impl Node {
+    /// The name that identifies the type as a branch of a union.
+    fn branch_name(&self) -> &str {
+        self.naming.as_ref().map_or(self.shape.type_name(), |naming| &naming.name.0)
+    }
+
+    /// The type for a message: `int`, or `record 'a.B'`.
+    fn describe(&self) -> String {
+        match &self.naming {
+            Some(naming) => format!("{} {}", self.shape.type_name(), Quoted(&naming.name.0)),
+            None => self.shape.type_name().to_owned(),
+        }
+    }
+}

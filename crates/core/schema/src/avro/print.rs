@@ -1,0 +1,229 @@
+//! From the graph to text. A named type is written out where it is first used.
+//!
+//! None of the forms is Avro's Parsing Canonical Form: docs, defaults, aliases and unknown attributes stay.
+
+use std::collections::BTreeSet;
+
+use super::{AvroSchema, Field, Name, Naming, Node, NodeId, Primitive, Shape};
+use crate::SchemaError;
+use crate::limits::{MAX_DEPTH, too_deep};
+use crate::value::number::java_double;
+use crate::value::{Object, Value};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    /// What the registry stores.
+    Stored,
+    /// The stored form with sorted attributes and aliases, and defaults converted to the type of their field.
+    Normalized,
+    /// The stored form with the referenced types written out.
+    Resolved,
+}
+
+/// Fails if the text would be nested too deeply, which a chain of names can cause in a shallow source.
+pub(crate) fn print(schema: &AvroSchema, form: Form) -> Result<String, SchemaError> {
+    let written = if form == Form::Resolved { BTreeSet::new() } else { schema.referenced.clone() };
+    let mut printer = Printer { schema, normalize: form == Form::Normalized, written };
+    let json = printer.node(schema.root, "", 0)?;
+    if json.depth() > MAX_DEPTH { Err(too_deep()) } else { Ok(json.to_string()) }
+}
+
+type Members<'a> = Vec<(&'a str, Value)>;
+
+struct Printer<'a> {
+    schema: &'a AvroSchema,
+    normalize: bool,
+    /// Types that are written by name from here on.
+    written: BTreeSet<NodeId>,
+}
+
+impl<'a> Printer<'a> {
+    fn node(&mut self, id: NodeId, enclosing: &'a str, depth: usize) -> Result<Value, SchemaError> {
+        if depth > MAX_DEPTH {
+            return Err(too_deep());
+        }
+        let node = &self.schema.nodes[id];
+        let mut members = vec![("type", node.shape.type_name().into())];
+        let mut namespace = enclosing;
+        if let Some(naming) = &node.naming {
+            if !self.written.insert(id) {
+                return Ok(relative_name(&naming.name, enclosing).into());
+            }
+            namespace = self.naming(naming, enclosing, &mut members);
+        }
+        match &node.shape {
+            Shape::Primitive(primitive) if node.properties.is_empty() => return Ok(primitive.name().into()),
+            Shape::Primitive(_) => {}
+            Shape::Array(items) => members.push(("items", self.node(*items, namespace, depth + 1)?)),
+            Shape::Map(values) => members.push(("values", self.node(*values, namespace, depth + 1)?)),
+            Shape::Union(branches) => {
+                let branches = branches.iter().map(|branch| self.node(*branch, namespace, depth + 1));
+                return branches.collect::<Result<_, _>>().map(Value::Array);
+            }
+            Shape::Record(record) => {
+                if record.is_error && !self.normalize {
+                    members[0].1 = "error".into();
+                }
+                let fields = record.fields.iter().map(|field| self.field(field, namespace, depth + 2));
+                members.push(("fields", Value::Array(fields.collect::<Result<_, _>>()?)));
+            }
+            Shape::Enum { symbols, default } => {
+                members
+                    .push(("symbols", Value::Array(symbols.iter().map(|it| it.as_str().into()).collect())));
+                members.extend(default.as_deref().map(|default| ("default", default.into())));
+            }
+            Shape::Fixed(size) => members.push(("size", Value::Number(size.to_string()))),
+        }
+        self.properties(&node.properties, logical_attributes(node), &mut members);
+        if let Some(naming) = &node.naming {
+            self.type_aliases(naming, &mut members);
+        }
+        Ok(Value::Object(members.into_iter().collect()))
+    }
+
+    /// Returns the namespace for the types inside.
+    fn naming(&self, naming: &'a Naming, enclosing: &'a str, members: &mut Members<'a>) -> &'a str {
+        // Confluent's normal form cannot express the null namespace inside another one.
+        let inherits = self.normalize && naming.name.namespace().is_empty();
+        let namespace = if inherits { enclosing } else { naming.name.namespace() };
+        members.push(("name", naming.name.simple().into()));
+        if namespace != enclosing {
+            members.push(("namespace", namespace.into()));
+        }
+        let doc = naming.doc.as_deref().filter(|doc| !(self.normalize && doc.is_empty()));
+        members.extend(doc.map(|doc| ("doc", doc.into())));
+        namespace
+    }
+
+    fn type_aliases(&self, naming: &Naming, members: &mut Members<'a>) {
+        let mut aliases: Vec<&Name> = naming.aliases.iter().collect();
+        if self.normalize {
+            aliases.sort();
+        }
+        let namespace = naming.name.namespace();
+        let spell = |alias: &Name| {
+            // Without the dot, an alias in the null namespace would be read back in the type's namespace.
+            let needs_dot = alias.namespace().is_empty() && !namespace.is_empty();
+            Value::String(format!("{}{}", if needs_dot { "." } else { "" }, relative_name(alias, namespace)))
+        };
+        if !aliases.is_empty() {
+            members.push(("aliases", Value::Array(aliases.into_iter().map(spell).collect())));
+        }
+    }
+
+    fn field(&mut self, field: &'a Field, namespace: &'a str, depth: usize) -> Result<Value, SchemaError> {
+        let mut members = vec![
+            ("name", field.name.as_str().into()),
+            ("type", self.node(field.node, namespace, depth + 1)?),
+        ];
+        members.extend(field.doc.as_deref().map(|doc| ("doc", doc.into())));
+        let default = match &field.default {
+            Some(default) if self.normalize => self.normalized_default(default, field.node),
+            default => default.clone(),
+        };
+        members.extend(default.map(|default| ("default", default)));
+        members.extend(field.order.map(|order| ("order", order.into())));
+        let mut aliases: Vec<&str> = field.aliases.iter().map(String::as_str).collect();
+        if self.normalize {
+            aliases.sort_unstable();
+        }
+        if !aliases.is_empty() {
+            members.push(("aliases", Value::Array(aliases.into_iter().map(Value::from).collect())));
+        }
+        self.properties(&field.properties, &[], &mut members);
+        Ok(Value::Object(members.into_iter().collect()))
+    }
+
+    /// The normal form has the attributes in `first`, then the others by name.
+    fn properties(&self, properties: &'a Object, first: &[&str], members: &mut Members<'a>) {
+        let start = members.len();
+        members.extend(properties.iter().map(|(name, value)| (name, value.clone())));
+        if self.normalize {
+            members[start..].sort_by_key(|(name, _)| (!first.contains(name), *name));
+            members[start..].iter_mut().for_each(|(_, value)| value.sort());
+        }
+    }
+
+    /// A default as a value of its type, for a union of the first branch. Like Confluent, this drops a number or a
+    /// string of another type.
+    fn normalized_default(&self, default: &Value, id: NodeId) -> Option<Value> {
+        let or_unchanged = |value: &Value, id: Option<NodeId>| {
+            let mut value =
+                id.and_then(|id| self.normalized_default(value, id)).unwrap_or_else(|| value.clone());
+            value.sort();
+            value
+        };
+        let shape = &self.schema.nodes[id].shape;
+        match (default, shape) {
+            (_, Shape::Union(branches)) => self.normalized_default(default, *branches.first()?),
+            (Value::Null | Value::Bool(_), _) => Some(default.clone()),
+            (Value::Number(digits), Shape::Primitive(Primitive::Float)) => {
+                Some(java_double(digits.parse::<f32>().ok()?.to_string().parse().ok()?))
+            }
+            (Value::Number(digits), Shape::Primitive(Primitive::Double)) => {
+                digits.parse().ok().map(java_double)
+            }
+            (Value::Number(_), Shape::Primitive(Primitive::Int | Primitive::Long)) => {
+                default.as_integer::<i64>().map(|_| default.clone())
+            }
+            (Value::String(_), Shape::Primitive(Primitive::Null | Primitive::Boolean))
+            | (Value::String(_), Shape::Primitive(Primitive::Int | Primitive::Long))
+            | (Value::String(_), Shape::Array(_) | Shape::Map(_) | Shape::Record(_))
+            | (Value::Number(_), _) => None,
+            (Value::String(_), _) => Some(default.clone()),
+            (Value::Array(items), _) => {
+                let item_type = if let Shape::Array(id) = shape { Some(*id) } else { None };
+                Some(Value::Array(items.iter().map(|item| or_unchanged(item, item_type)).collect()))
+            }
+            (Value::Object(object), _) => {
+                let member_type = |name| match shape {
+                    Shape::Map(id) => Some(*id),
+                    Shape::Record(record) => record.field(name).map(|field| field.node),
+                    _ => None,
+                };
+                let members =
+                    object.iter_sorted().map(|(name, value)| (name, or_unchanged(value, member_type(name))));
+                Some(Value::Object(members.collect()))
+            }
+        }
+    }
+}
+
+/// The shortest spelling of `name` inside `namespace`.
+fn relative_name<'a>(name: &'a Name, namespace: &str) -> &'a str {
+    let simple = name.simple();
+    let is_keyword = Primitive::from_name(simple).is_some()
+        || ["record", "enum", "array", "map", "union", "fixed"].contains(&simple);
+    if name.namespace() == namespace && !is_keyword { simple } else { &name.0 }
+}
+
+/// The attributes that define the logical type of a node. There are none if it is unknown or invalid.
+fn logical_attributes(node: &Node) -> &'static [&'static str] {
+    let is_valid = match (node.properties.get_str("logicalType").unwrap_or_default(), &node.shape) {
+        ("decimal", _) => return decimal_attributes(node).unwrap_or_default(),
+        ("big-decimal", Shape::Primitive(Primitive::Bytes))
+        | ("uuid", Shape::Primitive(Primitive::String) | Shape::Fixed(16))
+        | ("duration", Shape::Fixed(12))
+        | ("date" | "time-millis", Shape::Primitive(Primitive::Int))
+        | ("time-micros", Shape::Primitive(Primitive::Long)) => true,
+        (name, Shape::Primitive(Primitive::Long)) => matches!(
+            name.strip_prefix("local-").unwrap_or(name),
+            "timestamp-millis" | "timestamp-micros" | "timestamp-nanos"
+        ),
+        _ => false,
+    };
+    if is_valid { &["logicalType"] } else { &[] }
+}
+
+fn decimal_attributes(node: &Node) -> Option<&'static [&'static str]> {
+    let max_precision = match node.shape {
+        Shape::Primitive(Primitive::Bytes) => i32::MAX,
+        Shape::Fixed(size) => ((8.0 * size as f64 - 1.0) * std::f64::consts::LOG10_2) as i32,
+        _ => return None,
+    };
+    let precision: i32 = node.properties.get("precision")?.as_integer()?;
+    let scale: i32 = node.properties.get("scale").map_or(Some(0), Value::as_integer)?;
+    let attributes: &[&str] =
+        if scale == 0 { &["logicalType", "precision"] } else { &["logicalType", "precision", "scale"] };
+    ((1..=max_precision).contains(&precision) && (0..=precision).contains(&scale)).then_some(attributes)
+}

@@ -1,0 +1,71 @@
+//! One reason why a schema cannot read data that was written with another.
+
+use crate::limits::Exhausted;
+
+/// Marks the place of the reading schema's role ("new" or "old") in a sentence. Users' text enters sentences only
+/// through `Quoted`, which escapes control characters, so it cannot contain a marker.
+pub(crate) const READER: &str = "\u{1}";
+/// The same for the writing schema.
+pub(crate) const WRITER: &str = "\u{2}";
+
+/// One reason why a reader schema cannot read data of a writer schema.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Incompatibility {
+    /// Confluent's `errorType`, such as `TYPE_MISMATCH`. Where Confluent has none, it is `SCHEMA_TYPE_CHANGED`,
+    /// `SCHEMA_TOO_COMPLEX` or `AMBIGUOUS_FIELD_ALIAS`.
+    pub kind: &'static str,
+    /// Where the schemas differ, in Confluent's notation for the schema type.
+    pub path: String,
+    /// What differs and why that matters, without a full stop.
+    pub(crate) problem: String,
+    /// How to make the schemas compatible, without a full stop.
+    pub(crate) remedy: String,
+}
+
+impl Incompatibility {
+    pub(crate) fn new(
+        kind: &'static str,
+        path: impl Into<String>,
+        problem: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
+        Self { kind, path: path.into(), problem: problem.into(), remedy: remedy.into() }
+    }
+
+    /// What differs and why that matters. `reader` and `writer` name the roles of the schemas: "new" or "old".
+    pub fn description(&self, reader: &str, writer: &str) -> String {
+        with_roles(&self.problem, reader, writer)
+    }
+
+    /// How to make the schemas compatible.
+    pub fn remedy(&self, reader: &str, writer: &str) -> String {
+        with_roles(&self.remedy, reader, writer)
+    }
+
+    /// An entry of `messages` in a registry's response. As with Confluent, it only resembles JSON.
+    pub fn message(&self, reader: &str, writer: &str) -> String {
+        format!(
+            "{{errorType:'{}', description:'{} (at path '{}')', additionalInfo:'{}'}}",
+            self.kind,
+            self.description(reader, writer),
+            self.path,
+            self.remedy(reader, writer),
+        )
+    }
+}
+
+fn with_roles(sentence: &str, reader: &str, writer: &str) -> String {
+    sentence.replace(READER, reader).replace(WRITER, writer)
+}
+
+/// A comparison that cannot be finished must not pass as compatible.
+impl From<Exhausted> for Incompatibility {
+    fn from(_: Exhausted) -> Self {
+        Self::new(
+            "SCHEMA_TOO_COMPLEX",
+            "/",
+            "The schemas are too complex to compare within the limits on steps and depth",
+            "Simplify the schema, or set the compatibility level of the subject to NONE",
+        )
+    }
+}

@@ -1,0 +1,74 @@
+//! The limits on schemas and on the work that one call may do.
+
+use crate::SchemaError;
+
+/// The longest schema, as sent and as stored.
+pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
+/// The most text in a schema and all its transitive references together.
+pub const MAX_TOTAL_BYTES: usize = 16 << 20;
+/// The deepest nesting: of JSON arrays and objects, or of Protobuf blocks and option values.
+pub const MAX_DEPTH: usize = 256;
+/// The most incompatibilities that one comparison reports.
+pub const MAX_INCOMPATIBILITIES: usize = 100;
+/// The most steps of one comparison or validation. A step is about one pair of types or one map lookup.
+pub(crate) const MAX_STEPS: usize = 4_000_000;
+/// The most bytes of fully qualified names that parsing builds. Every short name repeats its namespace, so this
+/// is not bounded by the size of the text.
+pub(crate) const MAX_NAME_BYTES: usize = 32 << 20;
+
+/// A [`Budget`] has run out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Exhausted;
+
+impl From<Exhausted> for SchemaError {
+    fn from(_: Exhausted) -> Self {
+        Self::limit(
+            "The schema is too complex: it is nested too deeply through its references, or expands too much",
+        )
+    }
+}
+
+/// The remaining work and recursion depth of a walk over a graph, which its size alone does not bound.
+#[derive(Debug)]
+pub(crate) struct Budget {
+    remaining: usize,
+    depth: usize,
+}
+
+impl Budget {
+    pub fn new(amount: usize) -> Self {
+        Self { remaining: amount, depth: 0 }
+    }
+
+    pub fn spend(&mut self, amount: usize) -> Result<(), Exhausted> {
+        self.remaining = self.remaining.checked_sub(amount).ok_or(Exhausted)?;
+        Ok(())
+    }
+
+    /// Spends the steps for comparing or copying `bytes` of text.
+    pub fn spend_on_text(&mut self, bytes: usize) -> Result<(), Exhausted> {
+        self.spend(1 + bytes / 32)
+    }
+
+    /// Spends one step to go one level down. After an error the walk ends, so it needs no [`Self::ascend`].
+    pub fn descend(&mut self) -> Result<(), Exhausted> {
+        self.depth += 1;
+        if self.depth > MAX_DEPTH + 1 { Err(Exhausted) } else { self.spend(1) }
+    }
+
+    pub fn ascend(&mut self) {
+        self.depth -= 1;
+    }
+}
+
+/// The error for text that is nested deeper than [`MAX_DEPTH`].
+pub(crate) fn too_deep() -> SchemaError {
+    SchemaError::limit(format!("The schema is nested more than {MAX_DEPTH} levels deep"))
+}
+
+pub(crate) fn check_size(what: &str, bytes: usize, limit: usize) -> Result<(), SchemaError> {
+    if bytes > limit {
+        return Err(SchemaError::limit(format!("{what} has {bytes} bytes; the limit is {limit}")));
+    }
+    Ok(())
+}
