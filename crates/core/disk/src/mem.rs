@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use super::mem_file::MemFile;
 use super::mem_node::{DirNode, FileNode, Node, NodeId};
-use super::{DirEntry, Disk, DiskFile, OpenMode};
+use super::{DirEntry, Disk, DiskFile, OpenMode, Space};
 
 const ROOT: NodeId = 0;
 
@@ -85,6 +85,7 @@ pub(super) struct State {
     /// Calls that may still change something before the power goes; `None` for no limit.
     pub(super) changes_left: Option<u64>,
     pub(super) capacity: u64,
+    reported_space: Option<Space>,
     /// Syncs of paths that contain this are answered and not made.
     pub(super) syncs_lie: Option<String>,
     pub(super) stats: DiskStats,
@@ -114,6 +115,7 @@ impl MemDisk {
             faults: Vec::new(),
             changes_left: None,
             capacity: u64::MAX,
+            reported_space: None,
             syncs_lie: None,
             stats: DiskStats::default(),
         };
@@ -167,6 +169,28 @@ impl MemDisk {
     /// Bytes that all files together may have; a write beyond fails with `StorageFull`.
     pub fn set_capacity(&self, bytes: u64) {
         self.lock().capacity = bytes;
+    }
+
+    /// Sets what [`Disk::space`] returns from now on, as on a file system that other programs fill and empty. The free space is
+    /// never reported as more than the capacity leaves. Writes are limited by [`MemDisk::set_capacity`] alone.
+    pub fn report_space(&self, space: Space) {
+        self.lock().reported_space = Some(space);
+    }
+
+    /// Inverts one bit of a file, on the medium and in the page cache. `bit` counts from the file's beginning. Pending writes stay pending.
+    ///
+    /// # Errors
+    /// `NotFound` if there is no such file, or it is shorter.
+    pub fn flip_bit(&self, path: &str, bit: u64) -> io::Result<()> {
+        let mut state = self.lock();
+        let node = state.find(path);
+        match node.and_then(|node| state.nodes.get_mut(&node)) {
+            Some(Node::File(file)) if bit / 8 < file.bytes.len() as u64 => {
+                file.flip_bit(bit);
+                Ok(())
+            }
+            _ => Err(not_found(path)),
+        }
     }
 
     /// From now on syncs of paths that contain `path` succeed and make nothing durable: what a drive does that lies about
@@ -395,6 +419,11 @@ impl Disk for MemDisk {
     fn leads_to(&self, path: &str, file: &dyn DiskFile) -> io::Result<bool> {
         let file = file.as_any().downcast_ref::<MemFile>();
         Ok(file.is_none_or(|file| self.lock().find(path) == Some(file.node)))
+    }
+
+    fn space(&self) -> io::Result<Option<Space>> {
+        let state = self.lock();
+        Ok(state.reported_space.map(|space| Space { free: space.free.min(state.room()), ..space }))
     }
 
     fn sync_dir(&self, dir: &str) -> io::Result<()> {

@@ -58,6 +58,14 @@ impl FileNode {
         }
     }
 
+    pub(super) fn flip_bit(&mut self, bit: u64) {
+        for image in [&mut self.bytes, &mut self.durable] {
+            if let Some(byte) = image.get_mut((bit / 8) as usize) {
+                *byte ^= 1 << (bit % 8);
+            }
+        }
+    }
+
     /// A sync that failed: the pages count as clean, so no later sync writes them.
     pub(super) fn forget_pending(&mut self) {
         self.pending.clear();

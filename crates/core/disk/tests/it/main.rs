@@ -3,7 +3,7 @@
 
 use std::io::ErrorKind;
 
-use headwater_disk::{Disk, Fault, FaultKind, MemDisk, OpenMode, read_whole, replace_whole};
+use headwater_disk::{Disk, Fault, FaultKind, MemDisk, OpenMode, Space, read_whole, replace_whole};
 
 fn contents(disk: &MemDisk, path: &str) -> Option<Vec<u8>> {
     read_whole(disk, path, 1 << 20).unwrap()
@@ -122,4 +122,26 @@ fn the_same_seed_gives_the_same_disk() {
         names.iter().map(|entry| contents(&disk, &format!("d/{}", entry.name))).collect::<Vec<_>>()
     };
     assert_eq!(run(), run());
+}
+
+#[test]
+fn a_flipped_bit_survives_a_power_loss() {
+    let disk = MemDisk::new();
+    replace_whole(&disk, "a", &[0, 0]).unwrap();
+    disk.flip_bit("a", 9).unwrap();
+    assert_eq!(contents(&disk, "a"), Some(vec![0, 2]));
+    disk.power_loss(1);
+    assert_eq!(contents(&disk, "a"), Some(vec![0, 2]));
+    assert_eq!(disk.flip_bit("a", 16).unwrap_err().kind(), ErrorKind::NotFound);
+}
+
+#[test]
+fn reported_free_space_is_bounded_by_the_capacity() {
+    let disk = MemDisk::new();
+    assert_eq!(disk.space().unwrap(), None);
+    disk.report_space(Space { total: 1_000, free: 100 });
+    assert_eq!(disk.space().unwrap(), Some(Space { total: 1_000, free: 100 }));
+    disk.set_capacity(30);
+    replace_whole(&disk, "a", &[0; 10]).unwrap();
+    assert_eq!(disk.space().unwrap(), Some(Space { total: 1_000, free: 20 }));
 }

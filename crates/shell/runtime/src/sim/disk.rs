@@ -3,7 +3,7 @@
 use super::steps;
 use super::trace::{Kind, hash_bytes};
 use super::world::SimNode;
-use headwater_disk::{DirEntry, Disk, DiskFile, MemDisk, OpenMode};
+use headwater_disk::{DirEntry, Disk, DiskFile, MemDisk, OpenMode, Space};
 use std::any::Any;
 use std::io::{self, IoSlice};
 use std::path::{Path, PathBuf};
@@ -170,6 +170,10 @@ impl Disk for SimDisk {
 
     fn sync_dir(&self, dir: &str) -> io::Result<()> {
         self.node.sync("sync folder", dir, || self.inner.sync_dir(dir))
+    }
+
+    fn space(&self) -> io::Result<Option<Space>> {
+        self.inner.space()
     }
 
     fn give_way(&self, again: bool) -> bool {
