@@ -8,6 +8,7 @@
 //! | an older partition epoch | INVALID_UPDATE_VERSION |
 //! | replicas that the partition does not have, or not itself; several although it still recovers | INVALID_REQUEST |
 //! | a broker that is fenced, shuts down, is not registered or was started anew | INELIGIBLE_REPLICA |
+//! | a new member whose log directory is offline (Kafka accepts it) | INELIGIBLE_REPLICA |
 //! | all that a reassignment waits for, and the leader is one that goes | NEW_LEADER_ELECTED, and it is done |
 //! | anything else | the partition as it is now |
 
@@ -103,9 +104,7 @@ impl Controller {
         if leader != partition.leader {
             return Err(ErrorCode::InvalidRequest);
         }
-        if wanted.partition_epoch < partition.partition_epoch
-            && self.planted != PlantedBug::IsrOfOldPartitionEpoch
-        {
+        if self.is_outdated(wanted, partition) {
             return Err(ErrorCode::InvalidUpdateVersion);
         }
         let mut isr: Vec<NodeId> =
@@ -124,18 +123,33 @@ impl Controller {
         {
             return Err(ErrorCode::InvalidRequest);
         }
-        let eligible = wanted.new_isr_with_epochs.iter().all(|member| self.may_be_in_sync(member));
+        let eligible = wanted.new_isr_with_epochs.iter().all(|member| {
+            self.may_be_in_sync(member)
+                && !self.joins_from_offline_directory(partition, NodeId(member.broker_id))
+        });
         if eligible { Ok(recovery) } else { Err(ErrorCode::IneligibleReplica) }
     }
 
+    fn is_outdated(&self, wanted: &request::PartitionData, partition: &Partition) -> bool {
+        if self.planted == PlantedBug::IsrOfOldPartitionEpoch {
+            return false;
+        }
+        wanted.partition_epoch < partition.partition_epoch
+    }
+
     fn may_be_in_sync(&self, member: &request::BrokerState) -> bool {
-        let cluster = &self.state.image.cluster;
-        cluster.broker(NodeId(member.broker_id)).is_some_and(|broker| {
-            let same_life = member.broker_epoch == ANY_EPOCH
-                || member.broker_epoch == broker.epoch
-                || self.planted == PlantedBug::IsrOfOldIncarnation;
-            same_life && !broker.fenced && !broker.in_controlled_shutdown
-        })
+        let Some(broker) = self.state.image.cluster.broker(NodeId(member.broker_id)) else { return false };
+        if self.planted == PlantedBug::IsrOfOldIncarnation {
+            return broker.is_active();
+        }
+        broker.is_active() && [ANY_EPOCH, broker.epoch].contains(&member.broker_epoch)
+    }
+
+    fn joins_from_offline_directory(&self, partition: &Partition, replica: NodeId) -> bool {
+        if self.planted == PlantedBug::RejoinsWithoutFetch {
+            return false;
+        }
+        !partition.isr.contains(&replica) && !self.has_directory_online(partition, replica)
     }
 }
 

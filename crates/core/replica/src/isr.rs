@@ -7,11 +7,14 @@
 //! | OPERATION_NOT_ATTEMPTED, INELIGIBLE_REPLICA | it never held: as before |
 //! | UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION, INVALID_REQUEST, NEW_LEADER_ELECTED | waits for the metadata |
 //! | any other, or none | is sent again |
+//!
+//! The leader forgets the progress of a replica that leaves the ISR or is refused, so only a later fetch can bring it back.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId, PlantedBug};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PlantedBug};
 
+use crate::leader::Follower;
 use crate::{Leader, Registration};
 
 /// What the controller is asked for.
@@ -63,9 +66,11 @@ pub(crate) struct Pending {
 impl Leader {
     /// Whether the controller holds a replica for in sync, or may by now.
     pub(crate) fn is_maybe_in_sync(&self, node: NodeId) -> bool {
+        if self.planted == PlantedBug::JoiningNotCounted {
+            return self.registration.isr.contains(&node);
+        }
         let joining = self.pending.as_ref().and_then(|pending| pending.joining);
-        self.registration.isr.contains(&node)
-            || (joining == Some(node) && self.planted != PlantedBug::JoiningNotCounted)
+        self.registration.isr.contains(&node) || joining == Some(node)
     }
 
     /// What is known of the partition, with all in its ISR that the controller holds for in sync, or may by now.
@@ -85,32 +90,50 @@ impl Leader {
     /// The next change of the ISR, if one is due: a replica joins that has all committed records and the begin of this epoch, or
     /// those leave that have not caught up for `replica.lag.time.max.ms`. Nothing while another one is under way.
     pub fn propose(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Option<Proposal> {
-        if self.pending.is_some() && self.planted != PlantedBug::TwoProposals {
+        if self.planted == PlantedBug::TwoProposals {
+            return self.next_change(brokers, now_ms);
+        }
+        if self.pending.is_some() {
             return None;
         }
-        let needed = match self.planted {
-            PlantedBug::JoinsBeforeEpochStart => self.high_watermark,
-            PlantedBug::JoinsBelowWatermark => self.epoch_start,
-            _ => self.high_watermark.max(self.epoch_start),
-        };
-        let joins = |(node, follower): (&NodeId, &crate::leader::Follower)| {
+        self.next_change(brokers, now_ms)
+    }
+
+    /// The end offset that a replica needs to join the ISR.
+    fn join_offset(&self) -> Offset {
+        if self.planted == PlantedBug::JoinsBeforeEpochStart {
+            return self.high_watermark;
+        }
+        if self.planted == PlantedBug::JoinsBelowWatermark {
+            return self.epoch_start;
+        }
+        self.high_watermark.max(self.epoch_start)
+    }
+
+    /// Whether a member of the ISR has not caught up for `replica.lag.time.max.ms`.
+    fn lags(&self, node: NodeId, now_ms: i64) -> bool {
+        if self.planted == PlantedBug::LaggardsStay {
+            return false;
+        }
+        let follower = self.followers.get(&node);
+        node != self.local
+            && follower.is_none_or(|it| !it.is_caught_up(self.end_offset, now_ms, self.max_lag_ms))
+    }
+
+    fn next_change(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Option<Proposal> {
+        let needed = self.join_offset();
+        let joins = |(node, follower): (&NodeId, &Follower)| {
             let has_all = follower.end_offset.is_some_and(|end| end >= needed);
             (has_all && !self.registration.isr.contains(node) && self.is_eligible(*node, brokers))
                 .then_some(*node)
         };
         let joining = self.followers.iter().find_map(joins);
-        let lags = |node: &NodeId| {
-            let follower = self.followers.get(node);
-            *node != self.local
-                && follower.is_none_or(|it| !it.is_caught_up(self.end_offset, now_ms, self.max_lag_ms))
-        };
         let mut isr = self.registration.isr.clone();
         match joining {
             Some(node) => {
                 isr.insert(node);
             }
-            None if self.planted == PlantedBug::LaggardsStay => {}
-            None => isr.retain(|node| !lags(node)),
+            None => isr.retain(|node| !self.lags(*node, now_ms)),
         }
         if isr == self.registration.isr {
             return None;
@@ -140,13 +163,15 @@ impl Leader {
                 if leader_epoch != known.leader_epoch || partition_epoch < known.partition_epoch {
                     return Verdict::AwaitMetadata;
                 }
-                (self.registration.partition_epoch, self.registration.isr) = (partition_epoch, isr);
+                self.set_registration(Registration { partition_epoch, isr, ..known.clone() });
                 self.pending = None;
                 Verdict::Settled
             }
             // Only these say that no controller has carried it out or ever will.
             Answer::Refused(ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica) => {
-                self.pending = None;
+                if let Some(refused) = self.pending.take().and_then(|pending| pending.joining) {
+                    self.forget_progress(refused);
+                }
                 Verdict::Settled
             }
             Answer::Refused(

@@ -6,6 +6,9 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
 
 use crate::isr::Pending;
 
+/// When a replica last caught up that never did. Subtracting it from a time does not overflow.
+const NEVER_MS: i64 = i64::MIN / 2;
+
 /// What the metadata say of a partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Registration {
@@ -33,7 +36,7 @@ pub struct Progress {
 /// What the leader knows of another replica.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Follower {
-    /// Its end; `None` before its first fetch in this epoch.
+    /// Its end; `None` before its first fetch in this epoch, and again after it left the ISR.
     pub end_offset: Option<Offset>,
     /// Where its log begins, once it has fetched.
     pub log_start_offset: Offset,
@@ -146,9 +149,12 @@ impl Leader {
             follower.caught_up_ms = follower.caught_up_ms.max(fetched_ms);
         }
         (follower.end_offset, follower.log_start_offset) = (Some(end_offset), log_start_offset);
-        follower.broker_epoch =
-            if self.planted == PlantedBug::JoinsWithoutBrokerEpoch { -1 } else { broker_epoch };
         follower.last_fetch = (now_ms, self.end_offset);
+        if self.planted == PlantedBug::JoinsWithoutBrokerEpoch {
+            follower.broker_epoch = -1;
+            return true;
+        }
+        follower.broker_epoch = broker_epoch;
         true
     }
 
@@ -158,12 +164,30 @@ impl Leader {
             registration.leader_epoch, self.registration.leader_epoch,
             "another epoch is another leader"
         );
-        if registration.partition_epoch > self.registration.partition_epoch
-            || self.planted == PlantedBug::OlderRegistrationTaken
-        {
-            self.registration = registration;
+        if self.planted == PlantedBug::OlderRegistrationTaken {
+            self.registration.partition_epoch = i32::MIN;
+        }
+        if registration.partition_epoch > self.registration.partition_epoch {
+            self.set_registration(registration);
             self.pending = None;
             self.follow_replicas(now_ms);
+        }
+    }
+
+    /// Takes over a state that the controller has confirmed.
+    pub(crate) fn set_registration(&mut self, registration: Registration) {
+        let removed: Vec<NodeId> = self.registration.isr.difference(&registration.isr).copied().collect();
+        removed.into_iter().for_each(|node| self.forget_progress(node));
+        self.registration = registration;
+    }
+
+    /// Until its next fetch, a replica neither joins the ISR nor holds the high watermark back: its log directory may have failed.
+    pub(crate) fn forget_progress(&mut self, node: NodeId) {
+        if self.planted == PlantedBug::RejoinsWithoutFetch {
+            return;
+        }
+        if let Some(follower) = self.followers.get_mut(&node) {
+            (follower.end_offset, follower.caught_up_ms) = (None, NEVER_MS);
         }
     }
 
@@ -199,7 +223,7 @@ impl Leader {
         for node in registration.replicas.iter().filter(|node| *node != local) {
             let in_sync = registration.isr.contains(node);
             // Who is not in sync has to show that it is.
-            let caught_up_ms = if in_sync { now_ms } else { i64::MIN / 2 };
+            let caught_up_ms = if in_sync { now_ms } else { NEVER_MS };
             followers.entry(*node).or_insert(Follower { caught_up_ms, ..Follower::default() });
         }
     }

@@ -89,6 +89,12 @@ pub enum PlantedBug {
     JoinsBeforeEpochStart,
     /// A replica joins the ISR without all that is committed in this epoch.
     JoinsBelowWatermark,
+    /// A replica that left the ISR rejoins on the progress that it reported before, also from a failed log directory.
+    RejoinsWithoutFetch,
+    /// Killed brokers are never eligible, and the last known leader is elected although it has lost its log.
+    EmptyLastLeaderElected,
+    /// The last member of an ISR stays in it although it has lost its log.
+    EmptyReplicaStaysInSync,
     /// A leader takes replicas out of the ISR before the controller has.
     ShrinksAlone,
     /// A proposal without an answer counts as refused.

@@ -44,8 +44,9 @@ pub(crate) async fn run(broker: Arc<Broker>) {
             if let Some((epoch, proposal)) = partition.propose_isr(&eligible, now_ms) {
                 let isr: Vec<i32> = proposal.isr.keys().map(|node| node.0).collect();
                 let before = partition.isr();
-                tracing::info!(partition = %partition.name, ?isr, ?before, "asking for other in-sync replicas");
                 let expands = isr.len() > before.len();
+                let change = if expands { "expanding" } else { "shrinking" };
+                tracing::info!(partition = %partition.name, ?isr, ?before, "{change} ISR");
                 proposed.push(Proposed { partition, epoch, proposal, expands });
             }
         }
@@ -88,7 +89,7 @@ async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionRes
         ErrorCode::None => Ok(answer),
         // Such as STALE_BROKER_EPOCH: the same is asked again.
         error => {
-            tracing::warn!(error = error.name(), "the controller changes no in-sync replicas; trying again");
+            tracing::warn!(error = error.name(), "the controller rejected AlterPartition; retrying");
             Err(ErrorCode::NetworkException)
         }
     }
@@ -107,7 +108,7 @@ impl Proposed {
             Err(error) => Answer::Refused(*error),
         };
         if let Answer::Refused(error) = &answer {
-            tracing::info!(partition = %self.partition.name, error = error.name(), "the in-sync replicas stay as they are");
+            tracing::info!(partition = %self.partition.name, error = error.name(), "the ISR change failed");
         }
         if matches!(answer, Answer::Done { .. }) {
             let copies = &broker.copies;
