@@ -23,18 +23,22 @@ impl<B> Request<'_, B> {
         self.peer.allows_silently(operation, resource)
     }
 
-    /// Whether the client may do an operation with a topic that it named by its id or, where that is zero, by name. An id
-    /// that no topic has passes: it is refused where the topic is looked up.
-    #[must_use]
-    pub fn allows_topic(&self, operation: AclOperation, name: &str, id: Uuid) -> bool {
-        if self.peer.allows_everything() {
-            return true;
-        }
-        if id == Uuid::ZERO {
-            return self.allows(operation, Resource::Topic(name));
-        }
-        let image = self.server.image();
-        image.topics.by_id(id).is_none_or(|topic| self.allows(operation, Resource::Topic(&topic.name)))
+    /// Authorizes an operation on a topic that the request names by id or, where the id is zero, by name.
+    ///
+    /// # Errors
+    /// TOPIC_AUTHORIZATION_FAILED, or UNKNOWN_TOPIC_ID if the published image lacks the id. Such an id must not go further:
+    /// the partitions of a new topic are served before the image that holds its name is published.
+    pub fn check_topic(&self, operation: AclOperation, name: &str, id: Uuid) -> Result<(), ErrorCode> {
+        let allowed = if self.peer.allows_everything() {
+            true
+        } else if id == Uuid::ZERO {
+            self.allows(operation, Resource::Topic(name))
+        } else {
+            let image = self.server.image();
+            let topic = image.topics.by_id(id).ok_or(ErrorCode::UnknownTopicId)?;
+            self.allows(operation, Resource::Topic(&topic.name))
+        };
+        if allowed { Ok(()) } else { Err(ErrorCode::TopicAuthorizationFailed) }
     }
 
     /// For requests that need an operation on the cluster as a whole.

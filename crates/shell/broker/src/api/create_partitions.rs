@@ -8,14 +8,12 @@
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::create_partitions_request::{
-    CreatePartitionsRequest, CreatePartitionsTopic,
-};
+use headwater_protocol::messages::create_partitions_request::CreatePartitionsRequest;
 use headwater_protocol::messages::create_partitions_response::{
     CreatePartitionsResponse, CreatePartitionsTopicResult,
 };
 
-use super::topic_names::once;
+use super::topic_names::{DUPLICATE_NAME, occurrences};
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
 pub const ROW: Row = Row { key: ApiKey::CreatePartitions, decides: Decides::Controller(handle) };
@@ -55,18 +53,21 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Takes topics out that the client may not alter. A name that is given twice is the controller's to refuse.
+/// Removes every topic that the client is not authorized to alter, and returns the results for them.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut CreatePartitionsRequest,
 ) -> Vec<CreatePartitionsTopicResult> {
-    let names = message.topics.iter().map(|topic| topic.name.as_str());
-    let denied = request.peer.denied_topics(AclOperation::Alter, once(names));
-    let denied = message.topics.extract_if(.., |topic| denied.contains(&topic.name));
-    let refuse = |topic: CreatePartitionsTopic| CreatePartitionsTopicResult {
-        name: topic.name,
-        error_code: ErrorCode::TopicAuthorizationFailed.code(),
-        error_message: None,
+    let counts = occurrences(message.topics.iter().map(|topic| topic.name.as_str()));
+    let denied = request.peer.denied_topics(AclOperation::Alter, counts.keys().copied());
+    let refuse = |name: &String| {
+        let (error, error_message) = match counts[name.as_str()] {
+            1 => (ErrorCode::TopicAuthorizationFailed, None),
+            _ => (ErrorCode::InvalidRequest, Some(DUPLICATE_NAME.to_owned())),
+        };
+        CreatePartitionsTopicResult { name: name.clone(), error_code: error.code(), error_message }
     };
-    denied.map(refuse).collect()
+    let results = denied.iter().map(refuse).collect();
+    message.topics.retain(|topic| !denied.contains(&topic.name));
+    results
 }

@@ -9,10 +9,10 @@ use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_controller::OfClient;
 use headwater_controller::topic_name::CLUSTER_METADATA;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
+use headwater_protocol::messages::create_topics_request::CreateTopicsRequest;
 use headwater_protocol::messages::create_topics_response::{CreatableTopicResult, CreateTopicsResponse};
 
-use super::topic_names::once;
+use super::topic_names::{DUPLICATE_NAME, occurrences};
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
 pub const ROW: Row = Row { key: ApiKey::CreateTopics, decides: Decides::Controller(handle) };
@@ -53,8 +53,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Takes topics out that the client may not create. A name that is given twice, and the one that nobody may create, are the
-/// controller's to refuse.
+/// Removes every topic that the client is not authorized to create, and returns the results for them. The controller rejects
+/// the name of the metadata log for all clients.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut CreateTopicsRequest,
@@ -62,17 +62,24 @@ fn take_denied(
     if request.allows_silently(AclOperation::Create, Resource::Cluster) {
         return Vec::new();
     }
-    let names = once(message.topics.iter().map(|topic| topic.name.as_str()));
-    let names = names.filter(|name| *name != CLUSTER_METADATA);
+    let counts = occurrences(message.topics.iter().map(|topic| topic.name.as_str()));
+    let names = counts.keys().copied().filter(|name| *name != CLUSTER_METADATA);
     let denied = request.peer.denied_topics(AclOperation::Create, names);
-    let denied = message.topics.extract_if(.., |topic| denied.contains(&topic.name));
-    let refuse = |topic: CreatableTopic| CreatableTopicResult {
-        name: topic.name,
-        error_code: ErrorCode::TopicAuthorizationFailed.code(),
-        error_message: Some("Authorization failed.".to_owned()),
-        ..CreatableTopicResult::default()
+    let refuse = |name: &String| {
+        let (error, text) = match counts[name.as_str()] {
+            1 => (ErrorCode::TopicAuthorizationFailed, "Authorization failed."),
+            _ => (ErrorCode::InvalidRequest, DUPLICATE_NAME),
+        };
+        CreatableTopicResult {
+            name: name.clone(),
+            error_code: error.code(),
+            error_message: Some(text.to_owned()),
+            ..CreatableTopicResult::default()
+        }
     };
-    denied.map(refuse).collect()
+    let results = denied.iter().map(refuse).collect();
+    message.topics.retain(|topic| !denied.contains(&topic.name));
+    results
 }
 
 /// Leaves out what a client may not know of a topic that it has created.

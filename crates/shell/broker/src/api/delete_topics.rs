@@ -12,7 +12,7 @@ use headwater_protocol::messages::delete_topics_request::{DeleteTopicState, Dele
 use headwater_protocol::messages::delete_topics_response::{DeletableTopicResult, DeleteTopicsResponse};
 use std::collections::BTreeSet;
 
-use super::topic_names::once;
+use super::topic_names::{DUPLICATE_NAME, occurrences};
 use super::{Close, ControllerRequest, Decides, Reply, Row};
 
 pub const ROW: Row = Row { key: ApiKey::DeleteTopics, decides: Decides::Controller(handle) };
@@ -36,8 +36,10 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Takes topics out that the client may not delete. What is given twice, or does not exist, is the controller's to refuse, as
-/// long as the client may know of it.
+/// Removes every topic that the client is not authorized to delete, and returns the results for them.
+///
+/// The controller resolves names and ids in a state that is newer than the published image. So the image only selects the
+/// error: a topic that it lacks never reaches the controller without the DELETE permission on its name.
 fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut DeleteTopicsRequest,
@@ -47,33 +49,54 @@ fn take_denied(
     }
     let image = request.server.image();
     let may = |operation, name: &str| request.allows(operation, Resource::Topic(name));
-    let by_name = |name: &str| {
-        let may_delete = may(AclOperation::Delete, name) || image.topics.id_of(name).is_none();
-        !(may(AclOperation::Describe, name) && may_delete)
-    };
-    let in_topics = message.topics.iter().filter(|topic| topic.topic_id == Uuid::ZERO);
-    let names = message.topic_names.iter().chain(in_topics.filter_map(|topic| topic.name.as_ref()));
-    let denied: BTreeSet<String> =
-        once(names.map(String::as_str)).filter(|name| by_name(name)).map(str::to_owned).collect();
-    message.topic_names.retain(|name| !denied.contains(name));
     let mut results = Vec::new();
-    message.topics.retain(|topic| match (&topic.name, image.topics.by_id(topic.topic_id)) {
-        (Some(name), _) => topic.topic_id != Uuid::ZERO || !denied.contains(name),
-        (None, Some(known)) if !may(AclOperation::Delete, &known.name) => {
-            let name = may(AclOperation::Describe, &known.name).then(|| known.name.to_string());
-            results.push(unauthorized(name, known.id));
+
+    let by_name = message.topics.iter().filter(|topic| topic.topic_id == Uuid::ZERO);
+    let names = message.topic_names.iter().chain(by_name.filter_map(|topic| topic.name.as_ref()));
+    let mut denied_names = BTreeSet::new();
+    for (name, count) in occurrences(names.map(String::as_str)) {
+        let (may_delete, may_describe) = (may(AclOperation::Delete, name), may(AclOperation::Describe, name));
+        let error = match image.topics.id_of(name) {
+            _ if may_delete && may_describe => continue,
+            _ if count > 1 => ApiError::new(ErrorCode::InvalidRequest, DUPLICATE_NAME),
+            None if may_describe => ApiError::with_default_message(ErrorCode::UnknownTopicOrPartition),
+            _ => ApiError::with_default_message(ErrorCode::TopicAuthorizationFailed),
+        };
+        results.push(result(Some(name.to_owned()), Uuid::ZERO, error));
+        denied_names.insert(name.to_owned());
+    }
+
+    let by_id = message.topics.iter().filter(|topic| topic.name.is_none() && topic.topic_id != Uuid::ZERO);
+    let mut denied_ids = BTreeSet::new();
+    for (id, count) in occurrences(by_id.map(|topic| topic.topic_id)) {
+        let (name, error) = match image.topics.by_id(id) {
+            Some(topic) if may(AclOperation::Delete, &topic.name) => continue,
+            _ if count > 1 => (None, ApiError::new(ErrorCode::InvalidRequest, "Duplicate topic id.")),
+            None => (None, ApiError::with_default_message(ErrorCode::UnknownTopicId)),
+            Some(topic) => (
+                may(AclOperation::Describe, &topic.name).then(|| topic.name.to_string()),
+                ApiError::with_default_message(ErrorCode::TopicAuthorizationFailed),
+            ),
+        };
+        results.push(result(name, id, error));
+        denied_ids.insert(id);
+    }
+
+    message.topic_names.retain(|name| !denied_names.contains(name));
+    message.topics.retain(|topic| match (&topic.name, topic.topic_id) {
+        (Some(name), Uuid::ZERO) => !denied_names.contains(name),
+        (Some(name), id) => {
+            let error = "You may not specify both topic name and topic id.";
+            results.push(result(Some(name.clone()), id, ApiError::new(ErrorCode::InvalidRequest, error)));
             false
         }
-        _ => true,
+        (None, id) => !denied_ids.contains(&id),
     });
-    results.extend(denied.into_iter().map(|name| unauthorized(Some(name), Uuid::ZERO)));
     results
 }
 
-fn unauthorized(name: Option<String>, topic_id: Uuid) -> DeletableTopicResult {
-    let error = ErrorCode::TopicAuthorizationFailed;
-    let error_message = Some(error.message().to_owned());
-    DeletableTopicResult { name, topic_id, error_code: error.code(), error_message }
+fn result(name: Option<String>, topic_id: Uuid, error: ApiError) -> DeletableTopicResult {
+    DeletableTopicResult { name, topic_id, error_code: error.code.code(), error_message: error.message }
 }
 
 fn failed(asked: DeleteTopicsRequest, version: i16, error: &ApiError) -> DeleteTopicsResponse {

@@ -57,8 +57,8 @@ fn take_refused(request: &Request<'_>, message: &mut OffsetCommitRequest) -> Vec
     let mut refused = Vec::new();
     message.topics.retain_mut(|topic| {
         let by_id = request.version >= TOPIC_IDS_FROM;
-        if !request.allows_topic(AclOperation::Read, &topic.name, topic.topic_id) {
-            refused.push(refuse(topic, ErrorCode::TopicAuthorizationFailed));
+        if let Err(error) = request.check_topic(AclOperation::Read, &topic.name, topic.topic_id) {
+            refused.push(refuse(topic, error));
             return false;
         }
         let known =

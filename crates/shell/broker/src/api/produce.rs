@@ -198,9 +198,7 @@ fn admit<'b>(
     if terms.has_foreign_records {
         return Err(Refused::code(ErrorCode::TransactionalIdAuthorizationFailed));
     }
-    if !request.allows_topic(AclOperation::Write, &topic.name, topic.topic_id) {
-        return Err(Refused::code(ErrorCode::TopicAuthorizationFailed));
-    }
+    request.check_topic(AclOperation::Write, &topic.name, topic.topic_id).map_err(Refused::code)?;
     let found = if request.version >= TOPIC_IDS_FROM {
         request.broker.partition_by_id(topic.topic_id, wanted.index)
     } else {

@@ -5,11 +5,14 @@ use std::collections::BTreeMap;
 /// Topics that the platform itself writes (`org.apache.kafka.common.internals.Topic`).
 const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
-/// The names that are there exactly once.
-pub fn once<'n>(names: impl Iterator<Item = &'n str>) -> impl Iterator<Item = &'n str> {
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-    names.for_each(|name| *counts.entry(name).or_default() += 1);
-    counts.into_iter().filter(|(_, count)| *count == 1).map(|(name, _)| name)
+/// The error message for a topic that a request names more than once.
+pub const DUPLICATE_NAME: &str = "Duplicate topic name.";
+
+/// How often a request has each name or id.
+pub fn occurrences<T: Ord>(values: impl Iterator<Item = T>) -> BTreeMap<T, usize> {
+    let mut counts = BTreeMap::new();
+    values.for_each(|value| *counts.entry(value).or_default() += 1);
+    counts
 }
 
 /// True for a topic that clients read but do not write.

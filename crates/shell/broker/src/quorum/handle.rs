@@ -160,6 +160,12 @@ impl QuorumHandle {
         self.image.load_full()
     }
 
+    /// Replaces the published image, so that a test can make it lag behind the controller and the partitions.
+    #[cfg(test)]
+    pub(crate) fn set_image(&self, image: Arc<Image>) {
+        self.image.store(image);
+    }
+
     /// A receiver of images from now on; it may skip some, but never goes back.
     #[must_use]
     pub fn images(&self) -> watch::Receiver<Arc<Image>> {

@@ -15,7 +15,7 @@ mod answer;
 mod aside;
 mod read;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -53,8 +53,8 @@ struct Fetch {
     answerer: Answerer,
     context: Context,
     wanted: Vec<Wanted>,
-    /// Those of them that the client may not read.
-    denied: BTreeSet<PartitionKey>,
+    /// Those of them that the client is not authorized to read, each with its error.
+    denied: BTreeMap<PartitionKey, ErrorCode>,
     bound: FetchBound,
     max_bytes: u64,
     min_bytes: u64,
@@ -138,10 +138,11 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     let session = session_request(message, uses_topic_ids);
     let now_ms = broker.runtime.now().as_millis();
     let (context, wanted) = broker.fetch_sessions().begin(now_ms, broker.runtime.random_u64(), session)?;
-    let denied =
-        wanted.iter().map(|wanted| &wanted.key).filter(|key| !may_read(request, replica.is_some(), key));
+    let denied = wanted.iter().filter_map(|Wanted { key, .. }| {
+        check_read(request, replica.is_some(), key).err().map(|error| (key.clone(), error))
+    });
     Ok(Fetch {
-        denied: denied.cloned().collect(),
+        denied: denied.collect(),
         broker: Arc::clone(broker),
         answerer: request.answerer,
         context,
@@ -169,11 +170,13 @@ fn nearby(request: &Request<'_>, rack: &str) -> Option<BTreeSet<NodeId>> {
 }
 
 /// Replicas need the right to act within the cluster, consumers the right to read the topic.
-fn may_read(request: &Request<'_>, from_replica: bool, key: &PartitionKey) -> bool {
-    if from_replica {
-        request.allows(AclOperation::ClusterAction, Resource::Cluster)
+fn check_read(request: &Request<'_>, from_replica: bool, key: &PartitionKey) -> Result<(), ErrorCode> {
+    if !from_replica {
+        request.check_topic(AclOperation::Read, &key.topic, key.topic_id)
+    } else if request.allows(AclOperation::ClusterAction, Resource::Cluster) {
+        Ok(())
     } else {
-        request.allows_topic(AclOperation::Read, &key.topic, key.topic_id)
+        Err(ErrorCode::TopicAuthorizationFailed)
     }
 }
 

@@ -85,8 +85,8 @@ impl Fetch {
     }
 
     pub(super) fn partition(&self, wanted: &Wanted) -> Result<Arc<Partition>, ErrorCode> {
-        if self.denied.contains(&wanted.key) {
-            return Err(ErrorCode::TopicAuthorizationFailed);
+        if let Some(error) = self.denied.get(&wanted.key) {
+            return Err(*error);
         }
         let (broker, PartitionKey { topic_id, topic, partition: index }) = (&self.broker, &wanted.key);
         let partition = match (self.answerer.version >= TOPIC_IDS_FROM, self.reads_followers()) {

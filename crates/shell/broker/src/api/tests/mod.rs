@@ -7,6 +7,7 @@
 
 mod acls;
 mod delegation_tokens;
+mod new_topics;
 pub(crate) mod node;
 pub(crate) mod requests;
 
