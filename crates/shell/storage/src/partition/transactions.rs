@@ -6,9 +6,10 @@
 //! next marker of the producer, and only with one that has not ended a batch may begin a transaction
 //! (`VerificationGuard`, KIP-890).
 //!
-//! The log takes any sequence of a producer that it does not know. So a transaction begins with the lowest sequence that was asked
-//! about: else a second batch would come first where the question about the first one failed. Unlike the reference, this does not hold
-//! for a producer whose sequence is known: a request that the network has held back for long would bar all its later ones.
+//! The log accepts any sequence from a producer that it has no state for, so a second batch could overtake a first one that
+//! failed with a retriable error. Under transaction version 2 every transaction has its own epoch and must start at sequence 0
+//! (`ProducerAppendInfo.checkSequence`). Under earlier versions it must start at the lowest sequence that was verified. Unlike in the
+//! reference, that rule does not apply to a producer whose sequence is known: one long-delayed request would block all later ones.
 
 use std::collections::BTreeMap;
 
@@ -38,6 +39,13 @@ struct Entry {
     /// See [`Partition::start_verification`].
     epoch_of_its_own: bool,
     lowest_sequence: i32,
+}
+
+impl Entry {
+    /// The sequence at which the transaction must start if the log has no state for the producer's epoch.
+    fn first_sequence(&self) -> i32 {
+        if self.epoch_of_its_own { 0 } else { self.lowest_sequence }
+    }
 }
 
 impl Verifications {
@@ -147,7 +155,7 @@ impl State {
         }
         match self.verifications.by_producer.get(&batch.producer) {
             Some(entry) if Some(entry.verification) != verification => Err(ErrorCode::InvalidTxnState),
-            Some(entry) if entry.lowest_sequence < batch.sequence && !self.knows_sequence(batch) => {
+            Some(entry) if entry.first_sequence() < batch.sequence && !self.knows_sequence(batch) => {
                 Err(ErrorCode::OutOfOrderSequenceNumber)
             }
             Some(_) => Ok(()),

@@ -283,6 +283,32 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
     });
 }
 
+/// The first batch failed with a retriable error before it reached this partition, and the second was already in flight.
+#[test]
+fn under_transaction_version_2_a_producer_without_state_starts_at_sequence_0() {
+    with_one(&[], |one| async move {
+        let write = async |base_sequence| {
+            let mut builder = BatchBuilder::new(BatchOptions {
+                transactional: true,
+                producer_id: ProducerId(5),
+                producer_epoch: ProducerEpoch(3),
+                base_sequence,
+                ..BatchOptions::default()
+            });
+            builder.append(one.runtime.wall_clock_ms(), None, Some(b"value"), &[]);
+            let mut batch = builder.build();
+            let verification =
+                one.partition.start_verification(TransactionalBatch::of(&batch).unwrap(), true);
+            let terms = ProduceTerms { verification, ..ProduceTerms::default() };
+            let append = one.partition.append(&one.runtime, &mut batch, Acks::Leader, 12, terms);
+            append.made().await.map(drop).map_err(|refused| refused.code)
+        };
+        assert_eq!(write(1).await, Err(ErrorCode::OutOfOrderSequenceNumber));
+        assert_eq!(write(0).await, Ok(()));
+        assert_eq!(write(1).await, Ok(()));
+    });
+}
+
 #[test]
 fn a_compacted_log_keeps_the_batch_in_which_its_high_watermark_lies() {
     with_one(&[("cleanup.policy", "compact")], |one| async move {
