@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from brokers import LEAN, LIMIT_S, SERVER_JVM, lean, pairs
-from cluster import BOTH, Cluster, Node
-from results import eventually, must
+from harness.cluster import BOTH, Cluster, Node
+from harness.results import eventually, must
 
 # All values of each figure.
 Figures = dict[str, list[float]]

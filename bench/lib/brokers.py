@@ -10,14 +10,16 @@ import sys
 import threading
 import time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conformance", "lib"))
+from harness import broker as launched, paths
+from harness.network import free_port
+from harness.processes import has_ended
+
 PERCENTILES = (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 0.999999))
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-TARGET = os.environ.get("CARGO_TARGET_DIR", os.path.join(ROOT, "target"))
+TARGET, HEADWATER, KAFKA_LIBS = str(paths.TARGET), paths.HEADWATER, f"{paths.KAFKA_LIBS}/*"
 LEAN = os.environ.get("HEADWATER_LEAN", os.path.join(TARGET, "release", "lean"))
-HEADWATER = os.environ.get("HEADWATER_BINARY", os.path.join(TARGET, "release", "headwater"))
-CACHE = os.environ.get("HEADWATER_CACHE", os.path.expanduser("~/.cache/headwater"))
-KAFKA_LIBS = os.path.join(CACHE, "kafka-4.3.1", "libs", "*")
 # As upstream's start script has them, with a gigabyte of heap.
 SERVER_JVM = ("-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 "
               "-XX:+ExplicitGCInvokesConcurrent")
@@ -50,10 +52,6 @@ def lean(*words, timeout=LIMIT_S):
     return pairs(done.stdout)
 
 
-def free_port():
-    return int(subprocess.check_output(["bash", "-c", f". {ROOT}/conformance/lib/env.sh; free_port"]))
-
-
 class Broker:
     """One broker on one data directory; `more` are lines of its configuration."""
 
@@ -64,12 +62,9 @@ class Broker:
 
     def command(self):
         """The words that start it; what has to be prepared (Kafka's storage format) is done here, outside of any measurement."""
-        script = "reference" if self.subject == "kafka" else "headwater"
-        binary = BINARIES.get(self.subject, HEADWATER)
-        environment = {**os.environ, "COMMAND_ONLY": "1", "JAVA_OPTIONS": SERVER_JVM, "HEADWATER_BINARY": binary}
-        words = subprocess.check_output([f"{ROOT}/conformance/{script}/start", str(self.port), self.directory, *self.more],
-                                        env=environment, text=True)
-        return words.splitlines()
+        kind = "apache" if self.subject == "kafka" else "headwater"
+        environment = {"JAVA_OPTIONS": SERVER_JVM, "HEADWATER_BINARY": BINARIES.get(self.subject, HEADWATER)}
+        return launched.Broker(kind, self.directory, self.port, self.more).command(environment)
 
     def start(self, *options):
         """Starts it and returns what `lean ready` tells: ready_ms, and written_ms if `--topics` is among the options."""
@@ -116,11 +111,11 @@ class Broker:
         begun = time.monotonic()
         if self.pid is None:
             return 0.0
-        if not running(self.pid):
+        if has_ended(self.pid):
             say(f"{NAMES[self.subject]} had ended by itself: {self.last_words()}")
         try:
             os.kill(self.pid, number)
-            while running(self.pid):
+            while not has_ended(self.pid):
                 if time.monotonic() - begun > limit_s:
                     os.kill(self.pid, signal.SIGKILL)
                 time.sleep(0.005)
@@ -152,14 +147,6 @@ class Floor:
         self.process.kill()
         self.process.wait()
         os.unlink(self.path)
-
-
-def running(pid):
-    """Whether the process is there and not a zombie that nobody has waited for."""
-    try:
-        return open(f"/proc/{pid}/stat").read().rsplit(")", 1)[1].split()[0] != "Z"
-    except (FileNotFoundError, ProcessLookupError):
-        return False
 
 
 def run_beside(broker, command, **options):

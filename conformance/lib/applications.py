@@ -11,9 +11,8 @@ from typing import ClassVar
 from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic, ResourceType
 
-from processes import has_ended
+from harness.broker import Broker
 
-LIB = os.path.dirname(os.path.abspath(__file__))
 JAVA = ["java", "-Xms64m", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto"]
 
 
@@ -30,37 +29,6 @@ def eventually(what, holds, seconds=60, every=0.1):
             last = error
         time.sleep(every)
     raise AssertionError(f"never: {what} ({last!r})")
-
-
-class Broker:
-    """One broker, started by the launchers of conformance/."""
-
-    def __init__(self, kind, directory, port):
-        self.start_script = os.path.join(LIB, "..", "headwater" if kind == "headwater" else "reference", "start")
-        self.directory, self.port = directory, port
-        self.bootstrap = f"127.0.0.1:{port}"
-
-    def start(self):
-        subprocess.run([self.start_script, str(self.port), self.directory], check=True)
-        self.pid = int(open(os.path.join(self.directory, "pid")).read())
-
-    def stop(self, how=signal.SIGTERM):
-        if not has_ended(self.pid):
-            os.kill(self.pid, how)
-        wait_for_end(self.pid)
-
-    def kill_and_start(self):
-        self.stop(signal.SIGKILL)
-        self.start()
-
-
-def wait_for_end(pid):
-    end = time.monotonic() + 40
-    while not has_ended(pid):
-        if time.monotonic() > end:
-            os.kill(pid, signal.SIGKILL)
-            raise AssertionError(f"process {pid} did not end")
-        time.sleep(0.02)
 
 
 class Program:
@@ -204,6 +172,6 @@ def main(run):
     finally:
         Program.end_all()
         for each in clusters:
-            each.broker.stop(signal.SIGKILL)
+            each.broker.kill()
     sys.stdout.flush()
     os._exit(code)

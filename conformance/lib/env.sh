@@ -6,6 +6,7 @@ kafka_version=4.3.1
 kafka_libs=$HEADWATER_CACHE/kafka-$kafka_version/libs
 venv=$HEADWATER_CACHE/venv-$(cat "$conformance/lib/requirements.txt" | sha256sum | cut -c1-12)
 python=$venv/bin/python
+export PYTHONPATH=$conformance/lib
 # The Node clients; the checks find them through this variable.
 export HEADWATER_NODE=$HEADWATER_CACHE/node-$(cat "$conformance/lib/node/package-lock.json" | sha256sum | cut -c1-12)
 # What is compiled here goes by its sources' hash, so that two checkouts can share one cache.
@@ -20,6 +21,9 @@ headwater_binary=${HEADWATER_BINARY:-${CARGO_TARGET_DIR:-$repository/target}/rel
 
 say() { printf '%s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
+# `./test` reads these two lines. It repeats a ring only after the first, and reports a ring as skipped after the second.
+setup_failed() { die "SETUP FAILED: $*"; }
+skip() { say "SKIPPED: $*"; exit 77; }
 
 # A TCP port nobody listens on, below the range that outgoing connections take theirs from, so that a
 # broker that is killed finds its port free again.
@@ -35,7 +39,7 @@ for _ in range(1000):
         print(port); sys.exit(0)
     except OSError:
         pass
-sys.exit("no free port")'
+sys.exit("SETUP FAILED: no free port")'
 }
 
 # broker_start headwater|apache DIR [PORT] [key=value…]: starts a broker on DIR and waits until it answers.

@@ -2,28 +2,17 @@
 import glob
 import os
 import re
-import signal
 import subprocess
-import sys
-import time
+from pathlib import Path
+
+from harness.broker import Broker
+from harness.network import free_port
+from harness.processes import Process
+from harness.server import CLASS_PATH, JAVA, format_command, server_command, wait_ready
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "lib"))
-from processes import has_ended
-
-JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
-CLASS_PATH = ["-cp", os.environ["KAFKA_LIBS"] + "/*"]
-CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 # What a cluster must not have finalized if Headwater is to take it over.
 LOWERED = ["metadata.version=30", "share.version=0", "streams.version=0"]
-
-
-def free_port():
-    """Below the range of outgoing connections, so that it stays free between two nodes."""
-    script = '. "$1"; free_port'
-    found = subprocess.run(["bash", "-c", script, "-", os.path.join(HERE, "..", "..", "lib", "env.sh")],
-                           check=True, capture_output=True, text=True)
-    return int(found.stdout)
 
 
 class Nodes:
@@ -48,10 +37,10 @@ class Nodes:
             "group.initial.rebalance.delay.ms=0", "log.retention.ms=-1", *options]
         with open(self.config, "w") as file:
             file.write("\n".join([*lines, ""]))
-        self.process = None
+        self.running = self.process = None
 
     def format(self, features):
-        command = [*JAVA, *CLASS_PATH, "kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", self.config]
+        command = format_command("apache", self.config)
         command += ["--standalone"] if self.quorum == "standalone" else []
         for feature in features:
             command += ["--feature", feature]
@@ -59,9 +48,9 @@ class Nodes:
 
     def start_apache(self):
         """The reference's own launcher, which finds the configuration and the formatted directory there."""
-        subprocess.run([os.path.join(HERE, "..", "..", "reference", "start"), str(self.port), self.directory], check=True)
-        with open(os.path.join(self.directory, "pid")) as file:
-            self.process = int(file.read())
+        self.running = Broker("apache", self.directory, self.port)
+        self.running.start()
+        self.process = self.running.pid
 
     def tool(self, name, *arguments):
         """One of the reference's command line tools; gives its output."""
@@ -72,35 +61,26 @@ class Nodes:
         return done.stdout
 
     def headwater_command(self, *overrides):
-        command = [os.environ["HEADWATER_BINARY"], "server", "--config", self.config]
+        command = server_command("headwater", self.config)
         return command + [word for pair in overrides for word in ["--override", pair]]
 
     def start_headwater(self, *overrides):
-        with open(os.path.join(self.directory, "headwater.log"), "ab") as log:
-            child = subprocess.Popen(self.headwater_command(*overrides), stdout=log, stderr=log, stdin=subprocess.DEVNULL)
-        self.process = child.pid
-        with open(os.path.join(self.directory, "pid"), "w") as file:
-            file.write(str(child.pid))
-        subprocess.run([sys.executable, os.path.join(HERE, "..", "..", "lib", "wait_ready.py"), str(self.port), str(child.pid), "30"],
-                       check=True)
+        self.running = Process(Path(self.directory, "headwater.log"))
+        self.running.spawn(self.headwater_command(*overrides))
+        self.process = self.running.pid
+        Path(self.directory, "pid").write_text(str(self.process))
+        wait_ready(self.running, self.port, 30)
 
     def stop(self):
         """SIGTERM; the directory must be left as after a clean stop."""
-        os.kill(self.process, signal.SIGTERM)
-        end = time.monotonic() + 60
-        while not ended(self.process):
-            if time.monotonic() > end:
-                raise AssertionError("it does not stop")
-            time.sleep(0.02)
+        self.running.stop()
         os.remove(os.path.join(self.directory, "pid"))
         if not all(os.path.exists(os.path.join(data, ".kafka_cleanshutdown")) for data in self.log_dirs):
             raise AssertionError("no mark of a clean stop")
 
     def kill(self):
         """kill -9, in the middle of whatever it does."""
-        os.kill(self.process, signal.SIGKILL)
-        while not ended(self.process):
-            time.sleep(0.02)
+        self.running.kill()
         os.remove(os.path.join(self.directory, "pid"))
 
     def complaints(self, name):
@@ -128,11 +108,3 @@ class Nodes:
             wrong += [f"{kind}: {line[:300]}" for line in found.stderr.splitlines() if "Exception" in line]
             seen += found.stdout.count("baseOffset: ")
         return wrong, seen
-
-
-def ended(pid):
-    try:
-        os.waitpid(pid, os.WNOHANG)  # Headwater is a child of this process, the reference is not
-    except ChildProcessError:
-        pass
-    return has_ended(pid)

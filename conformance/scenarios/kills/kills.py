@@ -10,13 +10,13 @@ which reads millions of records in seconds.
 from array import array
 import os
 import random
-import signal
 import sys
 import time
 
 from confluent_kafka import Producer
 
-from load import Broker, Load, Results, create, judge, verdict
+from harness.broker import Broker
+from load import Load, Results, create, judge, verdict
 
 PARTITIONS = 4
 
@@ -84,12 +84,12 @@ def main():
         wrong, found = verify(bootstrap, topic, load.acknowledged, directory)
         print(f"  {load.count} records acknowledged; read: {found}")
         results.add("nothing acknowledged is lost, doubled or out of order", "; ".join(load.failures[:5] + wrong))
-        broker.kill(signal.SIGTERM)
+        broker.stop()
         broker.start()
         wrong, again = verify(bootstrap, topic, load.acknowledged, directory)
         results.add("the same after a clean stop", "; ".join(wrong) or again != found and f"other records: {again}")
     finally:
-        broker.kill(signal.SIGTERM)
+        broker.stop()
     results.exit()
 
 

@@ -1,7 +1,6 @@
-"""What the kill loops share: a broker that is killed and started, a writer that remembers what was acknowledged, and the judge."""
+"""What the kill loops share: a writer that remembers what was acknowledged, and the judge."""
 from array import array
 import os
-import signal
 import subprocess
 import sys
 import threading
@@ -10,39 +9,9 @@ import time
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "lib"))
-from processes import has_ended
 # What librdkafka may have unanswered at a time; more only makes the run longer after each restart.
 UNANSWERED = 20_000
 FILLER = b"x" * 80
-
-
-class Broker:
-    def __init__(self, kind, directory, port, settings=()):
-        self.kind, self.directory, self.port, self.settings = kind, directory, port, settings
-        self.start_script = os.path.join(HERE, "..", "..", "headwater" if kind == "headwater" else "reference", "start")
-        self.log_read = 0
-
-    def start(self):
-        begun = time.monotonic()
-        subprocess.run([self.start_script, str(self.port), self.directory, *self.settings], check=True)
-        self.pid = int(open(os.path.join(self.directory, "pid")).read())
-        return time.monotonic() - begun
-
-    def kill(self, how=signal.SIGKILL):
-        os.kill(self.pid, how)
-        end = time.monotonic() + 30
-        while not has_ended(self.pid) and time.monotonic() < end:
-            time.sleep(0.002)
-
-    def errors(self):
-        """The lines of level error that the log has got since the last question."""
-        with open(os.path.join(self.directory, "broker.log"), errors="replace") as log:
-            log.seek(self.log_read)
-            lines = log.readlines()
-            self.log_read = log.tell()
-        return [line.strip() for line in lines if " ERROR " in line]
 
 
 class Load(threading.Thread):

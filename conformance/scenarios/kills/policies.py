@@ -10,7 +10,6 @@ same directory. After each start every partition has a leader, the log says noth
 from bisect import bisect
 import os
 import random
-import signal
 import sys
 import threading
 import time
@@ -18,7 +17,8 @@ import time
 from confluent_kafka import OFFSET_END, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
 
-from load import FILLER, Broker, Load, Results, create, judge, verdict
+from harness.broker import Broker
+from load import FILLER, Load, Results, create, judge, verdict
 
 TOPICS, PARTITIONS, KEYS = 3, 2, 500
 # Records a second and topic: enough for a new segment every second or so, few enough for all to be read after each start.
@@ -198,12 +198,12 @@ def main():
         left = [getattr(topic.load, "left", "?") for topic in topics]
         failures = [failure for topic in topics for failure in topic.load.failures]
         results.add("everything sent is acknowledged in the end", "; ".join(failures[:5]) or any(left) and f"{left} left")
-        broker.kill(signal.SIGTERM)
+        broker.stop()
         broker.start()
         wrong, _ = verify(bootstrap, topics, directory)
         results.add("the same after a clean stop", "; ".join(wrong + offline(admin) + broker.errors()))
     finally:
-        broker.kill(signal.SIGTERM)
+        broker.stop()
     results.exit()
 
 

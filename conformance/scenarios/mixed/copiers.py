@@ -4,9 +4,9 @@ import os
 import subprocess
 import threading
 
-from cluster import CLASS_PATH, JAVA
+from harness.cluster import CLASS_PATH, JAVA
 from replicas import BROKERS
-from results import must, wait_for
+from harness.results import must, wait_for
 
 TOPICS, PRODUCER = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.ConsoleProducer"
 CONSUMER = "org.apache.kafka.tools.consumer.ConsoleConsumer"

@@ -2,10 +2,10 @@
 
 Each node keeps its configuration file and its data directory, and the clients run all the time.
 """
-from cluster import BOTH, LOWERED, Cluster, Node
+from harness.cluster import BOTH, LOWERED, Cluster, Node
 from layouts import REPLICATED
 from load import Load, under_load
-from results import Checks, eventually, must
+from harness.results import Checks, eventually, must
 
 FEATURES = "org.apache.kafka.tools.FeatureCommand"
 

@@ -1,7 +1,7 @@
 """A broker joins the controllers of Apache Kafka, and follows their log."""
 import os
 
-from results import must, wait_for
+from harness.results import must, wait_for
 
 TOPICS, PRODUCER = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.ConsoleProducer"
 CONSUMER, FEATURES = "org.apache.kafka.tools.consumer.ConsoleConsumer", "org.apache.kafka.tools.FeatureCommand"

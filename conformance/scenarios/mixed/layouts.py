@@ -1,7 +1,7 @@
 """Three brokers that keep three replicas of everything, and notice failures soon: a run waits for many of them."""
 import os
 
-from cluster import BOTH, Cluster
+from harness.cluster import BOTH, Cluster
 
 INTERNAL_PARTITIONS = 3
 REPLICATED = ["default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",

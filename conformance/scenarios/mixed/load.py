@@ -13,8 +13,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import logs
-from cluster import JAVA, Cluster, output_of
-from results import Checks, eventually, must
+from harness.cluster import JAVA, Cluster, output_of
+from harness.results import Checks, eventually, must
 
 CLIENTS = Path(__file__).parent / "clients"
 JAVA_CLIENT = [*JAVA, "-cp", f"{os.environ['KAFKA_LIBS']}/*:{os.environ['CLIENT_CLASSES']}"]

@@ -4,8 +4,8 @@ from itertools import zip_longest
 from typing import NamedTuple
 from zlib import crc32
 
-from cluster import Cluster, Node
-from results import eventually, must
+from harness.cluster import Cluster, Node
+from harness.results import eventually, must
 
 # Base offset, length of what follows it, leader epoch, magic, CRC, attributes.
 HEADER = struct.Struct(">qiibIh")

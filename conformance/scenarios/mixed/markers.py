@@ -13,12 +13,12 @@ from dataclasses import dataclass
 
 import layouts
 import logs
-from cluster import Cluster, Node
+from harness.cluster import Cluster, Node
 from confluent_kafka import OFFSET_INVALID, Consumer, Producer, TopicPartition
 from copiers import coordinator_partition
 from load import JAVA_CLIENT
-from network import Namespaces
-from results import Checks, eventually, must
+from harness.network import Namespaces
+from harness.results import Checks, eventually, must
 
 
 class Java:

@@ -16,9 +16,9 @@ import moves
 import nemesis
 import quorums
 import replicas
-from cluster import ARCHIVE, Cluster, archive_classes
-from network import Namespaces
-from results import Checks, Failed
+from harness.cluster import ARCHIVE, Cluster, archive_classes
+from harness.network import Namespaces
+from harness.results import Checks, Failed
 
 # What a part does, and the arguments of its cluster.
 PARTS: dict[str, tuple[Callable[[Checks, Cluster, str], None], dict[str, Any]]] = {

@@ -5,7 +5,7 @@ import re
 import time
 
 from replicas import BROKERS
-from results import must, wait_for
+from harness.results import must, wait_for
 
 TOPICS, LOAD = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.ProducerPerformance"
 DELETE, REASSIGN = "org.apache.kafka.tools.DeleteRecordsCommand", "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"

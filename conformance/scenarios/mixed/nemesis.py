@@ -9,10 +9,10 @@ import time
 from collections.abc import Callable
 
 import layouts
-from cluster import Cluster, Node
+from harness.cluster import Cluster, Node
 from load import SENDERS, Load, under_load
-from network import CLIENTS, Namespaces
-from results import Checks, eventually, must
+from harness.network import CLIENTS, Namespaces
+from harness.results import Checks, eventually, must
 
 
 class Nemesis:

@@ -3,8 +3,8 @@ import re
 import shutil
 from pathlib import Path
 
-from cluster import Cluster, Node
-from results import Checks, eventually, must
+from harness.cluster import Cluster, Node
+from harness.results import Checks, eventually, must
 
 QUORUM = "org.apache.kafka.tools.MetadataQuorumCommand"
 FEATURES = "org.apache.kafka.tools.FeatureCommand"

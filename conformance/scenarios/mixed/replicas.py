@@ -7,8 +7,8 @@ import subprocess
 import threading
 import time
 
-from cluster import CLASS_PATH, JAVA
-from results import must, wait_for
+from harness.cluster import CLASS_PATH, JAVA
+from harness.results import must, wait_for
 
 TOPICS, DUMP = "org.apache.kafka.tools.TopicCommand", "org.apache.kafka.tools.DumpLogSegments"
 TOPIC, TESTED = "replicated", 10

@@ -1,19 +1,20 @@
 """Secured nodes of either kind, their identity provider, and the settings of their clients."""
-import os
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable
 from functools import cached_property
 from pathlib import Path
 
+from harness import server
+from harness.network import free_port
+from harness.paths import HEADWATER
+from harness.processes import Process
 from keys import make_certificates
 from provider import Provider
 
 HERE = Path(__file__).resolve().parent
-HEADWATER = os.environ["HEADWATER_BINARY"]
-JAVA = ["java", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", os.environ["KAFKA_LIBS"] + "/*"]
+JAVA = [*server.JAVA, *server.CLASS_PATH]
 ALLOWED_URLS = "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="
 SECURITY = "org.apache.kafka.common.security"
 OAUTH = f"{SECURITY}.oauthbearer"
@@ -44,7 +45,6 @@ class World:
         make_certificates(folder)
         self.provider = Provider(folder)
         self.nodes: list[Node] = []
-        self.ports: set[int] = set()
         self.tls = {"security.protocol": "SSL", "ssl.truststore.type": "PEM", "ssl.truststore.location": self.ca}
 
     @cached_property
@@ -54,13 +54,7 @@ class World:
 
     def close(self) -> None:
         for node in self.nodes:
-            node.kill()
-
-    def port(self) -> int:
-        while (port := int(subprocess.check_output(["bash", "-c", ". ../../lib/env.sh; free_port"], cwd=HERE))) in self.ports:
-            pass
-        self.ports.add(port)
-        return port
+            node.close()
 
     def file(self, text: str) -> str:
         with tempfile.NamedTemporaryFile("w", dir=self.folder, delete=False) as file:
@@ -100,13 +94,13 @@ class World:
         }
 
 
-class Node:
+class Node(Process):
     """A combined node with all of LISTENERS. `settings` can be changed before it starts."""
 
     def __init__(self, world: World, number: int = 1) -> None:
         self.world, self.folder = world, Path(tempfile.mkdtemp(dir=world.folder, prefix=f"node{number}-"))
-        self.ports = {name: world.port() for name in LISTENERS}
-        self.process: subprocess.Popen[bytes] | None = None
+        self.ports = {name: free_port() for name in LISTENERS}
+        super().__init__(self.folder / "node.log")
         world.nodes.append(self)
         users = " ".join(f'user_{name}="{name}-secret"' for name in ("admin", "alice", "bob", "carol"))
         self.settings = {
@@ -144,33 +138,18 @@ class Node:
 
     def start(self, kind: str) -> "Node":
         config, provider = self.world.properties(self.settings), self.world.provider
-        storage, server = [HEADWATER, "storage"], [HEADWATER, "server", "--config"]
-        if kind == "apache":
-            urls = f"{ALLOWED_URLS}{provider.url}/keys,{provider.url}/token,file:{provider.file}"
-            storage, server = [*JAVA, "kafka.tools.StorageTool"], [*JAVA, urls, "kafka.Kafka"]
         self.log = self.folder / f"{kind}.log"
-        with self.log.open("a") as log:
-            if not (self.folder / "data").exists():
-                users = [word for it in SCRAM for word in ("--add-scram", f"{it}=[name=alice,password=alice-secret]")]
-                subprocess.run([*storage, "format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", config, *users], stdout=log, stderr=log, check=False)
-            self.process = subprocess.Popen([*server, config], stdout=log, stderr=log)
+        if not (self.folder / "data").exists():
+            users = [word for it in SCRAM for word in ("--add-scram", f"{it}=[name=alice,password=alice-secret]")]
+            with self.log.open("a") as log:
+                subprocess.run([*server.format_command(kind, config), *users], stdout=log, stderr=log, check=False)
+        urls = f"{ALLOWED_URLS}{provider.url}/keys,{provider.url}/token,file:{provider.file}"
+        self.spawn(server.server_command(kind, config, [*server.JAVA, urls]))
         return self
 
     def ready(self) -> "Node":
-        assert self.process
-        if subprocess.call([sys.executable, HERE / "../../lib/wait_ready.py", str(self.ports["OPEN"]), str(self.process.pid), "240"]):
-            sys.exit(f"FAIL the node did not start: {self.log.read_text()[-3000:]}")
+        server.wait_ready(self, self.ports["OPEN"], 240)
         return self
-
-    def stop(self) -> None:
-        assert self.process
-        self.process.terminate()
-        self.process.wait(120)
-
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
 
     def tool(self, words: str, settings: Settings | None = None, listener: str = "ALL", given: str = "", after: str = "") -> str:
         """What one of our tools prints, or a class of Kafka's. Without settings `admin` runs it."""

@@ -69,7 +69,12 @@ fn hash<'n>(root: &Path, named: impl Iterator<Item = &'n str>) -> Result<String,
         let path = path.strip_prefix('/').map_or_else(|| conformance.join(path), |path| root.join(path));
         collect(&path, &mut files)?;
     }
-    let library = names(&conformance.join("lib"))?;
+    let mut library = names(&conformance.join("lib"))?;
+    // The harness counts module by module, so that a new database does not repeat every control.
+    if let Some(at) = library.iter().position(|name| name == "harness") {
+        library.remove(at);
+        library.extend(names(&conformance.join("lib/harness"))?.iter().map(|name| format!("harness/{name}")));
+    }
     let mut unread: Vec<PathBuf> = files.iter().cloned().collect();
     while let Some(file) = unread.pop() {
         let text = String::from_utf8_lossy(&read(&file)?).into_owned();
@@ -99,8 +104,9 @@ fn uses(text: &str, name: &str) -> bool {
     }
     let Some(module) = name.strip_suffix(".py") else { return false };
     text.lines().any(|line| {
-        let mut words = line.split([' ', ',']).filter(|word| !word.is_empty());
-        matches!(words.next(), Some("import" | "from")) && words.any(|word| word == module)
+        let words: Vec<&str> = line.split([' ', ',', '.']).filter(|word| !word.is_empty()).collect();
+        matches!(words.first(), Some(&("import" | "from")))
+            && module.split('/').all(|part| words.contains(&part))
     })
 }
 
@@ -173,7 +179,10 @@ mod tests {
             ("lib/node/package.json", ""),
             ("reference/start", ""),
             ("lib/used.py", "from deeper import x"),
-            ("lib/deeper.py", ""),
+            ("lib/deeper.py", "from harness.broker import Broker"),
+            ("lib/harness/broker.py", "from harness import paths"),
+            ("lib/harness/paths.py", ""),
+            ("lib/harness/databases.py", ""),
             ("lib/other.py", ""),
             ("clients/a/run", "lib/used.py"),
             ("clients/b/run", ""),
@@ -187,6 +196,8 @@ mod tests {
             ("lib/other.py", false),
             ("clients/a/README.md", false),
             ("lib/deeper.py", true),
+            ("lib/harness/paths.py", true),
+            ("lib/harness/databases.py", false),
             ("clients/a/run", true),
             ("reference/start", true),
             ("../Cargo.lock", true),

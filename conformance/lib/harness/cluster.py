@@ -6,17 +6,17 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-import metadata
-from network import Loopback
-from results import eventually, must, wait_for
+from harness import metadata
+from harness.network import Loopback
+from harness.paths import HEADWATER, KAFKA_LIBS
+from harness.processes import Process
+from harness.results import eventually, must
+from harness.server import CLASS_PATH, format_command, server_command
 
-HEADWATER = os.environ["HEADWATER_BINARY"]
 # The classes of a node, parsed and verified once. A JVM that cannot use the file only starts more slowly.
-ARCHIVE = Path(os.environ["KAFKA_LIBS"]).with_name("node.jsa")
+ARCHIVE = KAFKA_LIBS.with_name("node.jsa")
 SMALL_JVM = ["java", "-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable"]
 JAVA = [*SMALL_JVM, f"-XX:SharedArchiveFile={ARCHIVE}"]
-CLASS_PATH = ["-cp", os.environ["KAFKA_LIBS"] + "/*"]
-CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 # What a cluster must not have finalized if Headwater is to join it.
 LOWERED = ["share.version=0", "streams.version=0"]
 LOG4J = """Configuration: {Appenders: {Console: {name: O, PatternLayout: {pattern: "[%d] %p %m (%c)%n"}}}, \
@@ -25,64 +25,29 @@ Loggers: {Root: {level: WARN, AppenderRef: [{ref: O}]}}}
 BOTH = "broker,controller"
 
 
-class Node:
+class Node(Process):
     """Its folder, configuration and process. `kind` may change while it is down."""
 
     def __init__(self, cluster: "Cluster", node: int, kind: str) -> None:
         self.cluster, self.id, self.kind = cluster, node, kind
         self.folder = Path(cluster.work, f"node-{node}")
-        self.config, self.log, self.data = str(self.folder / "server.properties"), self.folder / "node.log", self.folder / "data"
+        super().__init__(self.folder / "node.log")
+        self.config, self.data = str(self.folder / "server.properties"), self.folder / "data"
         self.host, self.port = cluster.network.host(node), cluster.network.port()
         self.address = f"{self.host}:{self.port}"
         self.controller_address = cluster.voters.get(node) or f"{self.host}:{cluster.network.port()}"
-        self.process: subprocess.Popen[bytes] | None = None
         self.folder.mkdir()
 
     def __str__(self) -> str:
         return f"node {self.id} ({self.kind})"
 
-    @property
-    def pid(self) -> int:
-        assert self.process, f"{self} is not started"
-        return self.process.pid
-
     def format(self, options: Sequence[str]) -> subprocess.Popen[str]:
         """Starts the format and gives its process: several run side by side."""
-        program = self.cluster.java("kafka.tools.StorageTool") if self.kind == "apache" else [HEADWATER, "storage"]
-        return subprocess.Popen([*program, "format", "-t", CLUSTER_ID, "-c", self.config, *options],
-                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        command = format_command(self.kind, self.config, self.cluster.logged(JAVA))
+        return subprocess.Popen([*command, *options], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     def start(self) -> None:
-        program = self.cluster.java("kafka.Kafka", self.cluster.jvm) if self.kind == "apache" else [HEADWATER, "server", "--config"]
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*self.cluster.network.enter(self.id), *program, self.config],
-                                            stdout=log, stderr=log, stdin=subprocess.DEVNULL)
-
-    def ended(self) -> bool:
-        return self.process is None or self.process.poll() is not None
-
-    def must_run(self) -> None:
-        if self.ended():
-            raise RuntimeError(f"{self} has ended: {self.said()[-1200:]}")
-
-    def signal(self, number: int) -> None:
-        self.must_run()
-        os.kill(self.pid, number)
-
-    def wait(self) -> None:
-        wait_for(self.ended, 120, f"{self} does not end", every=0.005)
-        self.process = None
-
-    def kill(self) -> None:
-        self.signal(signal.SIGKILL)
-        self.wait()
-
-    def stop(self) -> None:
-        self.signal(signal.SIGTERM)
-        self.wait()
-
-    def said(self) -> str:
-        return self.log.read_text(errors="replace")
+        self.spawn([*self.cluster.network.enter(self.id), *server_command(self.kind, self.config, self.cluster.logged(self.cluster.jvm))])
 
     def metadata(self) -> metadata.Metadata:
         self.must_run()
@@ -211,8 +176,11 @@ class Cluster:
                     must(partition.leader == partition.replicas[0], f"{broker} says {name}: {partition}")
         eventually(elected, 120, every=0.3)
 
+    def logged(self, jvm: Sequence[str]) -> list[str]:
+        return [*jvm, f"-Dlog4j2.configurationFile={self.work}/log4j2.yaml"]
+
     def java(self, main: str, jvm: Sequence[str] = JAVA) -> list[str]:
-        return [*jvm, f"-Dlog4j2.configurationFile={self.work}/log4j2.yaml", *CLASS_PATH, main]
+        return [*self.logged(jvm), *CLASS_PATH, main]
 
     def tool(self, broker: Node | None, name: str, *arguments: str, stdin: str | None = None, at: str = "--bootstrap-server",
              address: str = "") -> str:

@@ -6,27 +6,34 @@ from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from results import must
+from harness.results import must
 
 # In the place of a node's id: where the clients and this script are.
 CLIENTS = 254
 
 
-class Loopback:
-    def __init__(self) -> None:
-        # Below the range of outgoing connections, so that a port stays free while its node is down.
-        low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-        self.ports = random.sample(range(max(10000, low - 12000), low), 1000)
+# Every port that `free_port` has returned in this process: its node may be down or not yet started.
+RESERVED: set[int] = set()
 
-    def port(self) -> int:
-        while True:
-            port = self.ports.pop()
-            with socket.socket() as probe:
-                try:
-                    probe.bind(("127.0.0.1", port))
-                except OSError:
-                    continue
+
+def free_port() -> int:
+    """An unused port below the ephemeral range, so that it stays free while its server is down."""
+    low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
+    for port in random.sample(range(max(10000, low - 12000), low), 1000):
+        with socket.socket() as probe:
+            try:
+                probe.bind(("127.0.0.1", port))
+            except OSError:
+                continue
+        if port not in RESERVED:
+            RESERVED.add(port)
             return port
+    raise OSError("no free port")
+
+
+class Loopback:
+    def port(self) -> int:
+        return free_port()
 
     def host(self, node: int) -> str:
         return "127.0.0.1"
@@ -43,7 +50,6 @@ class Namespaces(Loopback):
     """A bridge in the namespace that `run` has made, and a cable from there to each node."""
 
     def __init__(self) -> None:
-        super().__init__()
         routes = subprocess.check_output(["ip", "route"], text=True)
         must(not routes, "this part needs a network namespace of its own, and this system gives none")
         self.holders: dict[int, subprocess.Popen[bytes]] = {}
