@@ -1,6 +1,9 @@
 //! `cargo xtask test`, by its short name `./test`: all tests, ring by ring, several side by side where the machine has room.
 
+mod changed;
 mod controls;
+#[cfg(test)]
+mod features;
 mod full;
 mod process;
 mod rings;
@@ -11,11 +14,13 @@ mod sums;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use self::run::Selection;
 use crate::{Outcome, workspace_root};
 
 const USAGE: &str = "All tests. Installs what it needs into a cache folder by itself.
 
   ./test [--quick] [RING…]        every ring, or those that are named
+  ./test [--quick] --changed      the rings that can be affected by what differs from the upstream branch, or from the last commit
   ./test --full AREA [--minutes N]  many more seeds, kills and cases of one area, for at most 30 minutes; the same command goes on
                                     where it ended, and its results are kept by commit
 
@@ -31,6 +36,8 @@ enum Wanted {
     Help,
     /// Rings; all, if none is named.
     Rings { quick: bool, names: Vec<String> },
+    /// The rings that the checkout's changes can affect.
+    Changed { quick: bool },
     /// Many cases of one area.
     Full { area: String, limit: Duration },
 }
@@ -74,18 +81,29 @@ pub fn run(arguments: &[String]) -> Outcome {
     let places = Places::find()?;
     match parse(arguments)? {
         Wanted::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", rings::listed(), full::listed())),
-        Wanted::Rings { quick, names } => run::run(&places, quick, &names),
+        Wanted::Rings { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
+        Wanted::Rings { quick, names } => run::run(&places, quick, Selection::Named(&names)),
+        Wanted::Changed { quick } => {
+            let files = changed::files(&places.root)?;
+            let workspace = changed::Workspace::read(&places.root)?;
+            let names =
+                if files.is_empty() { Vec::new() } else { workspace.select(&workspace.changes(&files)) };
+            eprintln!("{} changed files select: {}", files.len(), names.join(" "));
+            run::run(&places, quick, Selection::Among(&names))
+        }
         Wanted::Full { area, limit } => full::run(&places, &area, limit),
     }
 }
 
 fn parse(arguments: &[String]) -> Result<Wanted, String> {
     let (mut quick, mut area, mut limit, mut names) = (false, None, Duration::from_secs(30 * 60), Vec::new());
+    let mut changed = false;
     let mut words = arguments.iter();
     while let Some(word) = words.next() {
         match word.as_str() {
             "-h" | "--help" => return Ok(Wanted::Help),
             "--quick" => quick = true,
+            "--changed" => changed = true,
             "--full" => {
                 area = Some(words.next().cloned().ok_or_else(|| format!("--full AREA\n{}", full::listed()))?);
             }
@@ -99,6 +117,10 @@ fn parse(arguments: &[String]) -> Result<Wanted, String> {
         }
     }
     match area {
+        _ if changed && (area.is_some() || !names.is_empty()) => {
+            Err("--changed takes no ring and no area".to_owned())
+        }
+        None if changed => Ok(Wanted::Changed { quick }),
         Some(_) if quick || !names.is_empty() => Err("--full takes one area and no rings".to_owned()),
         Some(area) => Ok(Wanted::Full { area, limit }),
         None => Ok(Wanted::Rings { quick, names }),
@@ -125,7 +147,8 @@ mod tests {
         assert_eq!(parsed("--quick unit kills"), rings(true, &["unit", "kills"]));
         assert_eq!(parsed("--full kills"), full(30));
         assert_eq!(parsed("--full kills --minutes 5"), full(5));
-        for wrong in ["--full", "--ful", "--full kills unit", "--minutes"] {
+        assert_eq!(parsed("--changed --quick"), Ok(Wanted::Changed { quick: true }));
+        for wrong in ["--changed unit", "--full", "--ful", "--full kills unit", "--minutes"] {
             assert!(parsed(wrong).is_err(), "{wrong}");
         }
     }

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use super::Places;
 use super::controls::Fnv;
 use super::process::{Ended, Running};
-use super::sums::{Sums, failures, sums};
+use super::sums::{Sums, failures, skipped, sums};
 use crate::Outcome;
 
 /// One area.
@@ -120,9 +120,27 @@ const AREAS: &[Area] = &[
     },
     Area {
         name: "handover",
-        what: "directories of Apache Kafka with all its default features, and with open transactions",
+        what: "directories of Apache Kafka with all its default features, open transactions, a crash, old formats",
         build: RELEASE,
-        parts: Parts::Named { names: &["full", "pending"], run: "conformance/scenarios/handover/run $part" },
+        parts: Parts::Named {
+            names: &["full", "pending", "crashed", "old"],
+            run: "conformance/scenarios/handover/run $part",
+        },
+    },
+    Area {
+        name: "groups",
+        what: "members of groups in all nine clients",
+        build: RELEASE,
+        parts: Parts::Named { names: &["headwater"], run: "conformance/scenarios/groups/run $part" },
+    },
+    Area {
+        name: "databases",
+        what: "the harness's database servers: started, killed and restarted",
+        build: "true",
+        parts: Parts::Named {
+            names: &["postgresql", "mariadb", "redis", "mongodb"],
+            run: "conformance/scenarios/databases/run $part",
+        },
     },
     Area {
         name: "crowd",
@@ -304,6 +322,10 @@ pub fn run(places: &Places, name: &str, limit: Duration) -> Outcome {
         let ended = wait(places, area.parts.run(), &log, limit, &part.environment)?;
         longest = longest.max(ended.took);
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
+        if let Some(reason) = skipped(&output, ended.code) {
+            eprintln!("{name} {}: skipped: {reason}", part.key);
+            continue;
+        }
         let sums = sums(&output, ended.code);
         eprintln!(
             "{name} {}: {} passed, {} failed, {} s",

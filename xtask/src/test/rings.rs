@@ -20,6 +20,21 @@ pub enum When {
     Usually,
 }
 
+/// Which crates a ring tests, by their directories.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Crates {
+    /// Any file of any crate.
+    All,
+    /// What these crates and their dependencies build.
+    Programs(&'static [&'static str]),
+    /// The same for one crate, and its tests.
+    Tests(&'static str),
+}
+
+const BINARY: &str = "crates/apps/headwater";
+const WITH_LEAN: Crates = Crates::Programs(&[BINARY, "crates/apps/lean"]);
+const WITH_HISTORY: Crates = Crates::Programs(&[BINARY, "crates/apps/history"]);
+
 /// One ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ring {
@@ -33,9 +48,8 @@ pub struct Ring {
     pub when: When,
     /// Rings that have to be over first, if they run at all.
     pub after: &'static [&'static str],
-    /// Whether a failure may come from other people's programs or a busy machine: then it runs once more, and what passes only then is
-    /// reported as unsteady. Where a failure may be a lost record there is no second chance.
-    pub again: bool,
+    /// The crates whose changes can affect it, for `--changed`.
+    pub crates: Crates,
     /// Set where the result depends on nothing but these files, as with runs against Apache Kafka: it runs again when one of them is
     /// edited. Files and folders below `conformance/`, beside what they use of `lib/`; from the root with a slash before them.
     pub files: Option<&'static [&'static str]>,
@@ -57,7 +71,7 @@ pub const RING: Ring = Ring {
     load: Load::Cores(100),
     when: When::Always,
     after: &["install", "build"],
-    again: false,
+    crates: Crates::Programs(&[BINARY]),
     files: None,
     clients: &[],
     run: "",
@@ -113,13 +127,13 @@ pub const RINGS: &[Ring] = &[
         budget_s: 420,
         load: Load::Cores(50),
         after: &[],
-        again: true,
+        crates: Crates::Programs(&[]),
         run: "conformance/lib/install kafka kcat python go monitoring node java applications valgrind linters",
         ..RING
     },
     Ring {
         name: "build",
-        budget_s: 300,
+        budget_s: 420,
         load: Load::Cores(150),
         after: &[],
         // The README's first command has to find its binary among several.
@@ -139,40 +153,71 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     Ring {
+        name: "tidy",
+        budget_s: 30,
+        load: Load::Cores(50),
+        after: &[],
+        crates: Crates::All,
+        run: "cargo xtask tidy && cargo xtask layers && cargo xtask pages --check",
+        ..RING
+    },
+    Ring {
         name: "lint",
-        budget_s: 200,
+        budget_s: 240,
         load: Load::Cores(150),
-        after: &["build"],
+        after: &[],
+        crates: Crates::All,
         run: "cargo fmt --all --check && cargo clippy --quiet --workspace --all-targets -- -D warnings",
         ..RING
     },
-    Ring { name: "lint-others", after: &["install"], run: "conformance/lint/run", ..RING },
+    Ring {
+        name: "lint-others",
+        after: &["install"],
+        crates: Crates::Programs(&[]),
+        run: "conformance/lint/run",
+        ..RING
+    },
+    // Every debug build selects the whole workspace, so that all agree on features and nothing is compiled twice. The names of test
+    // targets and of tests divide the tests between the rings: what compares with the reference has `reference` in its path.
     Ring {
         name: "unit",
         budget_s: 480,
         load: Load::Cores(150),
         after: &["install", "lint"],
-        again: true,
-        // The names divide the tests between the rings: what compares with the reference has `reference` in its path.
-        run: "cargo test --quiet --workspace --exclude headwater-sim --no-fail-fast -- --skip reference",
+        crates: Crates::All,
+        run: "cargo build --quiet --workspace --bins --examples --test it --test processes && \
+              cargo test --quiet --workspace --lib --bins --test it --no-fail-fast -- --skip reference && \
+              cargo test --quiet --workspace --doc --no-fail-fast",
+        ..RING
+    },
+    // The binary as a process. These tests mostly wait, so they run beside other rings.
+    Ring {
+        name: "processes",
+        budget_s: 300,
+        load: Load::Cores(70),
+        after: &["install", "unit"],
+        crates: Crates::Tests(BINARY),
+        run: "cargo test --quiet --workspace --test processes --no-fail-fast -- --skip reference",
         ..RING
     },
     Ring {
         name: "reference",
         budget_s: 240,
-        load: Load::Cores(150),
-        after: &["unit"],
-        again: true,
-        run: "cargo test --quiet --workspace --exclude headwater-sim --no-fail-fast -- reference",
+        load: Load::Cores(130),
+        after: &["install", "unit"],
+        crates: Crates::All,
+        run: "cargo test --quiet --workspace --lib --bins --test it --test processes --no-fail-fast -- reference",
         ..RING
     },
     Ring {
         name: "simulation",
-        budget_s: 240,
+        budget_s: 300,
         load: Load::Cores(150),
         after: &["build"],
-        // Optimized, ten times as many seeds fit into the time; all but this crate is built for the programs already.
-        run: "cargo test --quiet --release -p headwater-sim --no-fail-fast",
+        crates: Crates::Tests("crates/apps/sim"),
+        // Optimized, ten times as many seeds fit into the time. Selecting the binary too gives the features of the build ring, so that
+        // only the simulation is compiled.
+        run: "cargo test --quiet --release -p headwater -p headwater-sim --test simulation --no-fail-fast",
         ..RING
     },
     Ring {
@@ -187,7 +232,6 @@ pub const RINGS: &[Ring] = &[
         name: "conformance",
         budget_s: 400,
         load: Load::Cores(50),
-        again: true,
         run: "conformance/run headwater kcat confluent-kafka java tools franz-go sarama kafka-go kafka-python aiokafka \
               kafkajs platformatic crossing",
         ..RING
@@ -197,7 +241,6 @@ pub const RINGS: &[Ring] = &[
         budget_s: 240,
         load: Load::Cores(50),
         after: &["install", "build", "unit"],
-        again: true,
         run: "conformance/run headwater native transactions",
         ..RING
     },
@@ -214,7 +257,6 @@ pub const RINGS: &[Ring] = &[
         name: "command-line",
         budget_s: 300,
         load: Load::Cores(50),
-        again: true,
         run: "conformance/oracles/command-line/run headwater",
         ..RING
     },
@@ -222,7 +264,6 @@ pub const RINGS: &[Ring] = &[
         name: "command-line-files",
         budget_s: 240,
         load: Load::Alone,
-        again: true,
         run: "conformance/oracles/command-line/run none",
         ..RING
     },
@@ -230,18 +271,16 @@ pub const RINGS: &[Ring] = &[
         name: "logins",
         budget_s: 90,
         load: Load::Cores(50),
-        again: true,
         run: "conformance/oracles/logins/run headwater",
         ..RING
     },
     Ring {
         name: "security",
         budget_s: 90,
-        again: true,
         run: "conformance/scenarios/security/run headwater bearer delegation",
         ..RING
     },
-    Ring { name: "acls", budget_s: 90, again: true, run: "conformance/oracles/acls/run headwater", ..RING },
+    Ring { name: "acls", budget_s: 90, run: "conformance/oracles/acls/run headwater", ..RING },
     // The pages' commands as they stand, in a home and a network of their own.
     Ring { name: "docs", run: "conformance/scenarios/docs/run", ..RING },
     Ring { name: "flights", budget_s: 60, run: "conformance/scenarios/flights/run headwater", ..RING },
@@ -250,7 +289,6 @@ pub const RINGS: &[Ring] = &[
         budget_s: 150,
         load: Load::Cores(50),
         when: When::Usually,
-        again: true,
         run: "conformance/scenarios/streams/run headwater exactly_once_v2",
         ..RING
     },
@@ -259,29 +297,29 @@ pub const RINGS: &[Ring] = &[
         budget_s: 150,
         load: Load::Cores(50),
         when: When::Usually,
-        again: true,
         run: "conformance/scenarios/connect/run headwater",
         ..RING
     },
     Ring {
         name: "groups",
-        budget_s: 400,
+        budget_s: 240,
         load: Load::Cores(50),
         when: When::Usually,
-        again: true,
-        run: "conformance/scenarios/groups/run headwater",
+        // The three clients that speak both group protocols; `--full groups` has all nine.
+        run: "conformance/scenarios/groups/run headwater java confluent-kafka franz-go",
         ..RING
     },
-    Ring { name: "quorum", budget_s: 180, again: true, run: "conformance/oracles/quorum/run", ..RING },
+    Ring { name: "quorum", budget_s: 180, run: "conformance/oracles/quorum/run", ..RING },
     Ring {
         name: "mixed",
+        crates: WITH_HISTORY,
         budget_s: 70,
-        again: true,
         run: "conformance/scenarios/mixed/run headwater sample",
         ..RING
     },
     Ring {
         name: "failovers",
+        crates: WITH_HISTORY,
         budget_s: 150,
         load: Load::Cores(70),
         run: "conformance/scenarios/mixed/run headwater failovers",
@@ -289,61 +327,38 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "nemesis",
+        crates: WITH_HISTORY,
         load: Load::Cores(40),
         run: "FAULTS=5 conformance/scenarios/mixed/run headwater nemesis",
         ..RING
     },
     Ring {
         name: "hostile",
-        budget_s: 300,
+        budget_s: 90,
         load: Load::Alone,
-        again: true,
-        run: "conformance/scenarios/hostile/run $([ $quick ] && echo 5000 || echo 50000)",
+        crates: Crates::Programs(&[BINARY, "crates/apps/hostile"]),
+        run: "conformance/scenarios/hostile/run 5000",
         ..RING
     },
     Ring {
         name: "crowd",
-        budget_s: 120,
         load: Load::Alone,
-        again: true,
-        run: "if [ $quick ]; then conformance/scenarios/crowd/run 500 50; else conformance/scenarios/crowd/run 2000 200; fi",
+        crates: WITH_LEAN,
+        run: "conformance/scenarios/crowd/run 500 50",
         ..RING
     },
     Ring {
         name: "kills",
-        budget_s: 240,
-        run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 5 || echo 50)",
-        ..RING
-    },
-    Ring {
-        name: "kills-policies",
-        budget_s: 120,
-        run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 3 || echo 10) policies",
-        ..RING
-    },
-    Ring {
-        name: "soak",
-        budget_s: 120,
-        load: Load::Cores(50),
-        after: &["install", "build", "unit"],
-        run: "conformance/clients/native/soak headwater $([ $quick ] && echo 15 || echo 40)",
+        budget_s: 180,
+        crates: WITH_LEAN,
+        run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 5 || echo 30)",
         ..RING
     },
     Ring {
         name: "handover",
         budget_s: 240,
         load: Load::Cores(50),
-        again: true,
         run: "conformance/scenarios/handover/run standalone $([ $quick ] || echo static refusal)",
-        ..RING
-    },
-    Ring {
-        name: "handover-crashed",
-        budget_s: 200,
-        load: Load::Cores(50),
-        when: When::Usually,
-        again: true,
-        run: "conformance/scenarios/handover/run crashed old",
         ..RING
     },
     Ring {
@@ -352,17 +367,16 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["run"]),
         clients: CLIENTS,
         run: "conformance/run apache $clients",
+        ..RING
     },
     Ring {
         name: "control-logins",
         budget_s: 120,
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["oracles/logins"]),
         run: "conformance/oracles/logins/run apache",
         ..RING
@@ -372,7 +386,6 @@ pub const RINGS: &[Ring] = &[
         budget_s: 180,
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["oracles/acls"]),
         run: "conformance/oracles/acls/run apache",
         ..RING
@@ -383,7 +396,6 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["scenarios/streams"]),
         run: "conformance/scenarios/streams/run apache exactly_once_v2",
         ..RING
@@ -394,7 +406,6 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["scenarios/connect"]),
         run: "conformance/scenarios/connect/run apache",
         ..RING
@@ -405,17 +416,16 @@ pub const RINGS: &[Ring] = &[
         load: Load::Cores(50),
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["scenarios/groups"]),
         clients: MEMBERS,
         run: "conformance/scenarios/groups/run apache $clients",
+        ..RING
     },
     Ring {
         name: "control-flights",
         budget_s: 120,
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["scenarios/flights", "clients/franz-go"]),
         run: "conformance/scenarios/flights/run apache",
         ..RING
@@ -425,7 +435,6 @@ pub const RINGS: &[Ring] = &[
         budget_s: 60,
         when: When::Usually,
         after: &["install"],
-        again: true,
         files: Some(&["oracles/controller"]),
         run: "conformance/oracles/controller/run",
         ..RING
@@ -436,7 +445,6 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         // Our client is among the load, and judges.
         after: &["install", "build"],
-        again: true,
         files: Some(&["scenarios/mixed"]),
         run: "FAULTS=4 conformance/scenarios/mixed/run apache sample failovers",
         ..RING
@@ -447,7 +455,6 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         // The load generator reads what is there in the end.
         after: &["install", "build"],
-        again: true,
         files: Some(&["scenarios/kills"]),
         run: "conformance/scenarios/kills/run apache 3",
         ..RING
@@ -463,6 +470,18 @@ pub fn listed() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// CI allows 90 minutes on two cores whose speed varies twofold.
+    #[test]
+    fn the_budgets_fit_into_fifty_minutes_on_two_cores() {
+        let share = |ring: &Ring| match ring.load {
+            Load::Alone => 200,
+            Load::Cores(load) => u64::from(load),
+        };
+        let every_run = RINGS.iter().filter(|ring| ring.files.is_none());
+        let seconds: u64 = every_run.map(|ring| ring.budget_s * share(ring) / 200).sum();
+        assert!(seconds <= 50 * 60, "{seconds} s: a new ring takes its time from another");
+    }
 
     #[test]
     fn rings_follow_rings_that_exist_and_stand_before_them() {

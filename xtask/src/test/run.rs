@@ -9,7 +9,7 @@ use super::controls::Control;
 use super::process::{Ended, Running};
 use super::rings::{RINGS, Ring, When};
 use super::schedule::{Capacity, next};
-use super::sums::{Sums, behind_failure, failures, sums};
+use super::sums::{Sums, failed_setup, failures, skipped, sums};
 use crate::Outcome;
 
 /// How often it is looked whether a ring has ended.
@@ -28,20 +28,33 @@ struct Run<'a> {
     begun: Instant,
     report: Vec<String>,
     total: Sums,
+    skipped: u64,
 }
 
 /// A ring under way.
 struct Active {
     ring: &'static Ring,
     process: Running,
-    /// What the first try said, if this is the second.
+    /// Why the set-up of the first try failed, if this is the second.
     first: Option<String>,
     control: Option<Control>,
     /// What `$clients` stands for.
     clients: String,
 }
 
-pub fn run(places: &Places, quick: bool, names: &[String]) -> Outcome {
+/// Which rings run.
+#[derive(Clone, Copy)]
+pub enum Selection<'a> {
+    /// All that are due.
+    All,
+    /// Those of these that are due: `--quick` and the controls' memory still apply.
+    Among(&'a [String]),
+    /// Exactly these.
+    Named(&'a [String]),
+}
+
+pub fn run(places: &Places, quick: bool, selection: Selection<'_>) -> Outcome {
+    let names = if let Selection::Named(names) = selection { names } else { &[] };
     if let Some(unknown) = names.iter().find(|name| RINGS.iter().all(|ring| ring.name != **name)) {
         return Err(format!("there is no ring {unknown}\n{}", super::rings::listed()));
     }
@@ -57,25 +70,31 @@ pub fn run(places: &Places, quick: bool, names: &[String]) -> Outcome {
         begun: Instant::now(),
         report: Vec::new(),
         total: Sums::default(),
+        skipped: 0,
     };
-    run.play(names)?;
+    run.play(selection)?;
     eprintln!();
     for line in &run.report {
         eprintln!("{line}");
     }
     eprintln!("{} s in all", run.begun.elapsed().as_secs());
-    let closing = format!("{} passed, {} failed", run.total.passed, run.total.failed);
+    let mut closing = format!("{} passed, {} failed", run.total.passed, run.total.failed);
+    if run.skipped > 0 {
+        closing += &format!(", {} skipped", run.skipped);
+    }
     crate::say(&closing);
     if run.total.failed == 0 { Ok(closing) } else { Err(closing) }
 }
 
 impl Run<'_> {
-    fn play(&mut self, names: &[String]) -> Result<(), String> {
+    fn play(&mut self, selection: Selection<'_>) -> Result<(), String> {
         let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u32);
         let capacity = Capacity(cores * 100);
-        let wanted = |ring: &&Ring| match names {
-            [] => ring.when == When::Always || !self.quick,
-            names => names.iter().any(|name| name == ring.name),
+        let is_due = |ring: &Ring| ring.when == When::Always || !self.quick;
+        let wanted = |ring: &&Ring| match selection {
+            Selection::All => is_due(ring),
+            Selection::Among(names) => is_due(ring) && names.iter().any(|name| name == ring.name),
+            Selection::Named(names) => names.iter().any(|name| name == ring.name),
         };
         let mut waiting: Vec<&'static Ring> = RINGS.iter().filter(wanted).collect();
         let mut active: Vec<Active> = Vec::new();
@@ -83,7 +102,7 @@ impl Run<'_> {
             let running: Vec<&Ring> = active.iter().map(|active| active.ring).collect();
             if let Some(at) = next(&waiting, &running, capacity) {
                 let ring = waiting.remove(at);
-                active.extend(self.begin(ring, names.is_empty())?);
+                active.extend(self.begin(ring, !matches!(selection, Selection::Named(_)))?);
                 continue;
             }
             std::thread::sleep(LOOK);
@@ -122,18 +141,22 @@ impl Run<'_> {
     fn end(&mut self, one: Active, ended: Ended) -> Result<Option<Active>, String> {
         let log = one.process.log().to_owned();
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
-        let may_repeat = one.ring.again && !self.quick && one.first.is_none();
-        if ended.code != 0 && may_repeat && self.begun.elapsed() < LAST_SECOND_TRY {
+        if let Some(reason) = skipped(&output, ended.code) {
+            self.tell(format!("{:<16} skipped: {reason}", one.ring.name));
+            self.skipped += 1;
+            return Ok(None);
+        }
+        let may_repeat = ended.code != 0 && one.first.is_none() && self.begun.elapsed() < LAST_SECOND_TRY;
+        if let Some(reason) = failed_setup(&output).filter(|_| may_repeat) {
             let kept = log.with_extension("first.log");
             std::fs::rename(&log, &kept).map_err(|error| format!("{}: {error}", kept.display()))?;
             let process = self.start(one.ring, &one.clients)?;
-            return Ok(Some(Active { process, first: Some(output), ..one }));
+            return Ok(Some(Active { process, first: Some(reason.to_owned()), ..one }));
         }
         let sums = sums(&output, ended.code);
         self.tell(line(one.ring, ended, sums, one.first.is_some()));
         if let Some(first) = &one.first {
-            self.detail("first: ", &failures(first, 20));
-            self.detail("| ", &behind_failure(first, 8));
+            self.detail("the first set-up failed: ", &[first]);
         }
         if sums.failed > 0 {
             self.detail("", &failures(&output, 20));
@@ -168,7 +191,8 @@ fn line(ring: &Ring, ended: Ended, sums: Sums, repeated: bool) -> String {
         ring.name, sums.passed, sums.failed, ring.budget_s
     );
     // Writing to a string cannot fail.
-    let marks = [(took > ring.budget_s, "OVER BUDGET"), (sums.failed > 0, "FAILED"), (repeated, "UNSTEADY")];
+    let marks =
+        [(took > ring.budget_s, "OVER BUDGET"), (sums.failed > 0, "FAILED"), (repeated, "SET UP TWICE")];
     for (_, mark) in marks.iter().filter(|(holds, _)| *holds) {
         let _ = write!(line, "  {mark}");
     }
@@ -187,7 +211,7 @@ mod tests {
         let words: Vec<&str> = told.split_whitespace().collect();
         assert_eq!(
             words.join(" "),
-            "unit 5 passed 0 failed 400 s of 300 s, 30 s of processor time OVER BUDGET UNSTEADY"
+            "unit 5 passed 0 failed 400 s of 300 s, 30 s of processor time OVER BUDGET SET UP TWICE"
         );
     }
 }

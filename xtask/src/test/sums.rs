@@ -44,9 +44,19 @@ pub fn failures(output: &str, count: usize) -> Vec<&str> {
     output.lines().filter(|line| tells_of_failure(line)).take(count).collect()
 }
 
-/// The `count` lines behind the first that says what failed: they say how.
-pub fn behind_failure(output: &str, count: usize) -> Vec<&str> {
-    output.lines().skip_while(|line| !tells_of_failure(line)).skip(1).take(count).collect()
+/// Why a ring could not set up what it tests against, if that happened before any check failed. Only then may it run again: any other
+/// failure may be a lost record, and a second try would hide it.
+pub fn failed_setup(output: &str) -> Option<&str> {
+    output
+        .lines()
+        .take_while(|line| !tells_of_failure(line))
+        .find_map(|line| line.strip_prefix("SETUP FAILED: "))
+}
+
+/// Why a ring was skipped: `skip` of `conformance/lib/env.sh` ended it, and no check had failed.
+pub fn skipped(output: &str, code: i32) -> Option<&str> {
+    let reason = output.lines().find_map(|line| line.strip_prefix("SKIPPED: "));
+    reason.filter(|_| code == 77 && failures(output, 1).is_empty())
 }
 
 fn tells_of_failure(line: &str) -> bool {
@@ -94,7 +104,21 @@ mod tests {
             ]
         );
         assert_eq!(failures(output, 1).len(), 1);
-        assert_eq!(behind_failure("ok\nFAIL a: b\nout: 1\nout: 2\nend", 2), ["out: 1", "out: 2"]);
-        assert!(behind_failure("ok", 2).is_empty());
+    }
+
+    #[test]
+    fn only_a_failed_setup_is_retried() {
+        assert_eq!(failed_setup("ok a\nSETUP FAILED: no free port\nFAIL b\n"), Some("no free port"));
+        assert_eq!(failed_setup("FAIL a record is lost\nSETUP FAILED: no free port\n"), None);
+        assert_eq!(failed_setup("test kill ... FAILED\n"), None);
+        assert_eq!(failed_setup(""), None);
+    }
+
+    #[test]
+    fn a_skip_needs_its_exit_code_its_reason_and_no_failure() {
+        assert_eq!(skipped("SKIPPED: no micromamba\n", 77), Some("no micromamba"));
+        assert_eq!(skipped("SKIPPED: no micromamba\n", 1), None);
+        assert_eq!(skipped("FAIL a\nSKIPPED: no micromamba\n", 77), None);
+        assert_eq!(skipped("", 77), None);
     }
 }

@@ -1,0 +1,193 @@
+//! `--changed`: which rings the changes in a checkout can affect.
+//!
+//! The selection errs on the side of running: a file that no rule knows selects every ring.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::Value;
+
+use super::rings::{Crates, RINGS, Ring};
+
+/// The workspace's crates by directory, each with the directories of the crates that it or its tests depend on.
+pub struct Workspace(BTreeMap<String, Vec<String>>);
+
+/// What has changed, sorted by what it can affect.
+#[derive(Debug, Default)]
+pub struct Changes {
+    /// Directories of crates with a changed file.
+    crates: BTreeSet<String>,
+    /// Those among them whose library or program has changed, and not only their tests.
+    built: BTreeSet<String>,
+    /// Changed files outside of crates.
+    others: Vec<String>,
+}
+
+impl Workspace {
+    /// Asks cargo.
+    pub fn read(root: &Path) -> Result<Self, String> {
+        let text = output(root, "cargo", &["metadata", "--no-deps", "--format-version", "1"])?;
+        let metadata: Value =
+            serde_json::from_str(&text).map_err(|error| format!("cargo metadata: {error}"))?;
+        let prefix = format!("{}/", metadata["workspace_root"].as_str().unwrap_or_default());
+        let relative = |path: &Value| {
+            Some(path.as_str()?.strip_prefix(&prefix)?.trim_end_matches("/Cargo.toml").to_owned())
+        };
+        let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
+        let crates = list(&metadata["packages"]).into_iter().filter_map(|package| {
+            let dependencies = list(&package["dependencies"]);
+            let ours = dependencies.iter().filter_map(|dependency| relative(&dependency["path"]));
+            Some((relative(&package["manifest_path"])?, ours.collect()))
+        });
+        Ok(Self(crates.collect()))
+    }
+
+    /// Sorts changed files.
+    pub fn changes(&self, files: &[String]) -> Changes {
+        let mut changes = Changes::default();
+        for file in files {
+            match self.0.keys().find_map(|directory| Some((directory, below(file, directory)?))) {
+                Some((directory, path)) => {
+                    changes.crates.insert(directory.clone());
+                    if below(path, "tests").or(below(path, "testdata")).is_none() {
+                        changes.built.insert(directory.clone());
+                    }
+                }
+                None => changes.others.push(file.clone()),
+            }
+        }
+        changes
+    }
+
+    /// The named crates and all that they depend on. The binary links every service, but an unused service does nothing, so only
+    /// the host counts as a dependency of the binary.
+    fn closure(&self, named: &[&str]) -> BTreeSet<String> {
+        let mut found = BTreeSet::new();
+        let mut open: Vec<&str> = named.to_vec();
+        while let Some(directory) = open.pop() {
+            if found.insert(directory.to_owned()) {
+                let is_idle = |used: &&str| {
+                    directory == "crates/apps/headwater"
+                        && below(used, "crates/services").is_some_and(|service| service != "host")
+                };
+                let used = self.0.get(directory).into_iter().flatten().map(String::as_str);
+                open.extend(used.filter(|used| !is_idle(used)));
+            }
+        }
+        found
+    }
+
+    /// The rings that these changes can affect, with the rings that they need.
+    pub fn select(&self, changes: &Changes) -> Vec<String> {
+        let mut selected: BTreeSet<&str> =
+            RINGS.iter().filter(|ring| self.affects(changes, ring)).map(|ring| ring.name).collect();
+        // `after` also orders rings that only share the machine; these two produce what the others run.
+        for needed in ["build", "install"] {
+            if RINGS.iter().any(|ring| selected.contains(ring.name) && ring.after.contains(&needed)) {
+                selected.insert(needed);
+            }
+        }
+        RINGS.iter().filter(|ring| selected.contains(ring.name)).map(|ring| ring.name.to_owned()).collect()
+    }
+
+    fn affects(&self, changes: &Changes, ring: &Ring) -> bool {
+        // A control knows its files itself, and is spared if none of them has changed.
+        let by_crates = ring.files.is_some()
+            || match ring.crates {
+                Crates::All => !changes.crates.is_empty(),
+                Crates::Programs(named) => !self.closure(named).is_disjoint(&changes.built),
+                Crates::Tests(named) => {
+                    changes.crates.contains(named) || !self.closure(&[named]).is_disjoint(&changes.built)
+                }
+            };
+        by_crates || changes.others.iter().any(|file| reads(ring, file))
+    }
+}
+
+/// Whether a file outside of the crates can affect a ring.
+fn reads(ring: &Ring, file: &str) -> bool {
+    if ring.name == "tidy" {
+        return true;
+    }
+    if file.ends_with(".md") || below(file, "docs").is_some() {
+        return ring.name == "docs";
+    }
+    let parts: Vec<&str> = file.split('/').collect();
+    let names = |depth: usize| ring.run.contains(&parts[..depth].join("/"));
+    match parts[..] {
+        ["conformance", "controls", _] => false,
+        // Rust tests that compare with the reference run the Java programs of these directories.
+        ["conformance", "oracles" | "scenarios" | "services", _, _, ..] => {
+            names(3) || ring.name == "lint-others" || ring.name == "reference" && file.ends_with(".java")
+        }
+        ["conformance", ..] => ring.run.contains("conformance/") || ring.name == "reference",
+        ["bench", _, ..] => names(2) || ring.name == "lint-others",
+        ["packaging" | "examples", ..] => matches!(ring.name, "first-hour" | "docs" | "lint-others"),
+        _ => true,
+    }
+}
+
+fn below<'a>(path: &'a str, directory: &str) -> Option<&'a str> {
+    path.strip_prefix(directory)?.strip_prefix('/')
+}
+
+/// The files that differ from the upstream branch, or from the last commit without one, and untracked files.
+pub fn files(root: &Path) -> Result<Vec<String>, String> {
+    let base =
+        output(root, "git", &["merge-base", "HEAD", "@{upstream}"]).unwrap_or_else(|_| "HEAD".to_owned());
+    let changed = output(root, "git", &["diff", "-z", "--name-only", "--no-renames", base.trim()])?;
+    let untracked = output(root, "git", &["ls-files", "-z", "--others", "--exclude-standard"])?;
+    Ok(changed.split_terminator('\0').chain(untracked.split_terminator('\0')).map(str::to_owned).collect())
+}
+
+/// The standard output of a command that has to succeed.
+pub fn output(root: &Path, program: &str, arguments: &[&str]) -> Result<String, String> {
+    let output = Command::new(program).args(arguments).current_dir(root).output();
+    let output = output.map_err(|error| format!("{program}: {error}"))?;
+    if !output.status.success() {
+        return Err(format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim()));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workspace_root;
+
+    #[test]
+    fn rings_name_crates_that_exist() {
+        let workspace = Workspace::read(&workspace_root()).expect("the workspace");
+        for ring in RINGS {
+            let named = match &ring.crates {
+                Crates::All => &[][..],
+                Crates::Programs(named) => named,
+                Crates::Tests(named) => std::slice::from_ref(named),
+            };
+            assert!(named.iter().all(|name| workspace.0.contains_key(*name)), "{}", ring.name);
+        }
+    }
+
+    #[test]
+    fn a_change_selects_the_rings_that_it_can_affect() {
+        let workspace = Workspace::read(&workspace_root()).expect("the workspace");
+        let cases = [
+            ("docs/tour.md", "docs tidy build install", "unit kills simulation"),
+            ("crates/core/log/src/lib.rs", "lint unit processes simulation kills docs", "lint-others"),
+            ("crates/core/log/tests/it/model.rs", "lint unit tidy", "simulation kills processes"),
+            ("crates/apps/sim/tests/it/seeds.rs", "lint simulation", "kills conformance"),
+            ("crates/apps/tools/src/lib.rs", "unit command-line", "simulation"),
+            ("conformance/scenarios/kills/kills.py", "kills lint-others", "unit streams reference"),
+            ("conformance/oracles/log/Compact.java", "reference", "kills"),
+            ("conformance/lib/harness/broker.py", "kills streams mixed", "simulation unit"),
+            ("Cargo.lock", "unit kills simulation docs", ""),
+        ];
+        for (file, selected, spared) in cases {
+            let rings = workspace.select(&workspace.changes(&[file.to_owned()]));
+            let has = |name: &str| rings.iter().any(|ring| ring == name);
+            assert!(selected.split_whitespace().all(has), "{file}: {rings:?}");
+            assert!(!spared.split_whitespace().any(has), "{file}: {rings:?}");
+        }
+    }
+}
