@@ -142,7 +142,7 @@ const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/shell/client",
-        ours: &["base", "protocol", "records", "runtime", "link", "tls", "oauth"],
+        ours: &["base", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process.

@@ -1,6 +1,8 @@
 //! A test as its users write them.
 #![allow(clippy::unwrap_used)]
 
+mod secured;
+
 use std::time::Duration;
 
 use headwater_client::config::properties;

@@ -66,19 +66,7 @@ impl ClientConfig {
     /// # Errors
     /// [`ErrorKind::Config`] with the reference's sentence.
     pub fn from_loaded(loaded: &Loaded) -> Result<ClientConfig> {
-        let (servers, controllers) = (loaded.list("bootstrap.servers"), loaded.list("bootstrap.controllers"));
-        let bootstrap = match (servers, controllers) {
-            ([], []) => {
-                let message = "You must set either bootstrap.servers or bootstrap.controllers";
-                return Err(Error::new(ErrorKind::Config, message));
-            }
-            (servers, []) => addresses("bootstrap.servers", servers)?,
-            ([], controllers) => addresses("bootstrap.controllers", controllers)?,
-            _ => {
-                let message = "You cannot set both bootstrap.servers and bootstrap.controllers";
-                return Err(Error::new(ErrorKind::Config, message));
-            }
-        };
+        let bootstrap = bootstrap_addresses(loaded)?;
         let api_timeout_ms = match loaded.unsigned("default.api.timeout.ms") {
             0 => 60_000,
             timeout => timeout,
@@ -89,7 +77,7 @@ impl ClientConfig {
             .is_none_or(|strategy| strategy.eq_ignore_ascii_case("rebootstrap"));
         Ok(ClientConfig {
             bootstrap: Bootstrap::new(bootstrap, Security::read(loaded)?),
-            controllers: servers.is_empty(),
+            controllers: loaded.list("bootstrap.servers").is_empty(),
             client_id: loaded.text("client.id").unwrap_or_default().to_owned(),
             request_timeout_ms: loaded.unsigned("request.timeout.ms"),
             api_timeout_ms,
@@ -106,6 +94,23 @@ impl ClientConfig {
             recovery: if rebootstrap { RecoveryStrategy::Rebootstrap } else { RecoveryStrategy::None },
             max_response_bytes: MAX_RESPONSE_BYTES,
         })
+    }
+}
+
+/// The addresses of `bootstrap.servers` or of `bootstrap.controllers`.
+pub(super) fn bootstrap_addresses(loaded: &Loaded) -> Result<Vec<HostPort>> {
+    let (servers, controllers) = (loaded.list("bootstrap.servers"), loaded.list("bootstrap.controllers"));
+    match (servers, controllers) {
+        ([], []) => {
+            let message = "You must set either bootstrap.servers or bootstrap.controllers";
+            Err(Error::new(ErrorKind::Config, message))
+        }
+        (servers, []) => addresses("bootstrap.servers", servers),
+        ([], controllers) => addresses("bootstrap.controllers", controllers),
+        _ => {
+            let message = "You cannot set both bootstrap.servers and bootstrap.controllers";
+            Err(Error::new(ErrorKind::Config, message))
+        }
     }
 }
 

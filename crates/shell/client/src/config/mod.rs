@@ -6,10 +6,12 @@
 
 mod bootstrap;
 mod common;
+mod credentials;
 pub mod providers;
 mod rows;
 mod security;
 mod security_rows;
+mod settings;
 
 use std::collections::BTreeMap;
 
@@ -17,10 +19,14 @@ use headwater_base::config::{Definition, Fallback, Support, Value};
 
 use crate::error::{Error, ErrorKind, Result};
 
+use security::Security;
 use security_rows::has_effect;
 
 pub use bootstrap::Bootstrap;
 pub use common::{ClientConfig, RecoveryStrategy};
+pub use credentials::Credentials;
+pub use headwater_base::config::node::SaslMechanism;
+pub(crate) use settings::Settings;
 
 /// Keys and values as texts.
 pub type Properties = BTreeMap<String, String>;
@@ -42,6 +48,9 @@ pub struct Loaded {
     values: BTreeMap<&'static str, Value>,
     /// Sentences about keys that have no effect.
     pub warnings: Vec<String>,
+    /// What [`Settings`] has already parsed.
+    parsed: Security,
+    credentials: Option<Credentials>,
 }
 
 /// Makes properties of pairs.
@@ -63,7 +72,12 @@ impl Loaded {
     }
 
     fn parse_resolved(role: Role, given: &Properties) -> Result<Loaded> {
-        let mut loaded = Loaded { values: BTreeMap::new(), warnings: Vec::new() };
+        let mut loaded = Loaded {
+            values: BTreeMap::new(),
+            warnings: Vec::new(),
+            parsed: Security::default(),
+            credentials: None,
+        };
         let mut unused: Vec<&str> = Vec::new();
         let rows: BTreeMap<&str, &Definition> = rows::of(role).map(|row| (row.name, row)).collect();
         let protocol = given.get("security.protocol").map_or("PLAINTEXT", |text| text.trim());

@@ -4,34 +4,65 @@
 //! (`org.apache.kafka.common.security.ssl.DefaultSslEngineFactory`).
 
 use std::path::Path;
+use std::sync::Arc;
 
 use headwater_base::config::ConfigError;
 use headwater_base::config::login::Login;
 use headwater_base::config::node::SaslMechanism;
 use headwater_base::config::oauth::Settings;
 use headwater_base::config::stores::{key_store, trust_store};
+use headwater_link::CredentialSource;
 use headwater_runtime::read_file;
 use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protocols};
 
-use super::Loaded;
+use super::{Loaded, Properties};
 use crate::error::{Error, ErrorKind, Result};
 
 /// What is asked of connections before requests are made.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Security {
     pub(crate) encryption: Option<ClientTerms>,
-    pub(crate) login: Option<Login>,
+    pub(crate) login: Option<Arc<dyn CredentialSource>>,
 }
 
 impl Security {
     /// What a configuration says.
     pub(super) fn read(loaded: &Loaded) -> Result<Self> {
+        Self::read_with(loaded, true)
+    }
+
+    /// The part that clients with different credentials can share. It has a login only if the properties configure one.
+    pub(super) fn read_shared(loaded: &Loaded, given: &Properties) -> Result<Self> {
+        let has_login = given.keys().any(|key| key.starts_with("sasl.") && key != "sasl.mechanism");
+        let mut without_credentials = loaded.clone();
+        let needs_login = without_credentials.credentials.take().is_none() && has_login;
+        Self::read_with(&without_credentials, needs_login)
+    }
+
+    fn read_with(loaded: &Loaded, needs_login: bool) -> Result<Self> {
         let protocol = loaded.text("security.protocol").unwrap_or_default().to_ascii_uppercase();
+        let uses_sasl = protocol.starts_with("SASL");
+        if loaded.credentials.is_some() && !uses_sasl {
+            return Err(refused(format!(
+                "credentials need security.protocol=SASL_SSL or SASL_PLAINTEXT, not {protocol}"
+            )));
+        }
+        let encryption = || loaded.parsed.encryption.clone().map_or_else(|| encryption(loaded), Ok);
         Ok(Self {
-            encryption: protocol.ends_with("SSL").then(|| encryption(loaded)).transpose()?,
-            login: protocol.starts_with("SASL").then(|| login(loaded)).transpose()?,
+            encryption: protocol.ends_with("SSL").then(encryption).transpose()?,
+            login: (uses_sasl && needs_login).then(|| credential_source(loaded)).transpose()?,
         })
     }
+}
+
+fn credential_source(loaded: &Loaded) -> Result<Arc<dyn CredentialSource>> {
+    Ok(match (&loaded.credentials, &loaded.parsed.login) {
+        (Some(credentials), _) => {
+            Arc::new(credentials.for_sasl(loaded.text("sasl.mechanism").unwrap_or_default())?)
+        }
+        (None, Some(source)) => Arc::clone(source),
+        (None, None) => headwater_oauth::credential_source(login(loaded)?),
+    })
 }
 
 fn refused(message: impl Into<String>) -> Error {

@@ -3,7 +3,7 @@
 use headwater_base::config::iso_duration;
 
 use crate::admin::IsolationLevel;
-use crate::config::{ClientConfig, Loaded, Properties, Role};
+use crate::config::{ClientConfig, Loaded, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignor::Assignor;
 
@@ -88,7 +88,11 @@ impl ConsumerConfig {
     /// # Errors
     /// [`ErrorKind::Config`] with the reference's sentence.
     pub fn from_properties(given: &Properties) -> Result<(ConsumerConfig, Vec<String>)> {
-        let loaded = Loaded::parse(Role::Consumer, given)?;
+        ConsumerConfig::read(&Settings::new(given.clone()))
+    }
+
+    pub(crate) fn read(settings: &Settings) -> Result<(ConsumerConfig, Vec<String>)> {
+        let (loaded, given) = (settings.load(Role::Consumer)?, settings.properties());
         let mut client = ClientConfig::from_loaded(&loaded)?;
         client.retries = u32::MAX;
         let group = loaded.text("group.id").map(str::to_owned);

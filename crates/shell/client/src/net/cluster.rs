@@ -85,10 +85,7 @@ fn link_config(runtime: &Runtime, config: &ClientConfig) -> LinkConfig {
         setup_timeout: config.setup_timeout,
         max_idle_ms: config.max_idle_ms,
         max_response_bytes: config.max_response_bytes,
-        security: Security {
-            encryption,
-            login: security.login.clone().map(headwater_oauth::credential_source),
-        },
+        security: Security { encryption, login: security.login.clone() },
     }
 }
 

@@ -2,7 +2,7 @@
 
 use headwater_records::{Codec, Compression};
 
-use crate::config::{ClientConfig, Loaded, Properties, Role};
+use crate::config::{ClientConfig, Loaded, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::producer::Limits;
 
@@ -47,7 +47,7 @@ impl ProducerConfig {
     /// # Errors
     /// [`ErrorKind::Config`] with the reference's sentence.
     pub fn from_properties(given: &Properties) -> Result<(ProducerConfig, Vec<String>)> {
-        ProducerConfig::read(given, false)
+        ProducerConfig::read(&Settings::new(given.clone()), false)
     }
 
     /// As [`ProducerConfig::from_properties`], and refuses all that Kafka refuses.
@@ -55,11 +55,11 @@ impl ProducerConfig {
     /// # Errors
     /// [`ErrorKind::Config`] with the reference's sentence.
     pub fn strict(given: &Properties) -> Result<(ProducerConfig, Vec<String>)> {
-        ProducerConfig::read(given, true)
+        ProducerConfig::read(&Settings::new(given.clone()), true)
     }
 
-    fn read(given: &Properties, strict: bool) -> Result<(ProducerConfig, Vec<String>)> {
-        let mut loaded = Loaded::parse(Role::Producer, given)?;
+    pub(crate) fn read(settings: &Settings, strict: bool) -> Result<(ProducerConfig, Vec<String>)> {
+        let (mut loaded, given) = (settings.load(Role::Producer)?, settings.properties());
         let client = ClientConfig::from_loaded(&loaded)?;
         let acks = match loaded.text("acks") {
             Some("0") => 0,

@@ -24,7 +24,7 @@ use super::transaction_protocol::TransactionProtocol;
 use super::transaction_state::{TransactionState, abortable};
 use super::{Delivery, Producer, ProducerConfig, Record, RecordMetadata};
 use crate::admin::CommittedOffset;
-use crate::config::Properties;
+use crate::config::{Properties, Settings};
 use crate::consumer::{GroupMetadata, Offsets};
 use crate::error::{Error, ErrorKind, Result, check};
 use crate::net::routing::Target;
@@ -42,11 +42,14 @@ impl TransactionalProducer {
     /// # Errors
     /// [`ErrorKind::Config`], or why the coordinator did not give an epoch.
     pub async fn from_properties(runtime: &Runtime, properties: &Properties) -> Result<Self> {
-        let mut rest = properties.clone();
-        let id = rest.remove("transactional.id").filter(|id| !id.is_empty()).ok_or_else(|| {
+        Self::from_settings(runtime, Settings::new(properties.clone())).await
+    }
+
+    pub(crate) async fn from_settings(runtime: &Runtime, mut rest: Settings) -> Result<Self> {
+        let id = rest.take("transactional.id").filter(|id| !id.is_empty()).ok_or_else(|| {
             Error::new(ErrorKind::Config, "A transactional producer needs a transactional.id.")
         })?;
-        let timeout = rest.remove("transaction.timeout.ms").unwrap_or_else(|| "60000".to_owned());
+        let timeout = rest.take("transaction.timeout.ms").unwrap_or_else(|| "60000".to_owned());
         let timeout_ms = timeout.trim().parse().map_err(|_| {
             let why = "Not a number of type INT";
             Error::new(
@@ -54,7 +57,7 @@ impl TransactionalProducer {
                 format!("Invalid value {timeout} for configuration transaction.timeout.ms: {why}"),
             )
         })?;
-        let (config, warnings) = ProducerConfig::from_properties(&rest)?;
+        let (config, warnings) = ProducerConfig::read(&rest, false)?;
         if !config.limits.idempotent {
             let message = "Cannot set a transactional.id without also enabling idempotence.";
             return Err(Error::new(ErrorKind::Config, message));

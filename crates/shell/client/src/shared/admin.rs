@@ -6,25 +6,23 @@ use std::time::Duration;
 
 use headwater_base::TopicPartition;
 
-use super::ClientThread;
 use super::descriptions::{
     ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing, of_cluster, of_config, of_group,
 };
 use super::remote::Remote;
-use super::settings::{common_settings, warn};
+use super::settings::{Options, common_settings, warn};
 use crate::admin::{
     Admin, AlterConfig, AlterOperation, CommittedOffset, ConfigResource, Each, IsolationLevel, ListedOffset,
     NewPartitions, NewTopic, OffsetSpec, ResourceType, TopicDescription, TopicListing,
 };
-use crate::config::{ClientConfig, Properties};
+use crate::config::{ClientConfig, Role};
 use crate::error::{Error, ErrorKind, Result};
 
 /// Settings of a [`SharedAdmin`]; what is not set is as Kafka's defaults have it.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the client"]
 pub struct AdminBuilder {
-    properties: Properties,
-    thread: Option<ClientThread>,
+    pub(super) options: Options,
 }
 
 common_settings!(AdminBuilder);
@@ -35,20 +33,30 @@ impl AdminBuilder {
         self.set("default.api.timeout.ms", timeout.as_millis())
     }
 
+    /// The configuration for an [`Admin`] on the caller's own runtime.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Config`] for an invalid setting.
+    pub fn config(&self) -> Result<ClientConfig> {
+        let loaded = self.options.settings.load(Role::Admin)?;
+        let config = ClientConfig::from_loaded(&loaded)?;
+        warn(loaded.warnings);
+        Ok(config)
+    }
+
     /// The client. It connects when it is first needed.
     ///
     /// # Errors
     /// [`ErrorKind::Config`] with the reference's sentence, [`ErrorKind::IllegalState`] when the system gives no thread.
     pub fn build(self) -> Result<SharedAdmin> {
-        let (config, warnings) = ClientConfig::from_properties(&self.properties)?;
-        warn(warnings);
-        let thread = self.thread_or_common()?;
+        let config = self.config()?;
+        let thread = self.options.thread_or_common()?;
         let admin = Remote::start(&thread, move |runtime| Admin::new(runtime, config))?;
         Ok(SharedAdmin { admin })
     }
 }
 
-/// The administrator of a cluster, on a [`ClientThread`]; cheap to clone. All calls end after `default.api.timeout.ms`.
+/// The administrator of a cluster, on a [`ClientThread`](super::ClientThread); cheap to clone. All calls end after `default.api.timeout.ms`.
 #[derive(Clone)]
 pub struct SharedAdmin {
     admin: Remote<Admin>,
@@ -69,7 +77,7 @@ fn only<K, T>(each: Each<K, T>) -> Result<T> {
 impl SharedAdmin {
     /// Settings for an administrator of the cluster that these brokers belong to (`host:port`, several with commas).
     pub fn builder(bootstrap_servers: &str) -> AdminBuilder {
-        AdminBuilder::new(bootstrap_servers)
+        AdminBuilder { options: Options::new(bootstrap_servers) }
     }
 
     /// Runs code on the client's thread with the whole [`Admin`], for what has no method here.

@@ -11,12 +11,10 @@ use std::time::Duration;
 use futures_core::Stream;
 use headwater_base::TopicPartition;
 
-use super::ClientThread;
 use super::records::{ConsumerRecord, ConsumerRecords, Unread};
 use super::remote::Remote;
-use super::settings::{common_settings, warn};
+use super::settings::{Options, common_settings, warn};
 use crate::admin::{CommittedOffset, IsolationLevel};
-use crate::config::Properties;
 use crate::consumer::{
     Consumer, ConsumerConfig, GroupMetadata, GroupProtocol, Offsets, RebalanceListener, ResetPolicy,
 };
@@ -29,8 +27,7 @@ const POLL: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the consumer"]
 pub struct ConsumerBuilder {
-    properties: Properties,
-    thread: Option<ClientThread>,
+    pub(super) options: Options,
 }
 
 common_settings!(ConsumerBuilder);
@@ -93,21 +90,30 @@ impl ConsumerBuilder {
         self.set("max.poll.interval.ms", interval.as_millis())
     }
 
+    /// The configuration for a [`Consumer`] on the caller's own runtime.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Config`] for an invalid setting.
+    pub fn config(&self) -> Result<ConsumerConfig> {
+        let (config, warnings) = ConsumerConfig::read(&self.options.settings)?;
+        warn(warnings);
+        Ok(config)
+    }
+
     /// The consumer. It connects when it is first needed.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with the reference's sentence, [`crate::ErrorKind::IllegalState`] when the system gives
     /// no thread.
     pub fn build(self) -> Result<SharedConsumer> {
-        let (config, warnings) = ConsumerConfig::from_properties(&self.properties)?;
-        warn(warnings);
-        let thread = self.thread_or_common()?;
+        let config = self.config()?;
+        let thread = self.options.thread_or_common()?;
         let consumer = Remote::start(&thread, move |runtime| Consumer::new(runtime, config))?;
         Ok(SharedConsumer { consumer, unread: Arc::default() })
     }
 }
 
-/// A consumer on a [`ClientThread`], for a task on any thread and executor.
+/// A consumer on a [`ClientThread`](super::ClientThread), for a task on any thread and executor.
 ///
 /// Records count as processed when the program asks for the next ones: automatic commits happen then. A consumer that is dropped
 /// leaves its group; [`SharedConsumer::close`] commits before.
@@ -125,7 +131,7 @@ impl fmt::Debug for SharedConsumer {
 impl SharedConsumer {
     /// Settings for a consumer of the cluster that these brokers belong to (`host:port`, several with commas).
     pub fn builder(bootstrap_servers: &str) -> ConsumerBuilder {
-        ConsumerBuilder::new(bootstrap_servers)
+        ConsumerBuilder { options: Options::new(bootstrap_servers) }
     }
 
     /// Reads these topics together with the other members of the group.

@@ -28,6 +28,7 @@
 //! [`ClientThread::run`] runs any other code of this crate on such a thread and brings the result back.
 
 mod admin;
+mod base_config;
 mod consumer;
 mod descriptions;
 mod producer;
@@ -45,6 +46,7 @@ use headwater_runtime::sync::{mpsc, oneshot};
 use headwater_runtime::{RealConfig, RealGround, Runtime};
 
 pub use admin::{AdminBuilder, SharedAdmin};
+pub use base_config::BaseConfig;
 pub use consumer::{ConsumerBuilder, ConsumerStream, SharedConsumer};
 pub use descriptions::{
     BrokerDescription, ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing,
@@ -55,6 +57,7 @@ pub use producer::{Acks, ProducerBuilder, SharedDelivery, SharedProducer, TryEnq
 pub use records::{ConsumerRecord, ConsumerRecords};
 pub use transactions::{SharedTransaction, SharedTransactionalProducer};
 
+pub use crate::config::{Credentials, SaslMechanism};
 use crate::error::{Error, ErrorKind, Result};
 
 type Job = Box<dyn FnOnce(&Runtime) + Send>;

@@ -14,7 +14,7 @@ use headwater_records::Codec;
 use headwater_runtime::sync::{mpsc, oneshot};
 
 use super::ClientThread;
-use super::settings::{common_settings, warn};
+use super::settings::{Options, common_settings, warn};
 use crate::config::Properties;
 use crate::error::{Error, Result};
 use crate::producer::{Producer, ProducerConfig, Record, RecordMetadata};
@@ -35,8 +35,7 @@ pub enum Acks {
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the producer"]
 pub struct ProducerBuilder {
-    pub(super) properties: Properties,
-    thread: Option<ClientThread>,
+    pub(super) options: Options,
 }
 
 common_settings!(ProducerBuilder);
@@ -72,15 +71,24 @@ impl ProducerBuilder {
         self.set("delivery.timeout.ms", timeout.as_millis())
     }
 
+    /// The configuration for a [`Producer`] on the caller's own runtime.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Config`] for an invalid setting.
+    pub fn config(&self) -> Result<ProducerConfig> {
+        let (config, warnings) = ProducerConfig::read(&self.options.settings, true)?;
+        warn(warnings);
+        Ok(config)
+    }
+
     /// The producer. It connects when it is first needed.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with the reference's sentence, [`crate::ErrorKind::IllegalState`] when the system gives
     /// no thread.
     pub fn build(self) -> Result<SharedProducer> {
-        let (config, warnings) = ProducerConfig::strict(&self.properties)?;
-        warn(warnings);
-        SharedProducer::new(&self.thread_or_common()?, config)
+        let config = self.config()?;
+        SharedProducer::new(&self.options.thread_or_common()?, config)
     }
 }
 
@@ -197,7 +205,7 @@ impl Future for SharedDelivery {
 impl SharedProducer {
     /// Settings for a producer of the cluster that these brokers belong to (`host:port`, several with commas).
     pub fn builder(bootstrap_servers: &str) -> ProducerBuilder {
-        ProducerBuilder::new(bootstrap_servers)
+        ProducerBuilder { options: Options::new(bootstrap_servers) }
     }
 
     /// A producer on this thread.

@@ -1,24 +1,47 @@
 //! What the builders of all clients have in common.
 
-/// Settings that every client has, for a builder with `properties` and `thread`.
+use super::ClientThread;
+use crate::config::{Role, Settings, properties};
+use crate::error::Result;
+
+/// The state of every builder.
+#[derive(Clone, Debug)]
+pub(super) struct Options {
+    pub(super) settings: Settings,
+    pub(super) thread: Option<ClientThread>,
+}
+
+impl Options {
+    pub(super) fn new(bootstrap_servers: &str) -> Options {
+        Options {
+            settings: Settings::new(properties([("bootstrap.servers", bootstrap_servers)])),
+            thread: None,
+        }
+    }
+
+    /// These options without the properties that only other roles have.
+    pub(super) fn for_role(&self, role: Role) -> Options {
+        Options { settings: self.settings.for_role(role), thread: self.thread.clone() }
+    }
+
+    pub(super) fn thread_or_common(&self) -> Result<ClientThread> {
+        self.thread.clone().map_or_else(ClientThread::common, Ok)
+    }
+}
+
+/// Settings that every client has, for a builder with a field `options`.
 macro_rules! common_settings {
     ($builder:ident) => {
         impl $builder {
-            pub(super) fn new(bootstrap_servers: &str) -> $builder {
-                let properties = $crate::config::properties([("bootstrap.servers", bootstrap_servers)]);
-                $builder { properties, thread: None }
-            }
-
             /// Any of Kafka's keys, also those that have a method here.
             pub fn set(mut self, key: &str, value: impl std::fmt::Display) -> $builder {
-                self.properties.insert(key.to_owned(), value.to_string());
+                self.options.settings.set(key, value.to_string());
                 self
             }
 
             /// Many keys at once, such as those of a file.
-            pub fn set_all(mut self, properties: &$crate::config::Properties) -> $builder {
-                self.properties.extend(properties.clone());
-                self
+            pub fn set_all(self, properties: &$crate::config::Properties) -> $builder {
+                properties.iter().fold(self, |builder, (key, value)| builder.set(key, value))
             }
 
             /// The name that brokers log for this client (`client.id`).
@@ -31,17 +54,17 @@ macro_rules! common_settings {
                 self.set("request.timeout.ms", timeout.as_millis())
             }
 
-            /// A thread for this client; without it all clients of the process share one.
-            pub fn thread(mut self, thread: &$crate::shared::ClientThread) -> $builder {
-                self.thread = Some(thread.clone());
+            /// Authenticates with these credentials in place of `sasl.jaas.config`. `security.protocol` must be `SASL_SSL`
+            /// or `SASL_PLAINTEXT`.
+            pub fn login(mut self, credentials: $crate::config::Credentials) -> $builder {
+                self.options.settings.set_credentials(credentials);
                 self
             }
 
-            pub(super) fn thread_or_common(&self) -> $crate::Result<$crate::shared::ClientThread> {
-                match &self.thread {
-                    Some(thread) => Ok(thread.clone()),
-                    None => $crate::shared::ClientThread::common(),
-                }
+            /// A thread for this client; without it all clients of the process share one.
+            pub fn thread(mut self, thread: &$crate::shared::ClientThread) -> $builder {
+                self.options.thread = Some(thread.clone());
+                self
             }
         }
     };

@@ -69,13 +69,13 @@ impl ProducerBuilder {
     /// As [`TransactionalProducer::from_properties`], and [`crate::ErrorKind::IllegalState`] when the system gives no thread.
     pub async fn build_transactional(self, id: &str) -> Result<SharedTransactionalProducer> {
         let builder = self.set("transactional.id", id);
-        let thread = builder.thread_or_common()?;
+        let thread = builder.options.thread_or_common()?;
         let (begins, waiting) = mpsc::channel(1);
         let (made, is_made) = oneshot::channel();
         let (open, closed) = oneshot::channel::<()>();
         thread.begin(move |runtime| async move {
             let _open = open;
-            let producer = TransactionalProducer::from_properties(&runtime, &builder.properties).await;
+            let producer = TransactionalProducer::from_settings(&runtime, builder.options.settings).await;
             match producer {
                 Ok(producer) => {
                     // Whoever asked may have lost interest: nothing begins then.

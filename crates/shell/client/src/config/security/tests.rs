@@ -1,7 +1,7 @@
 //! What is read of Kafka's keys, and what is refused by name.
 
 use super::*;
-use crate::config::{ClientConfig, properties};
+use crate::config::{ClientConfig, Role, properties};
 
 const AUTHORITY: &str = include_str!("../../../../broker/testdata/tls/authority.pem");
 const ALICE: &str = include_str!("../../../../broker/testdata/tls/alice.pem");
@@ -38,7 +38,10 @@ fn a_protocol_has_encryption_and_logins_or_not() {
             "{protocol}"
         );
         assert!(!format!("{read:?}").contains("se,cret"), "secrets are not shown");
-        if let Some(Login::Password(login)) = read.login {
+        if has_login {
+            let given = properties([("bootstrap.servers", "a:1")].into_iter().chain(given));
+            let loaded = Loaded::parse(Role::Admin, &given).expect("usable");
+            let Ok(Login::Password(login)) = login(&loaded) else { panic!("{protocol}: no password") };
             assert_eq!((login.user.as_str(), login.password.0.as_str()), ("alice", "se,cret"));
         }
         if let Some(terms) = read.encryption {

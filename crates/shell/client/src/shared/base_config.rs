@@ -1,0 +1,66 @@
+//! One parsed configuration for many clients.
+
+use super::settings::{Options, warn};
+use super::{AdminBuilder, ClientThread, ConsumerBuilder, ProducerBuilder};
+use crate::config::{Credentials, Properties, Role, Settings};
+use crate::error::Result;
+
+/// The settings that the clients of one cluster have in common. Files (trust store, key store, those of `config.providers`)
+/// are read once, so a builder made from it does no IO. Clients that use the login of the properties share its OAuth tokens.
+///
+/// ```no_run
+/// use headwater_client::config::{Credentials, Properties};
+/// use headwater_client::shared::BaseConfig;
+///
+/// # async fn f(properties: Properties) -> headwater_client::Result<()> {
+/// let base = BaseConfig::from_properties(&properties)?;
+/// let service = base.producer().build()?;
+/// let user = base.admin().login(Credentials::password("alice", "alice-secret")).build()?;
+/// # Ok(()) }
+/// ```
+#[derive(Clone, Debug)]
+pub struct BaseConfig {
+    options: Options,
+}
+
+impl BaseConfig {
+    /// Parses the properties of admin clients, producers and consumers; each kind of client gets those that it knows. With a
+    /// SASL protocol the login may be left out, and each client then needs [`Credentials`].
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Config`] for an invalid common setting or a file that cannot be read.
+    pub fn from_properties(properties: &Properties) -> Result<BaseConfig> {
+        let mut settings = Settings::new(properties.clone());
+        warn(settings.prepare()?);
+        Ok(BaseConfig { options: Options { settings, thread: None } })
+    }
+
+    /// The same configuration with these credentials in place of the login of the properties.
+    #[must_use]
+    pub fn login(mut self, credentials: Credentials) -> BaseConfig {
+        self.options.settings.set_credentials(credentials);
+        self
+    }
+
+    /// The same configuration for clients on this thread.
+    #[must_use]
+    pub fn thread(mut self, thread: &ClientThread) -> BaseConfig {
+        self.options.thread = Some(thread.clone());
+        self
+    }
+
+    /// A builder of an admin client.
+    pub fn admin(&self) -> AdminBuilder {
+        AdminBuilder { options: self.options.for_role(Role::Admin) }
+    }
+
+    /// A builder of a producer.
+    pub fn producer(&self) -> ProducerBuilder {
+        ProducerBuilder { options: self.options.for_role(Role::Producer) }
+    }
+
+    /// A builder of a consumer.
+    pub fn consumer(&self) -> ConsumerBuilder {
+        ConsumerBuilder { options: self.options.for_role(Role::Consumer) }
+    }
+}
