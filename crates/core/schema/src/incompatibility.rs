@@ -1,6 +1,6 @@
 //! One reason why a schema cannot read data that was written with another.
 
-use crate::limits::Exhausted;
+use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES};
 
 /// Marks the place of the reading schema's role ("new" or "old") in a sentence. Users' text enters sentences only
 /// through `Quoted`, which escapes control characters, so it cannot contain a marker.
@@ -14,7 +14,8 @@ pub struct Incompatibility {
     /// Confluent's `errorType`, such as `TYPE_MISMATCH`. Where Confluent has none, it is `SCHEMA_TYPE_CHANGED`,
     /// `SCHEMA_TOO_COMPLEX` or `AMBIGUOUS_FIELD_ALIAS`.
     pub kind: &'static str,
-    /// Where the schemas differ, in Confluent's notation for the schema type.
+    /// Where the schemas differ, in Confluent's notation for the schema type. Empty for the kinds that Confluent
+    /// reports without a path.
     pub path: String,
     /// What differs and why that matters, without a full stop.
     pub(crate) problem: String,
@@ -32,6 +33,11 @@ impl Incompatibility {
         Self { kind, path: path.into(), problem: problem.into(), remedy: remedy.into() }
     }
 
+    /// The steps to charge for building and keeping it.
+    pub(crate) fn cost(&self) -> usize {
+        (self.path.len() + self.problem.len() + self.remedy.len()) / 8
+    }
+
     /// What differs and why that matters. `reader` and `writer` name the roles of the schemas: "new" or "old".
     pub fn description(&self, reader: &str, writer: &str) -> String {
         with_roles(&self.problem, reader, writer)
@@ -44,11 +50,11 @@ impl Incompatibility {
 
     /// An entry of `messages` in a registry's response. As with Confluent, it only resembles JSON.
     pub fn message(&self, reader: &str, writer: &str) -> String {
+        let place = if self.path.is_empty() { String::new() } else { format!(" (at path '{}')", self.path) };
         format!(
-            "{{errorType:'{}', description:'{} (at path '{}')', additionalInfo:'{}'}}",
+            "{{errorType:'{}', description:'{}{place}', additionalInfo:'{}'}}",
             self.kind,
             self.description(reader, writer),
-            self.path,
             self.remedy(reader, writer),
         )
     }
@@ -67,5 +73,56 @@ impl From<Exhausted> for Incompatibility {
             "The schemas are too complex to compare within the limits on steps and depth",
             "Simplify the schema, or set the compatibility level of the subject to NONE",
         )
+    }
+}
+
+/// Keeps the first [`MAX_INCOMPATIBILITIES`] findings of a comparison and counts all of them.
+#[derive(Default)]
+pub(crate) struct Findings {
+    kept: Vec<Incompatibility>,
+    count: usize,
+}
+
+impl Findings {
+    pub fn push(&mut self, finding: Incompatibility, budget: &mut Budget) -> Result<(), Exhausted> {
+        budget.spend(finding.cost())?;
+        self.count += 1;
+        if self.kept.len() < MAX_INCOMPATIBILITIES {
+            self.kept.push(finding);
+        }
+        Ok(())
+    }
+
+    pub fn count(&self) -> usize {
+        self.count
+    }
+
+    pub fn into_vec(self) -> Vec<Incompatibility> {
+        self.kept
+    }
+}
+
+/// The corresponding parts of the two schemas in a comparison.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Pair<T> {
+    pub reader: T,
+    pub writer: T,
+}
+
+impl<T> Pair<T> {
+    pub fn as_ref(&self) -> Pair<&T> {
+        Pair { reader: &self.reader, writer: &self.writer }
+    }
+
+    pub fn map<U>(self, mut convert: impl FnMut(T) -> U) -> Pair<U> {
+        Pair { reader: convert(self.reader), writer: convert(self.writer) }
+    }
+
+    pub fn try_map<U, E>(self, mut convert: impl FnMut(T) -> Result<U, E>) -> Result<Pair<U>, E> {
+        Ok(Pair { reader: convert(self.reader)?, writer: convert(self.writer)? })
+    }
+
+    pub fn zip<U>(self, other: Pair<U>) -> Pair<(T, U)> {
+        Pair { reader: (self.reader, other.reader), writer: (self.writer, other.writer) }
     }
 }

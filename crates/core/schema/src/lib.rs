@@ -13,6 +13,7 @@ mod error;
 mod guid;
 mod incompatibility;
 pub mod limits;
+mod protobuf;
 mod schema;
 mod value;
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::avro::{self, AvroSchema};
 use crate::incompatibility::{READER, WRITER};
 use crate::limits::{MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES, check_size};
+use crate::protobuf::{self, ProtobufSchema};
 use crate::{Incompatibility, SchemaError};
 
 /// The language of a schema: `schemaType` in the REST API.
@@ -51,6 +52,7 @@ struct Parsed {
 #[derive(Debug)]
 enum Model {
     Avro(AvroSchema),
+    Protobuf(ProtobufSchema),
 }
 
 impl Schema {
@@ -68,7 +70,11 @@ impl Schema {
                 let schema = avro::parse(text, dependencies)?;
                 (avro::print(&schema, avro::Form::Stored)?, Model::Avro(schema))
             }
-            SchemaType::Json | SchemaType::Protobuf => {
+            SchemaType::Protobuf => {
+                let schema = ProtobufSchema::parse(text, dependencies)?;
+                (schema.stored()?, Model::Protobuf(schema))
+            }
+            SchemaType::Json => {
                 return Err(SchemaError::invalid(format!(
                     "The schema type {} is not supported",
                     kind.as_str()
@@ -83,6 +89,7 @@ impl Schema {
     pub fn validate(&self) -> Result<(), SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => avro::validate(schema),
+            Model::Protobuf(schema) => schema.normalized().map(drop),
         }
     }
 
@@ -90,12 +97,14 @@ impl Schema {
     pub fn validate_normalized(&self) -> Result<(), SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => avro::validate_normalized(schema),
+            Model::Protobuf(schema) => schema.normalized().map(drop),
         }
     }
 
     pub fn kind(&self) -> SchemaType {
         match &self.0.model {
             Model::Avro(_) => SchemaType::Avro,
+            Model::Protobuf(_) => SchemaType::Protobuf,
         }
     }
 
@@ -104,20 +113,24 @@ impl Schema {
         &self.0.canonical
     }
 
-    /// The text that a registry stores with `normalize=true`.
+    /// The text that a registry stores with `normalize=true`. A schema that fails [`Self::validate_normalized`] may
+    /// have no normal form; then this is the stored text.
     pub fn normalized(&self) -> String {
-        match &self.0.model {
-            Model::Avro(schema) => {
-                avro::print(schema, avro::Form::Normalized).expect("it is no deeper than the stored form")
-            }
-        }
+        let normalized = match &self.0.model {
+            Model::Avro(schema) => avro::print(schema, avro::Form::Normalized),
+            Model::Protobuf(schema) => schema.normalized(),
+        };
+        normalized.unwrap_or_else(|_| self.0.canonical.clone())
     }
 
-    /// The text for the query parameter `format`: `resolved` for Avro. `None` if the format does not apply to the
+    /// The text for the query parameter `format`: `resolved` for Avro, `serialized` and `ignore_extensions` for
+    /// Protobuf. `None` if the format does not apply to the
     /// schema's type, or the text would be above the limits.
     pub fn formatted(&self, format: &str) -> Option<String> {
         match (&self.0.model, format) {
             (Model::Avro(schema), "resolved") => avro::print(schema, avro::Form::Resolved).ok(),
+            (Model::Protobuf(schema), "serialized") => schema.serialized().ok(),
+            (Model::Protobuf(schema), "ignore_extensions") => schema.without_extensions().ok(),
             _ => None,
         }
     }
@@ -125,20 +138,20 @@ impl Schema {
     /// The reasons why this schema cannot read data that was written with `writer`; none if it can. BACKWARD is
     /// `new.incompatibilities(&old)`, FORWARD is `old.incompatibilities(&new)`.
     pub fn incompatibilities(&self, writer: &Self) -> Vec<Incompatibility> {
-        if self.kind() != writer.kind() {
-            let (ours, theirs) = (self.kind().as_str(), writer.kind().as_str());
-            return vec![Incompatibility::new(
-                "SCHEMA_TYPE_CHANGED",
-                "/",
-                format!(
-                    "The {READER} schema has the type {ours} but the {WRITER} schema has the type {theirs}"
-                ),
-                "Use another subject, or set the compatibility level of this subject to NONE",
-            )];
-        }
         let found = match (&self.0.model, &writer.0.model) {
             (Model::Avro(reader), Model::Avro(writer)) => avro::incompatibilities(reader, writer),
+            (Model::Protobuf(reader), Model::Protobuf(writer)) => protobuf::incompatibilities(reader, writer),
+            _ => Ok(vec![schema_type_changed(self.kind().as_str(), writer.kind().as_str())]),
         };
         found.unwrap_or_else(|exhausted| vec![exhausted.into()])
     }
+}
+
+fn schema_type_changed(ours: &str, theirs: &str) -> Incompatibility {
+    Incompatibility::new(
+        "SCHEMA_TYPE_CHANGED",
+        "/",
+        format!("The {READER} schema has the type {ours} but the {WRITER} schema has the type {theirs}"),
+        "Use another subject, or set the compatibility level of this subject to NONE",
+    )
 }

@@ -132,7 +132,7 @@ impl<'a> Comparison<'a> {
 
     /// Charges the budget for the memory of a finding.
     fn keep(&mut self, mut finding: Incompatibility) -> Result<Rc<Incompatibility>, Exhausted> {
-        self.budget.spend((finding.path.len() + finding.problem.len() + finding.remedy.len()) / 8)?;
+        self.budget.spend(finding.cost())?;
         if finding.path.is_empty() {
             finding.path.push('/');
         }

@@ -1,6 +1,7 @@
 //! The crate through its public API.
 
 mod avro;
+mod protobuf;
 mod recordings;
 
 use headwater_schema::{Dependency, Schema, SchemaError, SchemaType};
@@ -16,7 +17,11 @@ fn register(kind: SchemaType, text: &str, references: &[(&str, &str)]) -> Result
 /// Kinds and paths as the recordings have them.
 fn reasons(reader: &Schema, writer: &Schema) -> String {
     let found = reader.incompatibilities(writer);
-    found.iter().map(|it| format!("{} {}", it.kind, it.path)).collect::<Vec<_>>().join("; ")
+    found
+        .iter()
+        .map(|it| format!("{} {}", it.kind, it.path).trim_end().to_owned())
+        .collect::<Vec<_>>()
+        .join("; ")
 }
 
 fn testdata(name: &str) -> String {

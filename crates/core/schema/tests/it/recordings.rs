@@ -60,3 +60,8 @@ fn check(kind: SchemaType, expected_pairs: usize) {
 fn avro_equals_the_recordings() {
     check(SchemaType::Avro, 790);
 }
+
+#[test]
+fn protobuf_equals_the_recordings() {
+    check(SchemaType::Protobuf, 712);
+}

@@ -1,0 +1,269 @@
+//! The declarations of a `.proto` file, each kind in the order written. Comments are not kept.
+
+/// The highest field number, which `max` means in a range.
+pub const MAX_FIELD_NUMBER: i32 = (1 << 29) - 1;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct File {
+    pub syntax: Option<Syntax>,
+    pub package: Option<String>,
+    /// Weak imports are not kept, as in Confluent's stored text.
+    pub imports: Vec<String>,
+    pub public_imports: Vec<String>,
+    pub options: Vec<ProtoOption>,
+    pub messages: Vec<Message>,
+    pub enums: Vec<Enum>,
+    pub extends: Vec<Extend>,
+    pub services: Vec<Service>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Syntax {
+    Proto2,
+    Proto3,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Message {
+    pub name: String,
+    /// One entry for each `reserved` statement.
+    pub reserved: Vec<Vec<Reserved>>,
+    pub options: Vec<ProtoOption>,
+    pub fields: Vec<Field>,
+    pub oneofs: Vec<Oneof>,
+    pub groups: Vec<Group>,
+    pub extensions: Vec<Extensions>,
+    pub extends: Vec<Extend>,
+    pub messages: Vec<Message>,
+    pub enums: Vec<Enum>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Field {
+    pub label: Option<Label>,
+    pub field_type: FieldType,
+    pub name: String,
+    pub number: i32,
+    /// Includes `default` and `json_name`, which come last.
+    pub options: Vec<ProtoOption>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Label {
+    Optional = 1,
+    Required = 2,
+    Repeated = 3,
+}
+
+/// Type names are as written: a scalar, or a relative or absolute name.
+#[derive(Clone, Debug, PartialEq)]
+pub enum FieldType {
+    Plain(String),
+    Map { key: String, value: String },
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Oneof {
+    pub name: String,
+    pub options: Vec<ProtoOption>,
+    pub fields: Vec<Field>,
+    pub groups: Vec<Group>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Group {
+    pub label: Option<Label>,
+    pub name: String,
+    pub number: i32,
+    pub fields: Vec<Field>,
+}
+
+/// A number, or a range that includes `last`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Range {
+    pub first: i32,
+    pub last: Option<i32>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Reserved {
+    Numbers(Range),
+    Name(String),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Extensions {
+    pub ranges: Vec<Range>,
+    pub options: Vec<ProtoOption>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Extend {
+    pub extendee: String,
+    pub fields: Vec<Field>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Enum {
+    pub name: String,
+    pub reserved: Vec<Vec<Reserved>>,
+    pub options: Vec<ProtoOption>,
+    pub values: Vec<EnumValue>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct EnumValue {
+    pub name: String,
+    pub number: i32,
+    pub options: Vec<ProtoOption>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Service {
+    pub name: String,
+    pub options: Vec<ProtoOption>,
+    pub methods: Vec<Method>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Method {
+    pub name: String,
+    pub request: Payload,
+    pub response: Payload,
+    pub options: Vec<ProtoOption>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Payload {
+    pub is_stream: bool,
+    pub type_name: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ProtoOption {
+    pub name: String,
+    /// The name is in parentheses.
+    pub is_custom: bool,
+    pub value: OptionValue,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum OptionValue {
+    String(String),
+    /// A number, a boolean or an enum value, as written.
+    Word(String),
+    /// The `.b = 1` of `(a).b = 1`.
+    Member(Box<ProtoOption>),
+    /// Each key is there once.
+    Map(Vec<(String, OptionValue)>),
+    List(Vec<OptionValue>),
+}
+
+/// The scalar types with their numbers in `FieldDescriptorProto.Type`.
+pub const SCALARS: [(&str, u64); 15] = [
+    ("double", 1),
+    ("float", 2),
+    ("int64", 3),
+    ("uint64", 4),
+    ("int32", 5),
+    ("fixed64", 6),
+    ("fixed32", 7),
+    ("bool", 8),
+    ("string", 9),
+    ("bytes", 12),
+    ("uint32", 13),
+    ("sfixed32", 15),
+    ("sfixed64", 16),
+    ("sint32", 17),
+    ("sint64", 18),
+];
+
+pub fn scalar_number(type_name: &str) -> Option<u64> {
+    SCALARS.iter().find(|(name, _)| *name == type_name).map(|(_, number)| *number)
+}
+
+/// The value of a standard option that is a string or a word.
+pub fn standard_option<'a>(options: &'a [ProtoOption], name: &str) -> Option<&'a str> {
+    options.iter().rev().find(|option| !option.is_custom && option.name == name)?.value.as_text()
+}
+
+impl Syntax {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Proto2 => "proto2",
+            Self::Proto3 => "proto3",
+        }
+    }
+
+    pub fn from_name(name: &str) -> Option<Self> {
+        [Self::Proto2, Self::Proto3].into_iter().find(|syntax| syntax.name() == name)
+    }
+}
+
+impl Label {
+    pub const ALL: [Self; 3] = [Self::Optional, Self::Required, Self::Repeated];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Optional => "optional",
+            Self::Required => "required",
+            Self::Repeated => "repeated",
+        }
+    }
+}
+
+impl std::fmt::Display for FieldType {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Plain(name) => f.write_str(name),
+            Self::Map { key, value } => write!(f, "map<{key}, {value}>"),
+        }
+    }
+}
+
+impl Message {
+    /// The key and value types, if this is the entry type that a descriptor has for a map field.
+    pub fn map_entry(&self) -> Option<(&str, &str)> {
+        let type_of = |name: &str| match &self.fields.iter().find(|field| field.name == name)?.field_type {
+            FieldType::Plain(type_name) => Some(type_name.as_str()),
+            FieldType::Map { .. } => None,
+        };
+        standard_option(&self.options, "map_entry").filter(|value| *value == "true")?;
+        Some((type_of("key")?, type_of("value")?))
+    }
+}
+
+impl Range {
+    pub fn inclusive(first: i32, last: i32) -> Self {
+        Self { first, last: (last != first).then_some(last) }
+    }
+
+    pub fn last(self) -> i32 {
+        self.last.unwrap_or(self.first)
+    }
+}
+
+impl ProtoOption {
+    pub fn standard(name: &str, value: OptionValue) -> Self {
+        Self { name: name.to_owned(), is_custom: false, value }
+    }
+}
+
+impl OptionValue {
+    pub fn as_text(&self) -> Option<&str> {
+        if let Self::String(text) | Self::Word(text) = self { Some(text) } else { None }
+    }
+
+    /// The elements of a list, or the value itself.
+    pub fn items(&self) -> &[Self] {
+        if let Self::List(items) = self { items } else { std::slice::from_ref(self) }
+    }
+
+    /// Turns `.b.c = 1` into `{ b: { c: 1 } }`.
+    pub fn members_to_maps(self) -> Self {
+        match self {
+            Self::Member(member) => Self::Map(vec![(member.name, member.value.members_to_maps())]),
+            other => other,
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Protobuf schemas, as `.proto` text or as a `FileDescriptorProto` in base64.
+//!
+//! The parser is our own because the registry is not a compiler. Confluent accepts what `protoc` refuses (a field
+//! number twice, a missing import, unknown options), and the stored text keeps what a descriptor loses (the grouping
+//! of `reserved`, the spelling of option values).
+
+mod ast;
+mod compatibility;
+mod descriptor;
+mod normalize;
+mod options;
+mod parse;
+mod print;
+mod scanner;
+mod symbols;
+mod well_known;
+
+use ast::File;
+use symbols::Symbols;
+
+use crate::{Dependency, SchemaError};
+
+pub(crate) use compatibility::incompatibilities;
+
+#[derive(Debug)]
+pub(crate) struct ProtobufSchema {
+    file: File,
+    /// The referenced files with their import paths.
+    dependencies: Vec<(String, File)>,
+}
+
+impl ProtobufSchema {
+    pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<Self, SchemaError> {
+        let dependencies = dependencies.iter().map(|dependency| {
+            let file = parse_file(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
+            Ok((dependency.name.to_owned(), file))
+        });
+        Ok(Self { dependencies: dependencies.collect::<Result<_, SchemaError>>()?, file: parse_file(text)? })
+    }
+
+    pub fn stored(&self) -> Result<String, SchemaError> {
+        print::print(&self.file)
+    }
+
+    /// Fails if a type is not defined.
+    pub fn normalized(&self) -> Result<String, SchemaError> {
+        print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?)?)
+    }
+
+    pub fn without_extensions(&self) -> Result<String, SchemaError> {
+        print::print(&normalize::without_extensions(self.file.clone()))
+    }
+
+    /// The `FileDescriptorProto` in base64.
+    pub fn serialized(&self) -> Result<String, SchemaError> {
+        descriptor::encode(self)
+    }
+}
+
+fn parse_file(text: &str) -> Result<File, SchemaError> {
+    parse::parse(text).or_else(|text_error| match descriptor::decode(text) {
+        // Through the text, so that a descriptor gives exactly the schema that its stored text will give.
+        Some(file) => parse::parse(&print::print(&file?)?),
+        None => Err(text_error),
+    })
+}

@@ -1,0 +1,140 @@
+//! The syntax of options and their values.
+
+use std::collections::BTreeMap;
+
+use super::ast::{FieldType, OptionValue, ProtoOption};
+use super::scanner::{Parsed, Scanner, is_word_byte};
+
+/// The rest of an `option` statement.
+pub fn statement(scanner: &mut Scanner<'_>) -> Parsed<ProtoOption> {
+    let option = option(scanner)?;
+    scanner.expect(b';')?;
+    Ok(option)
+}
+
+/// The options in square brackets after a field or an enum value, if there are any.
+pub fn bracketed(scanner: &mut Scanner<'_>) -> Parsed<Vec<ProtoOption>> {
+    let mut options = Vec::new();
+    if scanner.eat(b'[')? {
+        options.push(option(scanner)?);
+        while scanner.eat(b',')? {
+            options.push(option(scanner)?);
+        }
+        scanner.expect(b']')?;
+    }
+    Ok(options)
+}
+
+/// Moves `default` and `json_name` to the end, where the stored text has them. A default has quotes if the field is
+/// a string, or if it would not parse without them.
+pub fn in_field_order(mut options: Vec<ProtoOption>, field_type: &FieldType) -> Vec<ProtoOption> {
+    let is_string = matches!(field_type, FieldType::Plain(name) if name == "string");
+    for (name, is_quoted) in [("default", is_string), ("json_name", true)] {
+        let matches = |option: &mut ProtoOption| !option.is_custom && option.name == name;
+        let Some(mut option) = options.extract_if(.., matches).last() else { continue };
+        if let Some(text) = option.value.as_text().map(str::to_owned) {
+            let is_word = !is_quoted && !text.is_empty() && text.bytes().all(is_word_byte);
+            option.value = if is_word { OptionValue::Word(text) } else { OptionValue::String(text) };
+        }
+        options.push(option);
+    }
+    options
+}
+
+fn option(scanner: &mut Scanner<'_>) -> Parsed<ProtoOption> {
+    let is_custom = scanner.eat(b'(')?;
+    let name = scanner.word("the name of an option")?;
+    if is_custom {
+        scanner.expect(b')')?;
+    }
+    Ok(ProtoOption { name: name.to_owned(), is_custom, value: members_and_value(scanner)? })
+}
+
+/// What follows a name: `= 1`, or `.b.(c).d = 1`.
+fn members_and_value(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
+    let mut members = Vec::new();
+    loop {
+        let path = scanner.peek_word()?;
+        if !path.starts_with('.') {
+            break;
+        }
+        scanner.eat_word(path)?;
+        for name in path.split('.').filter(|name| !name.is_empty()) {
+            scanner.descend()?;
+            members.push((name, false));
+        }
+        if path.ends_with('.') {
+            scanner.descend()?;
+            scanner.expect(b'(')?;
+            members.push((scanner.word("the name of an extension")?, true));
+            scanner.expect(b')')?;
+        }
+    }
+    scanner.expect(b'=')?;
+    let mut value = value(scanner)?;
+    for (name, is_custom) in members.into_iter().rev() {
+        scanner.ascend();
+        value = OptionValue::Member(Box::new(ProtoOption { name: name.to_owned(), is_custom, value }));
+    }
+    Ok(value)
+}
+
+fn value(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
+    let nested = if scanner.eat(b'{')? {
+        map
+    } else if scanner.eat(b'[')? {
+        list
+    } else if scanner.is_at_string()? {
+        return scanner.string().map(OptionValue::String);
+    } else {
+        return Ok(OptionValue::Word(scanner.word("a value")?.to_owned()));
+    };
+    scanner.descend()?;
+    let value = nested(scanner)?;
+    scanner.ascend();
+    Ok(value)
+}
+
+fn list(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
+    let mut items = Vec::new();
+    while !scanner.eat(b']')? {
+        items.push(value(scanner)?);
+        if scanner.peek()? != Some(b']') {
+            scanner.expect(b',')?;
+        }
+    }
+    Ok(OptionValue::List(items))
+}
+
+/// The values of a repeated key become one list, in the position of the first.
+fn map(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
+    let mut entries: Vec<(String, OptionValue)> = Vec::new();
+    let mut positions = BTreeMap::new();
+    while !scanner.eat(b'}')? {
+        let key = map_key(scanner)?;
+        let value = value(scanner)?;
+        let position = *positions.entry(key.clone()).or_insert(entries.len());
+        match entries.get_mut(position) {
+            None => entries.push((key, value)),
+            Some((_, OptionValue::List(items))) => items.extend_from_slice(value.items()),
+            Some((_, first)) => *first = OptionValue::List([first.items(), value.items()].concat()),
+        }
+        let _ = scanner.eat(b',')? || scanner.eat(b';')?;
+    }
+    Ok(OptionValue::Map(entries))
+}
+
+/// A key with its colon, which is optional before a map. An extension keeps its square brackets.
+fn map_key(scanner: &mut Scanner<'_>) -> Parsed<String> {
+    let key = if scanner.eat(b'[')? {
+        let name = scanner.word("the name of an extension")?;
+        scanner.expect(b']')?;
+        format!("[{name}]")
+    } else {
+        scanner.word("a key or '}'")?.to_owned()
+    };
+    if scanner.peek()? != Some(b'{') {
+        scanner.expect(b':')?;
+    }
+    Ok(key)
+}
