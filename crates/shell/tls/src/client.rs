@@ -51,6 +51,12 @@ impl Connector {
         Self::with_clock(Arc::new(Clock(runtime.clone())), terms)
     }
 
+    /// The same settings for a client on another executor, such as the services' HTTPS. It uses the system's clock.
+    #[must_use]
+    pub fn rustls_config(terms: &ClientTerms) -> Arc<ClientConfig> {
+        Self::with_clock(Arc::new(DefaultTimeProvider), terms).config
+    }
+
     /// Encrypts a socket that blocks, for a command without a runtime. Returns when the handshake is done.
     ///
     /// # Errors

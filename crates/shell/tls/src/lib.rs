@@ -35,7 +35,7 @@ use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::{ServerConnection, WebPkiClientVerifier};
-use rustls::time_provider::TimeProvider;
+use rustls::time_provider::{DefaultTimeProvider, TimeProvider};
 
 use stream::TlsStream;
 use trust::ClientVerifier;
@@ -96,11 +96,25 @@ impl Acceptor {
         protocols: &Protocols,
         clients: Option<Clients>,
     ) -> Self {
+        Self::with_clock(Arc::new(Clock(runtime.clone())), identity, protocols, clients)
+    }
+
+    /// The same settings for a server on another executor, such as the services' HTTPS. It uses the system's clock.
+    #[must_use]
+    pub fn rustls_config(identity: &Identity, protocols: &Protocols) -> Arc<ServerConfig> {
+        Self::with_clock(Arc::new(DefaultTimeProvider), identity, protocols, None).0
+    }
+
+    fn with_clock(
+        clock: Arc<dyn TimeProvider>,
+        identity: &Identity,
+        protocols: &Protocols,
+        clients: Option<Clients>,
+    ) -> Self {
         let verifier = match clients {
             None => WebPkiClientVerifier::no_client_auth(),
             Some(Clients(verifier)) => verifier,
         };
-        let clock = Arc::new(Clock(runtime.clone()));
         let config = ServerConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
             .with_protocol_versions(&protocols.versions)
             .expect("there is a version, and every version has its cipher suites")

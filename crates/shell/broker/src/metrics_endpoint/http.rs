@@ -26,10 +26,10 @@ use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use headwater_link::Transport;
+use headwater_runtime::metrics::text::Format;
 use headwater_runtime::{Listener, Runtime, Stream};
 use headwater_security::is_same_secret;
 
-use super::report::text::Format;
 use super::report::{self, Observed, Sink};
 use crate::tls::Tls;
 use request::{Head, Refusal};

@@ -2,6 +2,7 @@
 
 mod counter;
 mod histogram;
+pub mod text;
 
 pub use counter::Counter;
 pub use histogram::{Distribution, Histogram};

@@ -9,7 +9,6 @@ mod process;
 mod quotas;
 mod replication;
 mod requests;
-pub mod text;
 mod topics;
 mod transactions;
 
@@ -20,7 +19,7 @@ use headwater_runtime::sync::yield_now;
 use headwater_storage::data::DataDirectories;
 
 use crate::broker::Broker;
-use text::{Format, Text};
+use headwater_runtime::metrics::text::{self, Format, Text};
 
 /// Text is handed on when there is this much of it.
 const PIECE_BYTES: usize = 32 * 1024;
