@@ -148,7 +148,7 @@ const LAYERS: &[Row] = &[
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process.
     Row {
         folder: "crates/services/host",
-        ours: &["base", "runtime", "tls", "client"],
+        ours: &["base", "login", "runtime", "tls", "client"],
         others: &[
             "axum",
             "base64",

@@ -1,1 +1,73 @@
-//! Hosts the services: runtime, settings, HTTP, TLS, authentication, limits, health and metrics.
+//! Hosts the services (Schema Registry and others) in a process beside the broker.
+//!
+//! A service is a row, [`Service`], whose `start` turns a [`Context`] into an axum `Router`. The host owns the rest: the tokio
+//! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health` and `/metrics`.
+//!
+//! ```no_run
+//! use axum::routing::get;
+//! use axum::{Json, Router};
+//! use headwater_host::{Caller, Context, Host, HttpError, Options, Service};
+//!
+//! static TOPICS: Service = Service::new("topics", "/topics", start);
+//! static TABLE: &[&Service] = &[&TOPICS];
+//!
+//! fn start(_: Context) -> Router {
+//!     Router::new().route("/", get(list))
+//! }
+//!
+//! async fn list(caller: Caller) -> Result<Json<Vec<String>>, HttpError> {
+//!     let topics = caller.clients().admin()?.list_topics().await?;
+//!     Ok(Json(topics.into_iter().map(|topic| topic.name).collect()))
+//! }
+//!
+//! let options = Options::new("localhost:9092").set("headwater.services.listener", "127.0.0.1:0");
+//! let host = Host::open(TABLE, &options).expect("a free port");
+//! println!("{}/topics", host.url());
+//! ```
+//!
+//! Invariants
+//! - A handler sees only a request that passed the `Host`, `Origin` and content type checks, whose caller is authenticated,
+//!   and whose whole body has arrived within the limits of size and nesting.
+//! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends the process.
+//! - No connection to a broker exists before a service uses one, except for one metadata request that finds stored work.
+//! - Callers' credentials stay in memory, for a limited time. They are never logged or written.
+//!
+//! What it does not know: any service, and the broker other than through the client.
+
+mod authentication;
+mod caller;
+mod clients;
+mod config;
+mod context;
+mod error;
+mod host;
+mod http;
+mod listener;
+mod metrics;
+mod peers;
+mod process;
+mod service;
+mod settings;
+mod state_directory;
+mod tasks;
+mod tls;
+
+pub use axum;
+pub use headwater_base::AclOperation;
+pub use headwater_base::config::definition;
+pub use headwater_runtime::metrics::text as metrics_text;
+pub use tokio_util::sync::CancellationToken;
+
+pub use caller::{Caller, Resource};
+pub use clients::Clients;
+pub use config::{Config, HOST_SETTINGS, Options, is_setting};
+pub use context::Context;
+pub use error::{HttpError, StartError};
+pub use host::Host;
+pub use listener::Listeners;
+pub use peers::Peers;
+pub use process::{Supervisor, run_child, run_until_signal};
+pub use service::Service;
+pub use settings::Settings;
+pub use state_directory::delete_state;
+pub use tasks::TaskResult;

@@ -1,0 +1,233 @@
+//! Basic and Bearer authentication. The broker checks the credentials: a client with them must complete a SASL exchange.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use axum::http::{HeaderValue, StatusCode};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
+use headwater_client::shared::{Credentials, SaslMechanism};
+use headwater_client::{ErrorCode, ErrorKind};
+use headwater_login::jwt::Jwt;
+use sha2::{Digest as _, Sha256};
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+use crate::caller::Caller;
+use crate::clients::Clients;
+use crate::error::HttpError;
+use crate::settings::Settings;
+
+/// The most callers that are remembered. Each has a connection to a broker.
+const MAX_CACHED: usize = 256;
+/// The most checks at the broker at one time, so that wrong passwords cannot use up its connections.
+const MAX_CHECKS: usize = 16;
+
+/// The SHA-256 of an `Authorization` header: a lookup's time tells nothing about a password.
+type Key = [u8; 32];
+
+/// Callers whose credentials the broker has accepted, each with the time when that expires.
+#[derive(Default)]
+struct Cache(Mutex<HashMap<Key, (Caller, Instant)>>);
+
+impl Cache {
+    fn entries(&self) -> MutexGuard<'_, HashMap<Key, (Caller, Instant)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn get(&self, key: &Key) -> Option<Caller> {
+        self.entries()
+            .get(key)
+            .filter(|(_, expiry)| Instant::now() < *expiry)
+            .map(|(caller, _)| caller.clone())
+    }
+
+    fn insert(self: &Arc<Self>, key: Key, caller: Caller, lifetime: Duration) {
+        let expiry = Instant::now() + lifetime;
+        let mut entries = self.entries();
+        if entries.len() >= MAX_CACHED
+            && let Some(oldest) = entries.iter().min_by_key(|(_, (_, expiry))| *expiry).map(|(key, _)| *key)
+        {
+            entries.remove(&oldest);
+        }
+        entries.insert(key, (caller, expiry));
+        // Frees the credentials and the connection even if no further request comes.
+        let cache = Arc::clone(self);
+        tokio::spawn(async move {
+            tokio::time::sleep_until(expiry).await;
+            cache.entries().retain(|_, (_, own)| *own > expiry);
+        });
+    }
+}
+
+pub(crate) struct Authenticator {
+    clients: Clients,
+    mechanisms: Vec<SaslMechanism>,
+    subject_claim: String,
+    cache_time: Duration,
+    cache: Arc<Cache>,
+    checks: Semaphore,
+}
+
+impl Authenticator {
+    pub(crate) fn new(clients: Clients, settings: &Settings) -> Self {
+        Self {
+            clients,
+            mechanisms: settings
+                .list("basic.mechanisms")
+                .iter()
+                .filter_map(|it| SaslMechanism::of(it))
+                .collect(),
+            subject_claim: settings.text("bearer.sub.claim.name").unwrap_or_default().to_owned(),
+            cache_time: settings.millis("authentication.cache.ms"),
+            cache: Arc::default(),
+            checks: Semaphore::new(MAX_CHECKS),
+        }
+    }
+
+    /// The caller with this `Authorization` header; 401 for missing or wrong credentials, 503 if no broker responds.
+    pub(crate) async fn authenticate(&self, header: Option<&HeaderValue>) -> Result<Caller, HttpError> {
+        let header = header.ok_or_else(|| unauthorized("Authentication is required: Basic or Bearer."))?;
+        let key = Sha256::digest(header.as_bytes()).into();
+        if let Some(caller) = self.cache.get(&key) {
+            return Ok(caller);
+        }
+        let presented = header.to_str().ok().and_then(Presented::parse);
+        let presented = presented
+            .ok_or_else(|| unauthorized("The Authorization header is not valid Basic or Bearer."))?;
+        let _permit = self.checks.acquire().await;
+        if let Some(caller) = self.cache.get(&key) {
+            return Ok(caller);
+        }
+        let (caller, lifetime) = match presented {
+            Presented::Basic { user, password } => {
+                (self.check_password(&user, &password).await?, self.cache_time)
+            }
+            Presented::Bearer(token) => self.check_token(token).await?,
+        };
+        self.cache.insert(key, caller.clone(), lifetime);
+        Ok(caller)
+    }
+
+    async fn check_password(&self, user: &str, password: &str) -> Result<Caller, HttpError> {
+        for mechanism in &self.mechanisms {
+            if let Some(clients) =
+                self.check(Credentials::password(user, password).with_mechanism(*mechanism)).await?
+            {
+                return Ok(Caller::authenticated(user, clients));
+            }
+        }
+        Err(unauthorized("Authentication failed: invalid user name or password."))
+    }
+
+    /// The claims are read only after the broker has accepted the token.
+    async fn check_token(&self, token: &str) -> Result<(Caller, Duration), HttpError> {
+        let clients = self.check(Credentials::bearer(token)).await?;
+        let clients =
+            clients.ok_or_else(|| unauthorized("Authentication failed: the broker refused the token."))?;
+        let claims = Jwt::parse(token).and_then(|jwt| jwt.claims());
+        let name = claims.as_ref().and_then(|claims| claims.text(&self.subject_claim).ok()?);
+        let name =
+            name.ok_or_else(|| unauthorized(format!("The token has no claim {}.", self.subject_claim)))?;
+        let expiry_ms = claims.as_ref().and_then(|claims| claims.time_ms("exp").ok()?);
+        let remaining = expiry_ms.map_or(Duration::MAX, |expiry_ms| {
+            let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+            Duration::from_millis(u64::try_from(expiry_ms).unwrap_or(0)).saturating_sub(now)
+        });
+        Ok((Caller::authenticated(name, clients), remaining.min(self.cache_time)))
+    }
+
+    /// Clients with these credentials, or `None` if the broker refuses them.
+    async fn check(&self, credentials: Credentials) -> Result<Option<Clients>, HttpError> {
+        let clients = self.clients.with_credentials(credentials);
+        // The cluster's description needs no ACL.
+        let outcome = async { clients.admin()?.describe_cluster().await }.await;
+        match outcome {
+            Ok(_) => Ok(Some(clients)),
+            Err(error) if error.is_handshake_failure() => Err(unavailable(&error)),
+            Err(error) => match error.kind() {
+                ErrorKind::Config
+                | ErrorKind::Api(ErrorCode::SaslAuthenticationFailed | ErrorCode::UnsupportedSaslMechanism) => {
+                    Ok(None)
+                }
+                _ => Err(unavailable(&error)),
+            },
+        }
+    }
+}
+
+fn unauthorized(message: impl Into<String>) -> HttpError {
+    HttpError::new(StatusCode::UNAUTHORIZED, message)
+}
+
+/// The cause names brokers, so it goes to the log and not to a caller that is not authenticated.
+fn unavailable(error: &headwater_client::Error) -> HttpError {
+    tracing::warn!(error = format!("{error:#}"), "cannot check credentials at a broker");
+    HttpError::new(StatusCode::SERVICE_UNAVAILABLE, "No broker is available to check the credentials.")
+}
+
+/// The content of an `Authorization` header (RFC 7617, RFC 6750).
+#[cfg_attr(test, derive(Debug, PartialEq))]
+enum Presented<'a> {
+    Basic { user: String, password: String },
+    Bearer(&'a str),
+}
+
+impl<'a> Presented<'a> {
+    fn parse(header: &'a str) -> Option<Self> {
+        let (scheme, value) = header.split_once(' ')?;
+        if scheme.eq_ignore_ascii_case("bearer") {
+            return Some(Self::Bearer(value.trim()));
+        }
+        let bytes = STANDARD_PAD_INDIFFERENT
+            .decode(value.trim())
+            .ok()
+            .filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+        // Python's `requests` and older Java clients send Latin-1.
+        let text = String::from_utf8(bytes)
+            .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect());
+        let (user, password) = text.split_once(':')?;
+        Some(Self::Basic { user: user.to_owned(), password: password.to_owned() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::shared::BaseConfig;
+
+    use super::*;
+
+    #[test]
+    fn headers_are_parsed_as_clients_send_them() {
+        let basic = |user: &str, password: &str| {
+            Some(Presented::Basic { user: user.into(), password: password.into() })
+        };
+        assert_eq!(Presented::parse("Basic YTpiOmM="), basic("a", "b:c"));
+        assert_eq!(Presented::parse("basic  YTpiOmM"), basic("a", "b:c"));
+        assert_eq!(Presented::parse("Basic YTrDpA=="), basic("a", "ä"));
+        assert_eq!(Presented::parse("Basic YTrk"), basic("a", "ä"));
+        assert_eq!(Presented::parse("BEARER a.b.c"), Some(Presented::Bearer("a.b.c")));
+        for invalid in ["", "Basic", "Basic YQ==", "Basic !", "Digest YTpi"] {
+            assert_eq!(Presented::parse(invalid), None, "{invalid}");
+        }
+    }
+
+    #[tokio::test]
+    async fn the_cache_is_bounded_and_forgets() {
+        let base = BaseConfig::from_properties(&crate::Options::new("localhost:1").client).expect("valid");
+        let caller = Caller::authenticated("a", Clients::new(&base, "test"));
+        let key = |index: usize| Key::from(Sha256::digest(index.to_be_bytes()));
+        let cache = Arc::<Cache>::default();
+        cache.insert(key(0), caller.clone(), Duration::ZERO);
+        assert!(cache.get(&key(0)).is_none());
+        while !cache.entries().is_empty() {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        for index in 0..=MAX_CACHED {
+            cache.insert(key(index), caller.clone(), Duration::from_secs(3_600 + index as u64));
+        }
+        assert_eq!(cache.entries().len(), MAX_CACHED);
+        assert!(cache.get(&key(0)).is_none() && cache.get(&key(1)).is_some());
+    }
+}

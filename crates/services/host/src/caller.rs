@@ -1,0 +1,156 @@
+//! The user behind a request, and what Kafka's ACLs allow that user.
+//!
+//! The broker decides: it reports the authorized operations of a resource to a client with the caller's credentials. So super
+//! users, prefixes, denials and custom authorizers apply. An ACL with a host sees the address of the services, not the caller's.
+
+use std::fmt;
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use headwater_base::AclOperation;
+use headwater_client::Target;
+use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
+use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
+
+use crate::clients::Clients;
+use crate::error::HttpError;
+
+/// A resource of Kafka's ACLs for which the broker reports authorized operations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resource<'a> {
+    /// A topic name. The topic need not exist.
+    Topic(&'a str),
+    /// The cluster.
+    Cluster,
+}
+
+impl fmt::Display for Resource<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Resource::Topic(name) => write!(f, "topic {name}"),
+            Resource::Cluster => f.write_str("the cluster"),
+        }
+    }
+}
+
+/// The caller of a request; an axum extractor. Without authentication it is `ANONYMOUS`, may do everything, and has the
+/// service's own clients.
+#[derive(Clone)]
+pub struct Caller {
+    name: Option<Arc<str>>,
+    clients: Clients,
+}
+
+impl Caller {
+    pub(crate) fn anonymous(clients: Clients) -> Self {
+        Self { name: None, clients }
+    }
+
+    pub(crate) fn authenticated(name: &str, clients: Clients) -> Self {
+        Self { name: Some(name.into()), clients }
+    }
+
+    /// The principal's name, without `User:`.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        self.name.as_deref().unwrap_or("ANONYMOUS")
+    }
+
+    /// Whether the broker has checked this caller's credentials.
+    #[must_use]
+    pub fn is_authenticated(&self) -> bool {
+        self.name.is_some()
+    }
+
+    /// Clients with the caller's own credentials. Do not keep them after the request.
+    #[must_use]
+    pub fn clients(&self) -> &Clients {
+        &self.clients
+    }
+
+    /// Whether the ACLs allow an operation; one request to a broker. The caller also needs `DESCRIBE` on the resource, which
+    /// `READ`, `WRITE`, `DELETE` and `ALTER` imply.
+    ///
+    /// # Errors
+    /// No broker responds.
+    pub async fn may(&self, operation: AclOperation, resource: Resource<'_>) -> Result<bool, HttpError> {
+        match resource {
+            Resource::Topic(name) => Ok(self.may_on_topics(operation, &[name]).await? == [true]),
+            Resource::Cluster if !self.is_authenticated() => Ok(true),
+            Resource::Cluster => {
+                let request = DescribeClusterRequest {
+                    include_cluster_authorized_operations: true,
+                    ..Default::default()
+                };
+                let admin = self.clients.admin()?;
+                let response =
+                    admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
+                Ok(includes(response.cluster_authorized_operations, operation))
+            }
+        }
+    }
+
+    /// [`Caller::may`] for many topics in one request; the results are in the order of the names.
+    ///
+    /// # Errors
+    /// No broker responds.
+    pub async fn may_on_topics(
+        &self,
+        operation: AclOperation,
+        names: &[&str],
+    ) -> Result<Vec<bool>, HttpError> {
+        if !self.is_authenticated() || names.is_empty() {
+            return Ok(vec![true; names.len()]);
+        }
+        // The protocol cannot carry a longer name, and one such name must not fail the request for the others.
+        let sendable = names.iter().copied().filter(|name| i16::try_from(name.len()).is_ok());
+        let request =
+            MetadataRequest { include_topic_authorized_operations: true, ..metadata_request(sendable) };
+        let admin = self.clients.admin()?;
+        let response = admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
+        let allowed =
+            response.topics.iter().filter(|topic| includes(topic.topic_authorized_operations, operation));
+        let allowed: std::collections::HashSet<_> =
+            allowed.filter_map(|topic| topic.name.as_deref()).collect();
+        Ok(names.iter().map(|name| allowed.contains(name)).collect())
+    }
+
+    /// [`Caller::may`] as a guard.
+    ///
+    /// # Errors
+    /// 403 with the missing permission, or no broker responds.
+    pub async fn require(&self, operation: AclOperation, resource: Resource<'_>) -> Result<(), HttpError> {
+        if self.may(operation, resource).await? {
+            return Ok(());
+        }
+        let message = format!("User:{} is not authorized for {operation} on {resource}.", self.name());
+        Err(HttpError::new(StatusCode::FORBIDDEN, message))
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Caller {
+    type Rejection = HttpError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, HttpError> {
+        let missing =
+            || HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, "The request did not pass the host.");
+        parts.extensions.get::<Self>().cloned().ok_or_else(missing)
+    }
+}
+
+/// A metadata request for these topics that creates none of them.
+pub(crate) fn metadata_request<'a>(names: impl Iterator<Item = &'a str>) -> MetadataRequest {
+    let topic = |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
+    MetadataRequest {
+        topics: Some(names.map(topic).collect()),
+        allow_auto_topic_creation: false,
+        ..Default::default()
+    }
+}
+
+/// Whether a bit set of authorized operations has one. "Not reported" is `i32::MIN`, which has none.
+fn includes(operations: i32, operation: AclOperation) -> bool {
+    operations & (1 << operation.code()) != 0
+}

@@ -1,0 +1,75 @@
+//! Kafka clients of one principal, made at their first use.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use headwater_client::shared::{BaseConfig, ClientThread, Credentials, SharedAdmin};
+use headwater_client::{Error, ErrorKind, Result};
+
+/// The prefix of the names of client threads.
+pub(crate) const THREAD_PREFIX: &str = "clients-";
+
+/// A value that is made at its first use. A failure is not remembered.
+pub(crate) struct Lazy<T>(Mutex<Option<T>>);
+
+impl<T: Clone> Lazy<T> {
+    pub(crate) fn new() -> Self {
+        Self(Mutex::new(None))
+    }
+
+    pub(crate) fn get<E>(
+        &self,
+        make: impl FnOnce() -> std::result::Result<T, E>,
+    ) -> std::result::Result<T, E> {
+        let mut slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        match &*slot {
+            Some(value) => Ok(value.clone()),
+            None => Ok(slot.insert(make()?).clone()),
+        }
+    }
+}
+
+/// The source of clients that authenticate as one principal; cheap to clone.
+#[derive(Clone)]
+pub struct Clients {
+    base: Arc<BaseConfig>,
+    name: &'static str,
+    thread: Arc<Lazy<ClientThread>>,
+    admin: Arc<Lazy<SharedAdmin>>,
+}
+
+impl Clients {
+    /// Clients on a thread of their own.
+    pub(crate) fn new(base: &BaseConfig, name: &'static str) -> Self {
+        Self {
+            base: Arc::new(base.clone()),
+            name,
+            thread: Arc::new(Lazy::new()),
+            admin: Arc::new(Lazy::new()),
+        }
+    }
+
+    /// Clients on the same thread with other credentials.
+    pub(crate) fn with_credentials(&self, credentials: Credentials) -> Self {
+        let base = Arc::new(BaseConfig::clone(&self.base).login(credentials));
+        Self { base, admin: Arc::new(Lazy::new()), ..self.clone() }
+    }
+
+    /// The configuration from which producers, consumers and other clients are built: `clients.config()?.producer()`.
+    ///
+    /// # Errors
+    /// The system refuses a thread.
+    pub fn config(&self) -> Result<BaseConfig> {
+        let thread = self.thread.get(|| ClientThread::start(&format!("{THREAD_PREFIX}{}", self.name)));
+        let thread =
+            thread.map_err(|error| Error::new(ErrorKind::IllegalState, format!("no thread: {error}")))?;
+        Ok(BaseConfig::clone(&self.base).thread(&thread))
+    }
+
+    /// The admin client, which all clones share.
+    ///
+    /// # Errors
+    /// The system refuses a thread, or the client's properties are invalid.
+    pub fn admin(&self) -> Result<SharedAdmin> {
+        self.admin.get(|| self.config()?.admin().client_id(&format!("headwater-{}", self.name)).build())
+    }
+}

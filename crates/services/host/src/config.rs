@@ -1,0 +1,283 @@
+//! Which services run, and with what settings. Nothing here reads a file or opens a socket.
+
+use headwater_base::config::definition::{Definition, NULL, boolean, int, is, list, password, text};
+use headwater_base::config::host_port::{self, HostPort};
+use headwater_client::config::{Properties, properties};
+use serde::{Deserialize, Serialize};
+
+use crate::error::StartError;
+use crate::http::guards::is_loopback;
+use crate::service::Service;
+use crate::settings::Settings;
+
+/// The prefix of the host's own settings.
+const PREFIX: &str = "headwater.services.";
+
+/// The port that the services share.
+const SHARED_PORT: u16 = 9021;
+
+/// The host's settings, without their prefix `headwater.services.`.
+#[rustfmt::skip]
+pub const HOST_SETTINGS: &[Definition] = &[
+    text("listener", NULL).doc("Where the services listen, as host:port, or off."),
+    text("advertised.listener", NULL).doc("Where other instances reach this one, as host:port. By default the listener's address."),
+    boolean("usual.ports", is("false")).doc("Whether each service also listens on its usual port."),
+    boolean("allow.public", is("false")).doc("Whether a public address is allowed without authentication and TLS."),
+    list("allowed.hosts", is("")).doc("Names that the Host header may have on a loopback connection, besides loopback names."),
+    text("dir", NULL).doc("The directory for local files. By default DIR.services beside the node's first log directory."),
+    text("command.config", NULL).doc("A file with the properties of the services' Kafka clients."),
+    list("basic.mechanisms", is("SCRAM-SHA-512,SCRAM-SHA-256,PLAIN")).list_of(&["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])
+        .doc("The SASL mechanisms with which Basic credentials are tried at the broker, in order."),
+    text("bearer.sub.claim.name", is("sub")).doc("The claim of a token that names its principal, as on the brokers."),
+    int("authentication.cache.ms", is("60000")).at_least(0.0).doc("How long credentials that the broker accepted are not checked again."),
+    int("max.connections", is("1024")).at_least(1.0).doc("The most open connections."),
+    int("max.request.bytes", is("8388608")).at_least(1.0).doc("The largest request body."),
+    int("request.timeout.ms", is("30000")).at_least(1.0).doc("The time from a request's headers to its response's headers."),
+    int("connections.max.idle.ms", is("60000")).at_least(1.0).doc("How long a connection may take to send its next request's headers, or leave a response unread."),
+    int("shutdown.timeout.ms", is("10000")).at_least(0.0).doc("How long requests and tasks have to finish at a stop."),
+    text("ssl.keystore.type", is("JKS")).doc("JKS, PKCS12 or PEM. With a key store the services use HTTPS."),
+    text("ssl.keystore.location", NULL).doc("The key store. It is read again when the file changes."),
+    password("ssl.keystore.password", NULL).doc("The password of the key store."),
+    password("ssl.keystore.key", NULL).doc("The private key in PEM, in place of a file."),
+    password("ssl.keystore.certificate.chain", NULL).doc("The certificate chain in PEM, in place of a file."),
+    password("ssl.key.password", NULL).doc("The password of the private key."),
+    text("ssl.truststore.type", is("JKS")).doc("JKS, PKCS12 or PEM."),
+    text("ssl.truststore.location", NULL).doc("The CAs of other instances. By default those that the Kafka clients trust."),
+    password("ssl.truststore.password", NULL).doc("The password of the trust store."),
+    password("ssl.truststore.certificates", NULL).doc("The CAs in PEM, in place of a file."),
+];
+
+/// Whether a key of a node's file belongs to the host or to a service of the table.
+#[must_use]
+pub fn is_setting(table: &[&Service], key: &str) -> bool {
+    let section = key.strip_prefix("headwater.").and_then(|rest| rest.split_once('.'));
+    key.starts_with(PREFIX) || section.is_some_and(|(name, _)| table.iter().any(|row| row.name == name))
+}
+
+/// What the host is started with. It has secrets, and so no `Debug`.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Options {
+    /// The services to run; all if empty. A service that is named alone responds at the root.
+    pub names: Vec<String>,
+    /// `headwater.services.*` and `headwater.NAME.*`. A service that is named alone also takes its keys without the prefix.
+    pub settings: Properties,
+    /// The properties of the services' own Kafka clients. With a SASL protocol, callers have to authenticate.
+    pub client: Properties,
+}
+
+impl Options {
+    /// All services, with default settings, in front of these brokers.
+    #[must_use]
+    pub fn new(bootstrap_servers: &str) -> Self {
+        Self { client: properties([("bootstrap.servers", bootstrap_servers)]), ..Self::default() }
+    }
+
+    /// The same with one more setting.
+    #[must_use]
+    pub fn set(mut self, key: &str, value: &str) -> Self {
+        self.settings.insert(key.to_owned(), value.to_owned());
+        self
+    }
+}
+
+/// Validated [`Options`].
+#[derive(Clone)]
+pub struct Config {
+    pub(crate) options: Options,
+    pub(crate) host: Settings,
+    pub(crate) services: Vec<(&'static Service, Settings)>,
+    /// The service that was named alone.
+    pub(crate) alone: Option<&'static Service>,
+    /// The configured address, or the default.
+    pub(crate) listener: HostPort,
+    pub(crate) advertised: Option<HostPort>,
+}
+
+impl Config {
+    /// Validates the options against a table of services.
+    ///
+    /// # Errors
+    /// An unknown service, an invalid setting, or a public address that is neither secured nor allowed.
+    pub fn read(table: &[&'static Service], options: &Options) -> Result<Self, StartError> {
+        let selected = select(table, &options.names)?;
+        let alone = selected.first().copied().filter(|_| selected.len() == 1 && !options.names.is_empty());
+        let given = &options.settings;
+        let host = Settings::parse(HOST_SETTINGS, PREFIX, |name| given.get(&format!("{PREFIX}{name}")))?;
+        let mut services = Vec::new();
+        for service in selected {
+            let prefix = format!("headwater.{}.", service.name);
+            let text = |name: &str| given.get(&format!("{prefix}{name}")).or(alone.and(given.get(name)));
+            services.push((service, Settings::parse(service.settings, &prefix, text)?));
+        }
+        let port = alone.and_then(|service| service.usual_port).unwrap_or(SHARED_PORT);
+        let listener = address(&host, "listener")?.unwrap_or(HostPort { host: "127.0.0.1".to_owned(), port });
+        let advertised = address(&host, "advertised.listener")?;
+        let config = Self { options: options.clone(), host, services, alone, listener, advertised };
+        config.check_exposure()?;
+        Ok(config)
+    }
+
+    /// The keys that have no effect, for a warning. Keys of other programs are passed over unless a service is named alone.
+    #[must_use]
+    pub fn unknown_keys(&self) -> Vec<&str> {
+        let has = |rows: &[Definition], name: &str| rows.iter().any(|row| row.name == name);
+        let is_unknown = |key: &&str| {
+            if let Some(name) = key.strip_prefix(PREFIX) {
+                return !has(HOST_SETTINGS, name);
+            }
+            let Some((section, name)) = key.strip_prefix("headwater.").and_then(|it| it.split_once('.'))
+            else {
+                return self.alone.is_some_and(|service| !has(service.settings, key));
+            };
+            self.services.iter().any(|(service, _)| service.name == section && !has(service.settings, name))
+        };
+        self.options.settings.keys().map(String::as_str).filter(is_unknown).collect()
+    }
+
+    /// The environment variables that name the services, with their values for a host at `url`.
+    #[must_use]
+    pub fn url_variables(&self, url: &str) -> Vec<(&'static str, String)> {
+        let variable =
+            |service: &Service| Some((service.url_variable?, format!("{url}{}", self.prefix(service))));
+        self.services.iter().filter_map(|(service, _)| variable(service)).collect()
+    }
+
+    /// The path of a service on the main listener.
+    pub(crate) fn prefix(&self, service: &Service) -> &'static str {
+        if self.alone.is_some() { "" } else { service.prefix }
+    }
+
+    /// Whether callers have to authenticate: only a broker with SASL can check their credentials.
+    pub(crate) fn authenticates(&self) -> bool {
+        let protocol = self.options.client.get("security.protocol");
+        protocol.is_some_and(|protocol| protocol.trim().to_ascii_uppercase().starts_with("SASL"))
+    }
+
+    /// Whether the listeners use TLS.
+    pub(crate) fn encrypts(&self) -> bool {
+        let is_set = |name| self.host.text(name).is_some_and(|text| !text.is_empty());
+        is_set("ssl.keystore.location") || is_set("ssl.keystore.key")
+    }
+
+    pub(crate) fn scheme(&self) -> &'static str {
+        if self.encrypts() { "https" } else { "http" }
+    }
+
+    fn check_exposure(&self) -> Result<(), StartError> {
+        if is_loopback(&self.listener.host) || self.host.boolean("allow.public") {
+            return Ok(());
+        }
+        let (risk, remedy) = match (self.authenticates(), self.encrypts()) {
+            (true, true) => return Ok(()),
+            (true, false) => {
+                ("passwords would be sent without TLS", "set headwater.services.ssl.keystore.location")
+            }
+            (false, _) => ("there is no authentication", "secure the cluster"),
+        };
+        Err(StartError(format!(
+            "The services' address {} can be reached from other machines, and {risk}.\nListen on 127.0.0.1, {remedy}, \
+             or accept this with --allow-public (in a file: headwater.services.allow.public=true).",
+            self.listener
+        )))
+    }
+}
+
+fn select(table: &[&'static Service], names: &[String]) -> Result<Vec<&'static Service>, StartError> {
+    if let Some(name) = names.iter().find(|name| table.iter().all(|row| row.name != *name)) {
+        let known: Vec<_> = table.iter().map(|row| row.name).collect();
+        return Err(StartError(format!("There is no service {name}. This build has: {}", known.join(", "))));
+    }
+    Ok(table
+        .iter()
+        .copied()
+        .filter(|row| names.is_empty() || names.iter().any(|it| it == row.name))
+        .collect())
+}
+
+/// A setting of the form `HOST:PORT`. A port alone is on 127.0.0.1.
+fn address(settings: &Settings, name: &str) -> Result<Option<HostPort>, StartError> {
+    let Some(text) = settings.text(name).filter(|text| !text.is_empty()) else { return Ok(None) };
+    if let Ok(port) = text.parse() {
+        return Ok(Some(HostPort { host: "127.0.0.1".to_owned(), port }));
+    }
+    // The key store decides between HTTP and HTTPS; a scheme here would be ignored.
+    let address = host_port::split(text).ok().filter(|_| !text.contains("://"));
+    let invalid = || StartError(format!("{PREFIX}{name}={text}: expected HOST:PORT, such as 127.0.0.1:9021"));
+    address.map(Some).ok_or_else(invalid)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    static A: Service = Service {
+        usual_port: Some(8081),
+        url_variable: Some("A_URL"),
+        settings: &[int("size", is("1")).at_least(1.0)],
+        ..Service::new("a", "/a", |_| axum::Router::new())
+    };
+    static B: Service = Service::new("b", "/b", |_| axum::Router::new());
+
+    fn read(names: &[&str], settings: &[(&str, &str)], protocol: &str) -> Result<Config, StartError> {
+        let options = Options {
+            names: names.iter().map(|name| (*name).to_owned()).collect(),
+            settings: properties(settings.iter().copied()),
+            client: properties([("security.protocol", protocol)]),
+        };
+        Config::read(&[&A, &B], &options)
+    }
+
+    #[test]
+    fn a_service_named_alone_has_the_root_its_usual_port_and_keys_without_prefix() {
+        let settings =
+            [("size", "7"), ("headwater.a.sise", "1"), ("headwater.services.x", "1"), ("node.id", "1")];
+        let shared = read(&[], &settings, "PLAINTEXT").expect("valid");
+        assert_eq!((shared.listener.port, shared.services[0].1.integer("size")), (9021, 1));
+        assert_eq!(shared.url_variables("http://h"), [("A_URL", "http://h/a".to_owned())]);
+        assert_eq!(shared.unknown_keys(), ["headwater.a.sise", "headwater.services.x"]);
+        let alone = read(&["a"], &settings, "PLAINTEXT").expect("valid");
+        assert_eq!((alone.listener.port, alone.services[0].1.integer("size")), (8081, 7));
+        assert_eq!(alone.url_variables("http://h"), [("A_URL", "http://h".to_owned())]);
+        assert_eq!(alone.unknown_keys(), ["headwater.a.sise", "headwater.services.x", "node.id"]);
+    }
+
+    #[test]
+    fn invalid_options_are_named() {
+        let cases = [
+            (read(&["c"], &[], ""), "There is no service c. This build has: a, b"),
+            (read(&[], &[("headwater.a.size", "0")], ""), "configuration headwater.a.size"),
+            (read(&[], &[("headwater.services.listener", "https://localhost:1")], ""), "expected HOST:PORT"),
+            (
+                read(&[], &[("headwater.services.basic.mechanisms", "GSSAPI")], ""),
+                "services.basic.mechanisms",
+            ),
+        ];
+        for (outcome, expected) in cases {
+            let message = outcome.err().expect(expected).0;
+            assert!(message.contains(expected), "{message}");
+        }
+    }
+
+    #[test]
+    fn a_public_address_needs_authentication_and_tls_or_permission() {
+        let store = ("headwater.services.ssl.keystore.location", "/store");
+        let allow = ("headwater.services.allow.public", "true");
+        for address in [":9021", "0.0.0.0:9021", "[::]:9021", "example.com:9021"] {
+            let public = ("headwater.services.listener", address);
+            assert!(read(&[], &[public], "PLAINTEXT").is_err(), "{address}");
+            assert!(read(&[], &[public, store], "SSL").is_err(), "{address}");
+            assert!(read(&[], &[public], "SASL_SSL").is_err(), "{address}");
+            assert!(read(&[], &[public, store], "SASL_SSL").is_ok(), "{address}");
+            assert!(read(&[], &[public, allow], "PLAINTEXT").is_ok(), "{address}");
+        }
+        assert_eq!(read(&[], &[allow], "PLAINTEXT").expect("valid").listener.host, "127.0.0.1");
+    }
+
+    #[test]
+    fn the_manual_has_every_setting() {
+        let page = include_str!("../../../../docs/services.md");
+        for row in HOST_SETTINGS {
+            assert!(page.contains(&format!("`{}`", row.name)), "{}", row.name);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! What the host gives to a service.
+
+use std::io;
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use headwater_base::config::host_port::HostPort;
+use headwater_runtime::metrics::text::Text;
+use tokio::sync::OnceCell;
+use tokio_util::sync::CancellationToken;
+
+use crate::clients::Clients;
+use crate::metrics::Metrics;
+use crate::peers::Peers;
+use crate::settings::Settings;
+use crate::state_directory;
+use crate::tasks::{TaskResult, Tasks};
+
+/// Work that a service resumes if its topic exists.
+pub(crate) struct StoredWork {
+    pub(crate) topic: String,
+    pub(crate) task_name: String,
+    pub(crate) task: Pin<Box<dyn Future<Output = TaskResult> + Send>>,
+}
+
+/// What all services of a host have in common.
+pub(crate) struct Common {
+    pub(crate) tasks: Tasks,
+    pub(crate) peers: Peers,
+    pub(crate) metrics: Metrics,
+    pub(crate) scheme: &'static str,
+    pub(crate) advertised: HostPort,
+    pub(crate) directory: Option<PathBuf>,
+    /// The directory of this cluster's state, once a service has asked for it.
+    pub(crate) state: OnceCell<PathBuf>,
+    /// `None` once all services have started.
+    pub(crate) stored_work: Mutex<Option<Vec<StoredWork>>>,
+}
+
+/// A service's access to the host; cheap to clone.
+#[derive(Clone)]
+pub struct Context {
+    pub(crate) name: &'static str,
+    pub(crate) prefix: &'static str,
+    pub(crate) settings: Arc<Settings>,
+    pub(crate) clients: Clients,
+    pub(crate) common: Arc<Common>,
+}
+
+impl Context {
+    /// The values of the service's settings.
+    #[must_use]
+    pub fn settings(&self) -> &Settings {
+        &self.settings
+    }
+
+    /// Clients that authenticate as the services' principal, on a thread of this service.
+    #[must_use]
+    pub fn clients(&self) -> &Clients {
+        &self.clients
+    }
+
+    /// `http` or `https`.
+    #[must_use]
+    pub fn scheme(&self) -> &'static str {
+        self.common.scheme
+    }
+
+    /// The address at which other instances reach this one.
+    #[must_use]
+    pub fn advertised_address(&self) -> &HostPort {
+        &self.common.advertised
+    }
+
+    /// The URL of this service for other instances, with its prefix and without a slash at the end.
+    #[must_use]
+    pub fn advertised_url(&self) -> String {
+        format!("{}://{}{}", self.common.scheme, self.common.advertised, self.prefix)
+    }
+
+    /// The HTTP client for requests to other instances.
+    #[must_use]
+    pub fn peers(&self) -> &Peers {
+        &self.common.peers
+    }
+
+    /// Creates and returns the service's directory for local state. It holds no state of another cluster, and `headwater reset`
+    /// deletes it.
+    ///
+    /// # Errors
+    /// No broker responds with the cluster id, `headwater.services.dir` is not set, or the file system fails.
+    pub async fn state_directory(&self) -> io::Result<PathBuf> {
+        let open = async || {
+            let unset = || io::Error::other("headwater.services.dir is not set");
+            let directory = self.common.directory.clone().ok_or_else(unset)?;
+            let cluster =
+                async { self.clients.admin()?.describe_cluster().await }.await.map_err(io::Error::other)?;
+            tokio::task::spawn_blocking(move || state_directory::open(&directory, &cluster.id)).await?
+        };
+        let directory = self.common.state.get_or_try_init(open).await?.join(self.name);
+        state_directory::create(&directory)?;
+        Ok(directory)
+    }
+
+    /// Runs a named task. Its token is cancelled at the shutdown, after the last request; the host then waits for the task up to
+    /// `shutdown.timeout.ms`. An error or a panic is logged, and `/health` is 503 until a task of that name is spawned again.
+    pub fn spawn<F>(&self, name: &str, task: impl FnOnce(CancellationToken) -> F)
+    where
+        F: Future<Output = TaskResult> + Send + 'static,
+    {
+        self.common.tasks.spawn(format!("{}/{name}", self.name), task(self.common.tasks.token()));
+    }
+
+    /// Runs `task` as the named task `resume` if `topic` exists. One metadata request decides this for all services.
+    ///
+    /// # Panics
+    /// When called after the service's `start` has returned.
+    pub fn resume_if_topic_exists<F>(
+        &self,
+        topic: &str,
+        task: impl FnOnce(CancellationToken) -> F + Send + 'static,
+    ) where
+        F: Future<Output = TaskResult> + Send + 'static,
+    {
+        let token = self.common.tasks.token();
+        let task = Box::pin(async move { task(token).await });
+        let work = StoredWork { topic: topic.to_owned(), task_name: format!("{}/resume", self.name), task };
+        let mut stored_work = self.common.stored_work.lock().unwrap_or_else(PoisonError::into_inner);
+        stored_work.as_mut().expect("stored work is declared in the service's start").push(work);
+    }
+
+    /// Adds metrics to `/metrics`: `collect` writes them at each scrape. Name them `headwater_SERVICE_…`.
+    pub fn add_metrics(&self, collect: impl Fn(&mut Text) + Send + Sync + 'static) {
+        self.common.metrics.add_collector(Box::new(collect));
+    }
+}

@@ -1,0 +1,88 @@
+//! Errors of requests, and of the host's start.
+
+use std::fmt;
+
+use axum::Json;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use headwater_base::config::ConfigError;
+use headwater_client::{ErrorCode, ErrorKind};
+
+/// A failed request. A handler can return it; the host renders it in the format of the handler's service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HttpError {
+    /// The status of the response.
+    pub status: StatusCode,
+    /// A sentence for the caller.
+    pub message: String,
+}
+
+impl HttpError {
+    /// An error with this status.
+    pub fn new(status: StatusCode, message: impl Into<String>) -> Self {
+        Self { status, message: message.into() }
+    }
+
+    /// The default format, which Kafka Connect has too: `{"error_code": 404, "message": "…"}`.
+    #[must_use]
+    pub fn to_json(&self) -> Response {
+        let body = serde_json::json!({"error_code": self.status.as_u16(), "message": self.message});
+        (self.status, Json(body)).into_response()
+    }
+}
+
+impl fmt::Display for HttpError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for HttpError {}
+
+/// Plain text, like axum's rejections. The host rewrites both with `Service::error_response`.
+impl IntoResponse for HttpError {
+    fn into_response(self) -> Response {
+        (self.status, self.message).into_response()
+    }
+}
+
+impl From<headwater_client::Error> for HttpError {
+    fn from(error: headwater_client::Error) -> Self {
+        let status = match error.kind() {
+            ErrorKind::Api(
+                ErrorCode::TopicAuthorizationFailed
+                | ErrorCode::GroupAuthorizationFailed
+                | ErrorCode::ClusterAuthorizationFailed
+                | ErrorCode::TransactionalIdAuthorizationFailed
+                | ErrorCode::DelegationTokenAuthorizationFailed,
+            ) => StatusCode::FORBIDDEN,
+            ErrorKind::Timeout | ErrorKind::Disconnected => StatusCode::SERVICE_UNAVAILABLE,
+            _ => StatusCode::INTERNAL_SERVER_ERROR,
+        };
+        Self::new(status, format!("{error:#}"))
+    }
+}
+
+/// Why the services cannot start: a sentence for the operator.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StartError(pub String);
+
+impl StartError {
+    pub(crate) fn about(subject: impl fmt::Display, error: impl fmt::Display) -> Self {
+        Self(format!("{subject}: {error}"))
+    }
+}
+
+impl fmt::Display for StartError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for StartError {}
+
+impl From<ConfigError> for StartError {
+    fn from(error: ConfigError) -> Self {
+        Self(error.0)
+    }
+}

@@ -1,0 +1,229 @@
+//! The host's start and its orderly shutdown.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use headwater_client::shared::BaseConfig;
+use headwater_client::{ErrorCode, Target};
+use tokio::runtime::Runtime;
+use tokio::sync::OnceCell;
+
+use crate::authentication::Authenticator;
+use crate::caller::metadata_request;
+use crate::clients::Clients;
+use crate::config::{Config, Options};
+use crate::context::{Common, Context, StoredWork};
+use crate::error::StartError;
+use crate::http::builtin;
+use crate::http::connections::Server;
+use crate::http::request::Handler;
+use crate::http::routes::{Mount, Routes};
+use crate::listener::{Listeners, usual_ports};
+use crate::metrics::Metrics;
+use crate::peers::Peers;
+use crate::service::Service;
+use crate::settings::Settings;
+use crate::tasks::Tasks;
+use crate::tls::ServerTls;
+
+/// At least two, so that a handler that computes does not stall all others; few, because the broker has the cores.
+const WORKERS: std::ops::RangeInclusive<usize> = 2..=4;
+/// Services parse nested input recursively. Only touched pages cost memory.
+const STACK_BYTES: usize = 8 << 20;
+/// The pause before stored work is looked for again.
+const RESUME_BACKOFF: Duration = Duration::from_secs(5);
+
+/// Running services on a runtime of their own. Dropping the value stops them, and blocks until they have stopped.
+pub struct Host {
+    /// `None` only while the value is dropped.
+    runtime: Option<Runtime>,
+    server: Arc<Server>,
+    tasks: Tasks,
+    shutdown_timeout: Duration,
+    url: String,
+}
+
+/// The parts of a configuration that come from files.
+struct Loaded {
+    base: BaseConfig,
+    tls: Option<ServerTls>,
+    peers: Peers,
+}
+
+impl Loaded {
+    fn of(config: &Config) -> Result<Self, StartError> {
+        let base = BaseConfig::from_properties(&config.options.client);
+        let base = base.map_err(|error| StartError::about("the services' client properties", error))?;
+        Ok(Self { base, tls: ServerTls::load(config)?, peers: Peers::new(config)? })
+    }
+}
+
+impl Config {
+    /// Reads the key store and the client's files, so that a node finds at its start what would fail each of its child processes.
+    ///
+    /// # Errors
+    /// What cannot be used, and why.
+    pub fn check_files(&self) -> Result<(), StartError> {
+        Loaded::of(self).map(drop)
+    }
+}
+
+impl Host {
+    /// Validates the options, binds the listeners and starts the services.
+    ///
+    /// # Errors
+    /// Those of [`Config::read`], [`Listeners::bind`] and [`Host::start`].
+    pub fn open(table: &[&'static Service], options: &Options) -> Result<Self, StartError> {
+        let config = Config::read(table, options)?;
+        Self::start(&config, Listeners::bind(&config)?)
+    }
+
+    /// Starts the services on bound listeners. It does not wait for a broker.
+    ///
+    /// # Errors
+    /// Invalid client properties, an unusable key store, or the system refuses threads.
+    pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
+        let Loaded { base, tls, peers } = Loaded::of(config)?;
+        let runtime = new_runtime().map_err(|error| StartError::about("the services' threads", error))?;
+        let handle = runtime.handle().clone();
+        let _entered = handle.enter();
+        let common = Arc::new(Common {
+            tasks: Tasks::new(handle.clone()),
+            peers,
+            metrics: Metrics::default(),
+            scheme: config.scheme(),
+            advertised: listeners.advertised(config),
+            directory: config.host.text("dir").map(PathBuf::from),
+            state: OnceCell::new(),
+            stored_work: Mutex::new(Some(Vec::new())),
+        });
+        let authenticator =
+            config.authenticates().then(|| Authenticator::new(Clients::new(&base, "callers"), &config.host));
+        let server = Server::new(&config.host, Handler::new(config, Arc::clone(&common), authenticator), tls);
+        common.metrics.add_collector(Box::new(server.collector()));
+        let host = Self {
+            runtime: Some(runtime),
+            server,
+            tasks: common.tasks.clone(),
+            shutdown_timeout: config.host.millis("shutdown.timeout.ms"),
+            url: listeners.url(config),
+        };
+        for (socket, routes) in listeners.sockets.into_iter().zip(start_services(config, &base, &common)) {
+            host.server.listen(socket, routes).map_err(|error| StartError::about(&host.url, error))?;
+        }
+        let stored_work = common.stored_work.lock().unwrap_or_else(PoisonError::into_inner).take();
+        if let Some(stored_work) = stored_work.filter(|work| !work.is_empty()) {
+            let (token, resume) = (host.tasks.token(), resume(base, host.tasks.clone(), stored_work));
+            host.tasks.spawn("host/resume".to_owned(), async move {
+                token.run_until_cancelled(resume).await;
+                Ok(())
+            });
+        }
+        Ok(host)
+    }
+
+    /// The URL of the main listener for clients on this machine, without a slash at the end.
+    #[must_use]
+    pub fn url(&self) -> &str {
+        &self.url
+    }
+
+    pub(crate) fn runtime(&self) -> &Runtime {
+        self.runtime.as_ref().expect("the runtime is taken only by drop")
+    }
+}
+
+impl Drop for Host {
+    /// Requests end first, because they may need the tasks. They get half of the time.
+    fn drop(&mut self) {
+        let (server, tasks, limit) = (Arc::clone(&self.server), self.tasks.clone(), self.shutdown_timeout);
+        let (stopped, wait) = std::sync::mpsc::channel();
+        self.runtime().spawn(async move {
+            if tokio::time::timeout(limit / 2, server.stop()).await.is_err() {
+                tracing::warn!("requests are still in progress at the shutdown");
+            }
+            tasks.stop().await;
+            let _ = stopped.send(());
+        });
+        // Not `block_on`: this limit must hold even if all workers are stuck, and tests drop a host inside their own runtime.
+        if wait.recv_timeout(limit).is_err() {
+            tracing::warn!(
+                tasks = self.tasks.running().join(","),
+                "tasks did not stop within the shutdown timeout"
+            );
+        }
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
+    }
+}
+
+fn new_runtime() -> std::io::Result<Runtime> {
+    let cores = std::thread::available_parallelism().map_or(1, usize::from);
+    tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(cores.clamp(*WORKERS.start(), *WORKERS.end()))
+        .thread_name("services")
+        .thread_stack_size(STACK_BYTES)
+        .enable_all()
+        .build()
+}
+
+/// Calls each service's `start`, and returns the routes of each listener.
+fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> Vec<Routes> {
+    let context = |service: &Service, settings: &Settings| Context {
+        name: service.name,
+        prefix: config.prefix(service),
+        settings: Arc::new(settings.clone()),
+        clients: Clients::new(base, service.name),
+        common: Arc::clone(common),
+    };
+    let host = builtin::mount(config, context(&builtin::HOST, &config.host));
+    let mut services = Vec::new();
+    for (service, settings) in &config.services {
+        let context = context(service, settings);
+        let (prefix, clients) = (context.prefix, context.clients.clone());
+        services.push((prefix, Mount::new(service, (service.start)(context), clients)));
+    }
+    let usual: Vec<_> =
+        usual_ports(config).map(|(index, _)| vec![("", Arc::clone(&services[index].1))]).collect();
+    std::iter::once(services)
+        .chain(usual)
+        .map(|services| Routes { services, host: Arc::clone(&host) })
+        .collect()
+}
+
+/// Starts the stored work whose topics exist. The client and its thread end with this function.
+async fn resume(base: BaseConfig, tasks: Tasks, stored_work: Vec<StoredWork>) {
+    let clients = Clients::new(&base, "host");
+    let request = metadata_request(stored_work.iter().map(|work| work.topic.as_str()));
+    let topics = loop {
+        let request = request.clone();
+        let response = async {
+            clients.admin()?.run(async move |admin| admin.call(&Target::Any, &request).await).await?
+        };
+        match response.await {
+            Ok(response) => break response.topics,
+            Err(error) => tracing::warn!(
+                error = format!("{error:#}"),
+                "cannot look for the services' stored work; retrying"
+            ),
+        }
+        tokio::time::sleep(RESUME_BACKOFF).await;
+    };
+    for work in stored_work {
+        let topic = topics.iter().find(|topic| topic.name.as_ref() == Some(&work.topic));
+        match topic.map(|topic| topic.error_code) {
+            Some(code) if code == ErrorCode::TopicAuthorizationFailed.code() => {
+                tracing::warn!(
+                    topic = work.topic,
+                    "the services' principal may not describe a topic; its work is not resumed"
+                );
+            }
+            Some(code) if code != ErrorCode::UnknownTopicOrPartition.code() => {
+                tasks.spawn(work.task_name, work.task)
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! The host's own routes: the index, `/health` and `/metrics`.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::IntoResponse;
+use axum::routing::get;
+use axum::{Json, Router};
+use headwater_runtime::metrics::text::{Format, Kind, Text};
+use serde_json::json;
+
+use super::routes::{HEALTH, METRICS, Mount};
+use crate::config::Config;
+use crate::context::{Common, Context};
+use crate::service::Service;
+
+/// The host's routes as a service, so that the same guards and limits apply to them.
+pub(crate) static HOST: Service = Service::new("host", "", start);
+
+fn start(context: Context) -> Router {
+    Router::new().route(HEALTH, get(health)).route(METRICS, get(metrics)).with_state(context.common)
+}
+
+pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
+    let entry = |service: &Service| json!({"name": service.name, "path": config.prefix(service)});
+    let services: Vec<_> = config.services.iter().map(|(service, _)| entry(service)).collect();
+    let index = Json(json!({"version": env!("CARGO_PKG_VERSION"), "services": services}));
+    let clients = context.clients.clone();
+    Mount::new(&HOST, (HOST.start)(context).route("/", get(async move || index)), clients)
+}
+
+/// Needs no credentials, so it names no task; the log and the metrics do.
+async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
+    match common.tasks.failed().len() {
+        0 => (StatusCode::OK, Json(json!({"status": "healthy"}))),
+        failed => {
+            (StatusCode::SERVICE_UNAVAILABLE, Json(json!({"status": "unhealthy", "failedTasks": failed})))
+        }
+    }
+}
+
+async fn metrics(State(common): State<Arc<Common>>, headers: HeaderMap) -> impl IntoResponse {
+    const FAILED: &str = "headwater_services_task_failed";
+    let accept = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
+    let format = Format::of_accept(accept.unwrap_or_default());
+    let mut text = Text::new(format);
+    text.single(
+        "headwater_services_tasks",
+        Kind::Gauge,
+        "Named tasks that run.",
+        common.tasks.running().len(),
+    );
+    text.family(FAILED, Kind::Gauge, "1 for each named task that failed and was not started again.");
+    for task in common.tasks.failed() {
+        text.sample(FAILED, &[("task", &task)], true);
+    }
+    common.metrics.write(&mut text);
+    text.finish();
+    ([(header::CONTENT_TYPE, format.content_type())], text.take())
+}

@@ -1,0 +1,8 @@
+//! From a socket to a service's router: connections, then the route, the guards and the body of each request.
+
+mod body;
+pub(crate) mod builtin;
+pub(crate) mod connections;
+pub(crate) mod guards;
+pub(crate) mod request;
+pub(crate) mod routes;

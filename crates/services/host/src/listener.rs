@@ -1,0 +1,83 @@
+//! The listening sockets. A node binds them for its child process, so they stay open while the child restarts.
+
+use std::io;
+use std::net::{SocketAddr, TcpListener};
+
+use headwater_base::config::host_port::HostPort;
+
+use crate::config::Config;
+use crate::error::StartError;
+
+/// The bound sockets of a host.
+#[derive(Debug)]
+pub struct Listeners {
+    /// The main listener first, then the usual ports in the order of [`usual_ports`].
+    pub(crate) sockets: Vec<TcpListener>,
+    main: SocketAddr,
+}
+
+impl Listeners {
+    /// Binds the configured addresses. If the default port is taken, a free port replaces it.
+    ///
+    /// # Errors
+    /// A configured address, or a usual port that was asked for, cannot be bound.
+    pub fn bind(config: &Config) -> Result<Self, StartError> {
+        let host = &config.listener.host;
+        let is_default = config.host.text("listener").is_none_or(str::is_empty);
+        let main = match bind(host, config.listener.port) {
+            Err(error) if is_default => {
+                tracing::info!(%error, "the services take a free port in place of their default port");
+                bind(host, 0)
+            }
+            outcome => outcome,
+        };
+        let usual = usual_ports(config).map(|(_, port)| bind(host, port));
+        let sockets = std::iter::once(main).chain(usual).collect::<Result<_, _>>()?;
+        Self::of(sockets).map_err(|error| StartError::about(&config.listener, error))
+    }
+
+    pub(crate) fn of(sockets: Vec<TcpListener>) -> io::Result<Self> {
+        let main = sockets.first().ok_or(io::ErrorKind::NotFound)?.local_addr()?;
+        Ok(Self { sockets, main })
+    }
+
+    /// The port of the main listener.
+    #[must_use]
+    pub fn port(&self) -> u16 {
+        self.main.port()
+    }
+
+    /// The URL for clients on this machine, without a slash at the end.
+    #[must_use]
+    pub fn url(&self, config: &Config) -> String {
+        match self.main.ip().is_unspecified() {
+            true => format!("{}://localhost:{}", config.scheme(), self.main.port()),
+            false => format!("{}://{}", config.scheme(), self.main),
+        }
+    }
+
+    /// The address for other instances.
+    pub(crate) fn advertised(&self, config: &Config) -> HostPort {
+        config.advertised.clone().unwrap_or_else(|| {
+            let host = match self.main.ip().is_unspecified() {
+                true => rustix::system::uname().nodename().to_string_lossy().into_owned(),
+                false => config.listener.host.clone(),
+            };
+            HostPort { host, port: self.main.port() }
+        })
+    }
+}
+
+/// The additional ports, each with the index of its service.
+pub(crate) fn usual_ports(config: &Config) -> impl Iterator<Item = (usize, u16)> {
+    let is_asked = config.host.boolean("usual.ports") && config.alone.is_none();
+    let ports = config.services.iter().map(move |(service, _)| service.usual_port.filter(|_| is_asked));
+    ports.enumerate().filter_map(|(index, port)| Some((index, port?)))
+}
+
+fn bind(host: &str, port: u16) -> Result<TcpListener, StartError> {
+    TcpListener::bind((if host.is_empty() { "0.0.0.0" } else { host }, port)).map_err(|error| {
+        let address = HostPort { host: host.to_owned(), port };
+        StartError(format!("The services cannot listen on {address}: {error}"))
+    })
+}

@@ -1,0 +1,113 @@
+//! HTTP requests to other instances, such as a write that is forwarded to a leader.
+
+use std::error::Error;
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::http::{HeaderValue, Request, Response, StatusCode, Uri, header};
+use headwater_base::config::stores::Store;
+use http_body_util::{BodyExt as _, Full, Limited};
+use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::clients::Lazy;
+use crate::config::Config;
+use crate::error::{HttpError, StartError};
+use crate::tls;
+
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_RESPONSE_BYTES: usize = 64 << 20;
+
+type Outcome = Result<Response<Bytes>, Box<dyn Error + Send + Sync>>;
+
+/// An HTTP and HTTPS client. Each request has a connection of its own, so none fails on a connection that went stale.
+pub struct Peers {
+    trust_store: Option<Store>,
+    connector: Lazy<TlsConnector>,
+    timeout: Duration,
+    requires_tls: bool,
+}
+
+impl Peers {
+    pub(crate) fn new(config: &Config) -> Result<Self, StartError> {
+        Ok(Self {
+            trust_store: tls::peer_trust_store(config)?,
+            connector: Lazy::new(),
+            timeout: config.host.millis("request.timeout.ms"),
+            requires_tls: config.encrypts(),
+        })
+    }
+
+    /// Sends a request with an absolute URL and reads the whole response. It adds no credentials: to act for a caller, copy the
+    /// `Authorization` header. Headers about the connection, and `Origin`, are removed from the request and from the response.
+    ///
+    /// # Errors
+    /// 502 if the exchange fails, 504 after `request.timeout.ms`. An instance with HTTPS refuses `http` URLs.
+    pub async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
+        let peer = request.uri().authority().map(ToString::to_string).unwrap_or_default();
+        match tokio::time::timeout(self.timeout, self.connect_and_send(request)).await {
+            Ok(Ok(response)) => Ok(response),
+            Ok(Err(error)) => {
+                Err(HttpError::new(StatusCode::BAD_GATEWAY, format!("The request to {peer} failed: {error}")))
+            }
+            Err(_) => {
+                Err(HttpError::new(StatusCode::GATEWAY_TIMEOUT, format!("The request to {peer} timed out.")))
+            }
+        }
+    }
+
+    async fn connect_and_send(&self, mut request: Request<Bytes>) -> Outcome {
+        let url = request.uri().clone();
+        let authority = url.authority().ok_or("the URL has no host")?;
+        let is_encrypted = match url.scheme_str() {
+            Some("https") => true,
+            Some("http") if self.requires_tls => {
+                return Err("this instance uses HTTPS and sends nothing by HTTP".into());
+            }
+            Some("http") => false,
+            _ => return Err("the URL is neither http nor https".into()),
+        };
+        *request.uri_mut() = Uri::try_from(url.path_and_query().map_or("/", |path| path.as_str()))?;
+        remove_connection_headers(request.headers_mut());
+        request.headers_mut().insert(header::HOST, HeaderValue::from_str(authority.as_str())?);
+        let host = authority.host().trim_matches(['[', ']']);
+        let port = authority.port_u16().unwrap_or(if is_encrypted { 443 } else { 80 });
+        let stream = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect((host, port))).await??;
+        stream.set_nodelay(true)?;
+        if !is_encrypted {
+            return exchange(stream, request).await;
+        }
+        let connector = self.connector.get(|| tls::connector(self.trust_store.as_ref()))?;
+        exchange(connector.connect(ServerName::try_from(host.to_owned())?, stream).await?, request).await
+    }
+}
+
+async fn exchange(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    request: Request<Bytes>,
+) -> Outcome {
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
+    let _connection = AbortOnDropHandle::new(tokio::spawn(connection));
+    let (mut parts, body) = sender.send_request(request.map(Full::new)).await?.into_parts();
+    remove_connection_headers(&mut parts.headers);
+    Ok(Response::from_parts(parts, Limited::new(body, MAX_RESPONSE_BYTES).collect().await?.to_bytes()))
+}
+
+fn remove_connection_headers(headers: &mut header::HeaderMap) {
+    for name in [
+        "connection",
+        "content-length",
+        "expect",
+        "keep-alive",
+        "origin",
+        "te",
+        "transfer-encoding",
+        "upgrade",
+    ] {
+        headers.remove(name);
+    }
+}

@@ -1,0 +1,53 @@
+//! What a node passes to its child process over a Unix socket: the listening sockets, then the options as JSON.
+//!
+//! The options have secrets, which any user of the machine could read on a command line.
+
+use std::io::{self, BufReader, IoSlice, IoSliceMut, Write as _};
+use std::mem::MaybeUninit;
+use std::net::TcpListener;
+use std::os::fd::AsFd as _;
+use std::os::unix::net::UnixStream;
+
+use rustix::net::{
+    RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer, SendAncillaryMessage,
+    SendFlags, recvmsg, sendmsg,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::config::Options;
+use crate::listener::Listeners;
+
+/// Room for the shared port and the usual ports.
+const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(16));
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Message {
+    /// The node's process id.
+    pub(super) parent: u32,
+    pub(super) options: Options,
+}
+
+/// Closes the socket, which ends the message.
+pub(super) fn send(mut socket: UnixStream, message: &Message, listeners: &Listeners) -> io::Result<()> {
+    let descriptors: Vec<_> = listeners.sockets.iter().map(TcpListener::as_fd).collect();
+    let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
+    let mut control = SendAncillaryBuffer::new(&mut space);
+    if !control.push(SendAncillaryMessage::ScmRights(&descriptors)) {
+        return Err(io::Error::other("too many listeners"));
+    }
+    sendmsg(&socket, &[IoSlice::new(&[0])], &mut control, SendFlags::NOSIGNAL)?;
+    socket.write_all(&serde_json::to_vec(message)?)
+}
+
+pub(super) fn receive(socket: &UnixStream) -> io::Result<(Message, Listeners)> {
+    let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
+    let mut control = RecvAncillaryBuffer::new(&mut space);
+    recvmsg(socket, &mut [IoSliceMut::new(&mut [0])], &mut control, RecvFlags::CMSG_CLOEXEC)?;
+    let mut sockets = Vec::new();
+    for message in control.drain() {
+        if let RecvAncillaryMessage::ScmRights(descriptors) = message {
+            sockets.extend(descriptors.map(TcpListener::from));
+        }
+    }
+    Ok((serde_json::from_reader(BufReader::new(socket))?, Listeners::of(sockets)?))
+}

@@ -1,0 +1,88 @@
+//! The services as a process: alone, or as the child of a node.
+
+mod handoff;
+mod supervisor;
+
+use std::io;
+use std::os::fd::AsFd as _;
+use std::os::unix::net::UnixStream;
+
+use rustix::process::{Signal, getppid, set_parent_process_death_signal};
+use tokio::signal::unix::{SignalKind, signal};
+
+pub use supervisor::Supervisor;
+
+use crate::clients::THREAD_PREFIX;
+use crate::config::Config;
+use crate::error::StartError;
+use crate::host::Host;
+use crate::listener::Listeners;
+use crate::service::Service;
+
+/// Runs the services until SIGINT, SIGTERM or SIGHUP. `ready` is called with their URL.
+///
+/// # Errors
+/// Those of [`Host::start`].
+pub fn run_until_signal(
+    config: &Config,
+    listeners: Listeners,
+    ready: impl FnOnce(&str),
+) -> Result<(), StartError> {
+    install_panic_hook();
+    if let Err(error) = headwater_runtime::raise_open_file_limit() {
+        tracing::warn!(%error, "cannot raise the limit of open files");
+    }
+    let host = Host::start(config, listeners)?;
+    let wait = async {
+        let mut interrupt = signal(SignalKind::interrupt())?;
+        let mut terminate = signal(SignalKind::terminate())?;
+        let mut hangup = signal(SignalKind::hangup())?;
+        tracing::info!(url = host.url(), pid = std::process::id(), "services started");
+        ready(host.url());
+        tokio::select! {
+            _ = interrupt.recv() => {}
+            _ = terminate.recv() => {}
+            _ = hangup.recv() => {}
+        }
+        io::Result::Ok(())
+    };
+    host.runtime().block_on(wait).map_err(|error| StartError::about("signals", error))?;
+    drop(host);
+    tracing::info!("services stopped");
+    Ok(())
+}
+
+/// The main function of the process that a [`Supervisor`] starts. Call it on the main thread.
+///
+/// # Errors
+/// Standard input is not a supervisor's socket, or the services cannot start.
+pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
+    let receive = || {
+        // An orderly stop needs the node, so without the node there is nothing to wait for.
+        set_parent_process_death_signal(Some(Signal::KILL))?;
+        let (message, listeners) =
+            handoff::receive(&UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?))?;
+        // The node may have ended before the signal was set.
+        if getppid().map(|pid| pid.as_raw_pid().unsigned_abs()) != Some(message.parent) {
+            return Err(io::Error::other("the node has ended"));
+        }
+        Ok((message.options, listeners))
+    };
+    let (options, listeners) = receive().map_err(|error| StartError::about("the services' node", error))?;
+    // If memory runs out, the kernel should end this process and not the broker. It is only a hint.
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    run_until_signal(&Config::read(table, &options)?, listeners, |_| {})
+}
+
+/// Logs a panic as one event. After a panic on a client thread its clients would fail forever, so that ends the process.
+fn install_panic_hook() {
+    std::panic::set_hook(Box::new(|panic| {
+        let thread = std::thread::current();
+        let thread = thread.name().unwrap_or_default();
+        let location = panic.location().map(ToString::to_string);
+        tracing::error!(thread, location, cause = panic.payload_as_str(), "panic in the services");
+        if thread.starts_with(THREAD_PREFIX) {
+            std::process::abort();
+        }
+    }));
+}

@@ -1,0 +1,183 @@
+//! The node's side: starts the child process, restarts it with back-off, and stops it.
+//!
+//! It is one thread that blocks while the child runs. The kernel kills the child when this thread ends, however that happens.
+
+use std::io;
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt as _;
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
+
+use rustix::io::retry_on_intr;
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
+
+use super::handoff::{self, Message};
+use crate::config::Config;
+use crate::error::StartError;
+use crate::listener::Listeners;
+
+const MIN_BACKOFF: Duration = Duration::from_millis(100);
+/// The longest pause. After a child that ran for this long, the back-off begins anew.
+const MAX_BACKOFF: Duration = Duration::from_secs(30);
+/// What the child gets beyond its own shutdown timeout before it is killed.
+const EXIT_GRACE: Duration = Duration::from_secs(1);
+
+#[derive(Default)]
+struct State {
+    /// The child has not been reaped while this is set, so the id is not another process's.
+    child: Option<Pid>,
+    is_stopping: bool,
+}
+
+#[derive(Default)]
+struct Shared {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+impl Shared {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn wait_while(
+        &self,
+        limit: Duration,
+        condition: impl FnMut(&mut State) -> bool,
+    ) -> MutexGuard<'_, State> {
+        self.changed
+            .wait_timeout_while(self.state(), limit, condition)
+            .unwrap_or_else(PoisonError::into_inner)
+            .0
+    }
+}
+
+/// Keeps the services' process running. Dropping the value stops the process, and blocks until it has ended.
+pub struct Supervisor {
+    shared: Arc<Shared>,
+    thread: Option<JoinHandle<()>>,
+    stop_timeout: Duration,
+}
+
+impl Supervisor {
+    /// Runs `command`, which must call [`crate::run_child`]. `on_change` gets the id of each new process, and `None` when it ends.
+    ///
+    /// # Errors
+    /// The system refuses a thread.
+    pub fn start(
+        config: &Config,
+        listeners: Listeners,
+        command: impl Fn() -> Command + Send + 'static,
+        on_change: impl Fn(Option<u32>) + Send + 'static,
+    ) -> Result<Self, StartError> {
+        let shared = Arc::<Shared>::default();
+        let message = Message { parent: std::process::id(), options: config.options.clone() };
+        let worker = Worker { shared: Arc::clone(&shared), message, listeners };
+        let thread = std::thread::Builder::new().name("supervisor".to_owned());
+        let thread = thread.spawn(move || worker.run(command, on_change));
+        let thread = thread.map_err(|error| StartError::about("the services' supervisor", error))?;
+        Ok(Self {
+            shared,
+            thread: Some(thread),
+            stop_timeout: config.host.millis("shutdown.timeout.ms") + EXIT_GRACE,
+        })
+    }
+}
+
+impl Drop for Supervisor {
+    fn drop(&mut self) {
+        // A signal to one's own child that is not reaped cannot fail.
+        let signal = |state: &State, signal| state.child.map(|child| kill_process(child, signal));
+        let mut state = self.shared.state();
+        state.is_stopping = true;
+        signal(&state, Signal::TERM);
+        drop(state);
+        self.shared.changed.notify_all();
+        if signal(&self.shared.wait_while(self.stop_timeout, |state| state.child.is_some()), Signal::KILL)
+            .is_some()
+        {
+            tracing::warn!("the services did not stop in time and were killed");
+        }
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+    }
+}
+
+struct Worker {
+    shared: Arc<Shared>,
+    message: Message,
+    listeners: Listeners,
+}
+
+impl Worker {
+    fn run(&self, command: impl Fn() -> Command, on_change: impl Fn(Option<u32>)) {
+        let mut backoff = Duration::ZERO;
+        loop {
+            let start = Instant::now();
+            let outcome = self.run_once(command(), &on_change);
+            if self.shared.state().is_stopping {
+                return;
+            }
+            backoff = next_backoff(backoff, start.elapsed());
+            let cause = outcome.map_or_else(|error| error.to_string(), |status| status.to_string());
+            tracing::warn!(
+                cause,
+                backoff_ms = backoff.as_millis(),
+                "the services' process ended; restarting it"
+            );
+            if self.shared.wait_while(backoff, |state| !state.is_stopping).is_stopping {
+                return;
+            }
+        }
+    }
+
+    fn run_once(&self, command: Command, on_change: &impl Fn(Option<u32>)) -> io::Result<ExitStatus> {
+        let (socket, child_socket) = UnixStream::pair()?;
+        let mut child = self.spawn(command, child_socket)?;
+        on_change(Some(child.id()));
+        // A child that does not get the whole message exits, and is restarted like any other.
+        if let Err(error) = handoff::send(socket, &self.message, &self.listeners) {
+            tracing::debug!(%error, "cannot pass the options to the services' process");
+        }
+        let options = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
+        // If this fails, so does `wait` below.
+        let _ = retry_on_intr(|| waitid(WaitId::Pid(Pid::from_child(&child)), options));
+        self.shared.state().child = None;
+        self.shared.changed.notify_all();
+        on_change(None);
+        child.wait()
+    }
+
+    fn spawn(&self, mut command: Command, socket: UnixStream) -> io::Result<Child> {
+        let mut state = self.shared.state();
+        if state.is_stopping {
+            return Err(io::ErrorKind::Interrupted.into());
+        }
+        // In a process group of its own, Ctrl-C reaches only the node, which stops the child in order.
+        let child = command.stdin(OwnedFd::from(socket)).stdout(Stdio::null()).process_group(0).spawn()?;
+        state.child = Some(Pid::from_child(&child));
+        Ok(child)
+    }
+}
+
+fn next_backoff(previous: Duration, ran_for: Duration) -> Duration {
+    if ran_for >= MAX_BACKOFF { MIN_BACKOFF } else { (previous * 2).clamp(MIN_BACKOFF, MAX_BACKOFF) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_backoff_doubles_up_to_its_limit_and_resets_after_a_long_run() {
+        let pauses =
+            std::iter::successors(Some(Duration::ZERO), |last| Some(next_backoff(*last, Duration::ZERO)));
+        let pauses: Vec<_> = pauses.skip(1).take(11).map(|pause| pause.as_millis()).collect();
+        assert_eq!(pauses, [100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000]);
+        assert_eq!(next_backoff(MAX_BACKOFF, MAX_BACKOFF), MIN_BACKOFF);
+    }
+}

@@ -1,0 +1,53 @@
+//! The row that describes a service.
+
+use axum::Router;
+use axum::response::Response;
+use headwater_base::config::Definition;
+
+use crate::context::Context;
+use crate::error::HttpError;
+
+/// A service. Write a row as `Service { usual_port: Some(8081), ..Service::new("registry", "/registry", start) }`.
+#[derive(Clone, Copy, Debug)]
+pub struct Service {
+    /// Its name on the command line and in metrics. Its settings begin with `headwater.NAME.`.
+    pub name: &'static str,
+    /// Its path on the shared port, such as `/registry`; empty for the service at the root. The router sees paths without it.
+    pub prefix: &'static str,
+    /// Builds the router. It runs at the host's start, inside the runtime, and must do no IO: an unused service costs nothing.
+    /// Stored work is resumed through [`Context::resume_if_topic_exists`].
+    pub start: fn(Context) -> Router,
+    /// The port on which its users expect it.
+    pub usual_port: Option<u16>,
+    /// The environment variable in which `headwater run --services` passes its URL.
+    pub url_variable: Option<&'static str>,
+    /// Its settings, without the prefix.
+    pub settings: &'static [Definition],
+    /// The media types of request bodies, in lower case. A request without `Content-Type` is accepted, a form never.
+    pub media_types: &'static [&'static str],
+    /// Renders an [`HttpError`]: the host's refusals, axum's rejections, and those that handlers return.
+    pub error_response: fn(&HttpError) -> Response,
+    /// Paths, such as `/subjects`, that the shared port also routes to this service without the prefix, with all below them.
+    /// They are for clients that cannot be given a base path.
+    pub root_paths: &'static [&'static str],
+}
+
+impl Service {
+    /// A service without settings that accepts `application/json` and renders errors with [`HttpError::to_json`].
+    #[must_use]
+    pub const fn new(name: &'static str, prefix: &'static str, start: fn(Context) -> Router) -> Self {
+        Self {
+            name,
+            prefix,
+            start,
+            usual_port: None,
+            url_variable: None,
+            settings: &[],
+            media_types: JSON,
+            error_response: HttpError::to_json,
+            root_paths: &[],
+        }
+    }
+}
+
+pub(crate) const JSON: &[&str] = &["application/json"];

@@ -1,0 +1,75 @@
+//! The services' local state: `DIR.services/headwater-state/CLUSTER_ID/SERVICE`. All else in `DIR.services` is the user's.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::{Path, PathBuf};
+
+const STATE: &str = "headwater-state";
+
+/// Creates the directory of a cluster's state, and deletes the state of other clusters.
+pub(crate) fn open(directory: &Path, cluster_id: &str) -> io::Result<PathBuf> {
+    let (state, name) = (directory.join(STATE), file_name(cluster_id));
+    create(&state.join(&name))?;
+    for entry in fs::read_dir(&state)? {
+        let entry = entry?;
+        if entry.file_name() != *name && entry.file_type()?.is_dir() {
+            tracing::warn!(directory = %entry.path().display(), "deleting the services' state of another cluster");
+            fs::remove_dir_all(entry.path())?;
+        }
+    }
+    Ok(state.join(name))
+}
+
+/// State can hold copies of records, so only its owner may read it.
+pub(crate) fn create(directory: &Path) -> io::Result<()> {
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(directory)
+}
+
+/// Deletes the services' state in their directory, and the directory if nothing else is in it.
+///
+/// # Errors
+/// Those of the file system.
+pub fn delete_state(directory: &Path) -> io::Result<()> {
+    match fs::remove_dir_all(directory.join(STATE)) {
+        Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+            Ok(())
+        }
+        // This fails, as it should, if the user has files there.
+        outcome => outcome.map(|()| drop(fs::remove_dir(directory))),
+    }
+}
+
+/// A cluster id is any text that `storage format` was given, so it is percent-encoded.
+fn file_name(cluster_id: &str) -> String {
+    let encode = |byte: u8| match byte {
+        b'-' | b'_' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    format!("cluster-{}", cluster_id.bytes().map(encode).collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn state_of_another_cluster_is_discarded_and_files_of_the_user_stay() -> io::Result<()> {
+        let directory = std::env::temp_dir().join(format!("headwater-state-{}.services", std::process::id()));
+        let first = open(&directory, "first")?.join("file");
+        fs::write(&first, "")?;
+        fs::write(directory.join("notes"), "")?;
+        open(&directory, "first")?;
+        assert!(first.exists());
+        let second = open(&directory, "../second")?;
+        assert_eq!(second, directory.join("headwater-state/cluster-%2E%2E%2Fsecond"));
+        assert!(!first.exists());
+        delete_state(&directory)?;
+        assert!(!second.exists());
+        fs::remove_file(directory.join("notes"))?;
+        open(&directory, "third")?;
+        delete_state(&directory)?;
+        assert!(!directory.exists());
+        delete_state(&directory)
+    }
+}

@@ -1,0 +1,93 @@
+//! Named tasks: work that outlives a request.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tokio::runtime::Handle;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+/// How a named task ends.
+pub type TaskResult = Result<(), Box<dyn std::error::Error + Send + Sync>>;
+
+/// The tasks with one name.
+#[derive(Default)]
+struct Record {
+    running: usize,
+    has_failed: bool,
+}
+
+/// The named tasks of a host; cheap to clone.
+#[derive(Clone)]
+pub(crate) struct Tasks {
+    runtime: Handle,
+    tracker: TaskTracker,
+    shutdown: CancellationToken,
+    records: Arc<Mutex<BTreeMap<String, Record>>>,
+}
+
+impl Tasks {
+    pub(crate) fn new(runtime: Handle) -> Self {
+        Self {
+            runtime,
+            tracker: TaskTracker::new(),
+            shutdown: CancellationToken::new(),
+            records: Arc::default(),
+        }
+    }
+
+    fn records(&self) -> MutexGuard<'_, BTreeMap<String, Record>> {
+        self.records.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A token that is cancelled at the shutdown. Cancelling it affects no other token.
+    pub(crate) fn token(&self) -> CancellationToken {
+        self.shutdown.child_token()
+    }
+
+    pub(crate) fn spawn(&self, name: String, task: impl Future<Output = TaskResult> + Send + 'static) {
+        {
+            let mut records = self.records();
+            let record = records.entry(name.clone()).or_default();
+            (record.running, record.has_failed) = (record.running + 1, false);
+        }
+        let (tasks, handle) = (self.clone(), self.runtime.spawn(task));
+        let watch = async move {
+            let outcome = match handle.await {
+                // The runtime has stopped.
+                Err(error) if error.is_cancelled() => Ok(()),
+                outcome => outcome.unwrap_or_else(|panic| Err(panic.into())),
+            };
+            if let Err(error) = &outcome {
+                tracing::error!(task = name, error = format!("{error:#}"), "a task failed");
+            }
+            let mut records = tasks.records();
+            let record = records.entry(name.clone()).or_default();
+            (record.running, record.has_failed) = (record.running - 1, record.has_failed || outcome.is_err());
+            if record.running == 0 && !record.has_failed {
+                records.remove(&name);
+            }
+        };
+        self.tracker.spawn_on(watch, &self.runtime);
+    }
+
+    pub(crate) fn running(&self) -> Vec<String> {
+        self.names(|record| record.running > 0)
+    }
+
+    /// The tasks that failed and were not spawned again.
+    pub(crate) fn failed(&self) -> Vec<String> {
+        self.names(|record| record.has_failed)
+    }
+
+    fn names(&self, filter: impl Fn(&Record) -> bool) -> Vec<String> {
+        self.records().iter().filter(|(_, record)| filter(record)).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Cancels the tokens and waits for all tasks.
+    pub(crate) async fn stop(&self) {
+        self.shutdown.cancel();
+        self.tracker.close();
+        self.tracker.wait().await;
+    }
+}

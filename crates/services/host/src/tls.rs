@@ -1,0 +1,78 @@
+//! TLS of the listeners and of requests to other instances, from Kafka's kinds of stores.
+
+use std::path::Path;
+use std::sync::{Mutex, PoisonError};
+use std::time::SystemTime;
+
+use headwater_base::config::stores::{Store, key_store, trust_store};
+use headwater_tls::{
+    Acceptor, Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols, Unusable,
+};
+use tokio_rustls::{TlsAcceptor, TlsConnector};
+
+use crate::config::Config;
+use crate::error::StartError;
+
+fn read(path: &Path) -> std::io::Result<Vec<u8>> {
+    headwater_runtime::read_file(path, MAX_STORE_BYTES)
+}
+
+/// The listeners' certificate. A key store that has changed is read again for the next connection.
+pub(crate) struct ServerTls {
+    store: Store,
+    current: Mutex<(Option<SystemTime>, TlsAcceptor)>,
+}
+
+impl ServerTls {
+    /// `None` without a key store.
+    pub(crate) fn load(config: &Config) -> Result<Option<Self>, StartError> {
+        let failed = |message| StartError::about("headwater.services.ssl.keystore", message);
+        let store =
+            key_store(&|key| config.host.text(key).map(str::to_owned)).map_err(|error| failed(error.0))?;
+        let Some(store) = store else { return Ok(None) };
+        let current = (modified(&store), acceptor(&store).map_err(|error| failed(error.0))?);
+        Ok(Some(Self { store, current: Mutex::new(current) }))
+    }
+
+    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+        let modified = modified(&self.store);
+        let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
+        if modified != current.0 {
+            current.0 = modified;
+            match acceptor(&self.store) {
+                Ok(acceptor) => current.1 = acceptor,
+                Err(error) => {
+                    tracing::warn!(%error, "the key store changed but is unusable; keeping the old certificate")
+                }
+            }
+        }
+        current.1.clone()
+    }
+}
+
+fn modified(store: &Store) -> Option<SystemTime> {
+    std::fs::metadata(store.path()?).and_then(|file| file.modified()).ok()
+}
+
+fn acceptor(store: &Store) -> Result<TlsAcceptor, Unusable> {
+    Ok(Acceptor::rustls_config(&Identity::load(store, &read)?, &Protocols::new(&[], &[])?).into())
+}
+
+/// The CAs of other instances: the host's trust store, else that of the Kafka clients. `None` means the system's.
+pub(crate) fn peer_trust_store(config: &Config) -> Result<Option<Store>, StartError> {
+    let own = trust_store(&|key| config.host.text(key).map(str::to_owned));
+    match own.map_err(|error| StartError::about("headwater.services.ssl.truststore", error))? {
+        Some(store) => Ok(Some(store)),
+        None => Ok(trust_store(&|key| config.options.client.get(key).map(|text| text.trim().to_owned()))?),
+    }
+}
+
+pub(crate) fn connector(store: Option<&Store>) -> Result<TlsConnector, Unusable> {
+    let terms = ClientTerms {
+        authorities: Authorities::load(store, &read)?,
+        identity: None,
+        protocols: Protocols::new(&[], &[])?,
+        checks_names: true,
+    };
+    Ok(Connector::rustls_config(&terms).into())
+}

@@ -1,0 +1,49 @@
+//! Guards against web pages, and the limits of requests.
+
+use std::io::Read as _;
+
+use crate::support::{connect, echo, get_from, send, wait_until};
+
+#[test]
+fn a_web_page_cannot_reach_a_local_host() {
+    let host = echo(&[("allowed.hosts", "kafka.test")]);
+    let post = |headers: &[&str]| send(host.url(), "POST /echo/length", headers, "a=1");
+    post(&["Host: page.test:9021"]).assert(403, "headwater.services.allowed.hosts");
+    post(&["Origin: http://page.test"]).assert(403, "origin http://page.test");
+    post(&["Content-Type: application/x-www-form-urlencoded"]).assert(415, "Use application/json");
+    post(&["Host: kafka.test:9021", "Origin: http://kafka.test:9021"]).assert(200, "3");
+    send(host.url(), "GET /metrics", &["Host: page.test"], "").assert(403, "error_code");
+}
+
+#[test]
+fn bodies_and_headers_past_their_limits_are_refused() {
+    let host = echo(&[("max.request.bytes", "3000000")]);
+    let post = |headers: &[&str], body: &str| send(host.url(), "POST /echo/length", headers, body);
+    let full = " ".repeat(3_000_000);
+    post(&[], &full).assert(200, "3000000");
+    // Refused by its header alone.
+    post(&["Content-Length: 3000001"], "").assert(413, "larger than 3000000 bytes");
+    let chunked = format!("{:x}\r\n{full}\r\n1\r\n \r\n0\r\n\r\n", full.len());
+    post(&["Transfer-Encoding: chunked"], &chunked).assert(413, "max.request.bytes");
+    post(&[], &"[".repeat(100)).assert(200, "100");
+    post(&[], &"[".repeat(101)).assert(400, "more than 100 levels");
+    post(&[&format!("X-Long: {}", "a".repeat(200_000))], "").assert(431, "");
+}
+
+#[test]
+fn slow_handlers_bodies_and_headers_time_out() {
+    let host = echo(&[("request.timeout.ms", "200")]);
+    get_from(&host, "/echo/never").assert(503, "within 200 ms");
+    send(host.url(), "POST /echo/length", &["Content-Length: 2"], "a").assert(408, "did not arrive");
+    let host = echo(&[("connections.max.idle.ms", "200")]);
+    assert_eq!(connect(host.url()).read(&mut [0]).unwrap(), 0);
+}
+
+#[test]
+fn a_connection_above_the_limit_is_told_so() {
+    let host = echo(&[("max.connections", "2")]);
+    let open = [connect(host.url()), connect(host.url())];
+    get_from(&host, "/health").assert(503, "max.connections");
+    drop(open);
+    wait_until("the closed connections no longer count", || get_from(&host, "/health").status == 200);
+}
