@@ -122,6 +122,10 @@ impl<T> Pair<T> {
         Ok(Pair { reader: convert(self.reader)?, writer: convert(self.writer)? })
     }
 
+    pub fn swapped(self) -> Self {
+        Self { reader: self.writer, writer: self.reader }
+    }
+
     pub fn zip<U>(self, other: Pair<U>) -> Pair<(T, U)> {
         Pair { reader: (self.reader, other.reader), writer: (self.writer, other.writer) }
     }

@@ -12,6 +12,7 @@ mod avro;
 mod error;
 mod guid;
 mod incompatibility;
+mod json;
 pub mod limits;
 mod protobuf;
 mod schema;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::avro::{self, AvroSchema};
 use crate::incompatibility::{READER, WRITER};
+use crate::json::{self, JsonSchema};
 use crate::limits::{MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES, check_size};
 use crate::protobuf::{self, ProtobufSchema};
 use crate::{Incompatibility, SchemaError};
@@ -52,6 +53,7 @@ struct Parsed {
 #[derive(Debug)]
 enum Model {
     Avro(AvroSchema),
+    Json(JsonSchema),
     Protobuf(ProtobufSchema),
 }
 
@@ -75,10 +77,8 @@ impl Schema {
                 (schema.stored()?, Model::Protobuf(schema))
             }
             SchemaType::Json => {
-                return Err(SchemaError::invalid(format!(
-                    "The schema type {} is not supported",
-                    kind.as_str()
-                )));
+                let (canonical, schema) = JsonSchema::parse(text, dependencies)?;
+                (canonical, Model::Json(schema))
             }
         };
         check_size("The stored form of the schema", canonical.len(), MAX_SCHEMA_BYTES)?;
@@ -89,6 +89,7 @@ impl Schema {
     pub fn validate(&self) -> Result<(), SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => avro::validate(schema),
+            Model::Json(schema) => schema.validate(),
             Model::Protobuf(schema) => schema.normalized().map(drop),
         }
     }
@@ -97,6 +98,7 @@ impl Schema {
     pub fn validate_normalized(&self) -> Result<(), SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => avro::validate_normalized(schema),
+            Model::Json(_) => Ok(()),
             Model::Protobuf(schema) => schema.normalized().map(drop),
         }
     }
@@ -104,6 +106,7 @@ impl Schema {
     pub fn kind(&self) -> SchemaType {
         match &self.0.model {
             Model::Avro(_) => SchemaType::Avro,
+            Model::Json(_) => SchemaType::Json,
             Model::Protobuf(_) => SchemaType::Protobuf,
         }
     }
@@ -118,6 +121,7 @@ impl Schema {
     pub fn normalized(&self) -> String {
         let normalized = match &self.0.model {
             Model::Avro(schema) => avro::print(schema, avro::Form::Normalized),
+            Model::Json(_) => json::normalize(&self.0.canonical),
             Model::Protobuf(schema) => schema.normalized(),
         };
         normalized.unwrap_or_else(|_| self.0.canonical.clone())
@@ -140,6 +144,7 @@ impl Schema {
     pub fn incompatibilities(&self, writer: &Self) -> Vec<Incompatibility> {
         let found = match (&self.0.model, &writer.0.model) {
             (Model::Avro(reader), Model::Avro(writer)) => avro::incompatibilities(reader, writer),
+            (Model::Json(reader), Model::Json(writer)) => json::incompatibilities(reader, writer),
             (Model::Protobuf(reader), Model::Protobuf(writer)) => protobuf::incompatibilities(reader, writer),
             _ => Ok(vec![schema_type_changed(self.kind().as_str(), writer.kind().as_str())]),
         };

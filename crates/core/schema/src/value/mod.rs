@@ -8,7 +8,7 @@ mod parse;
 
 use std::fmt::{self, Write};
 
-pub use parse::parse;
+pub use parse::{parse, parse_first};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {

@@ -26,9 +26,48 @@ pub fn through_double(digits: &str) -> Value {
     }
 }
 
+/// A JSON number as `BigDecimal.toString` prints it: the digits stay, the notation may change.
+pub fn through_big_decimal(written: &str) -> Value {
+    let (mantissa, exponent) = written.split_once(['e', 'E']).unwrap_or((written, "0"));
+    let Ok(exponent) = exponent.parse::<i32>() else { return Value::Number(written.to_owned()) };
+    let unsigned = mantissa.trim_start_matches('-');
+    let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
+    let all_digits = format!("{whole}{fraction}");
+    let (sign, digits) = match all_digits.trim_start_matches('0') {
+        "" => ("", "0"),
+        digits => (&mantissa[..mantissa.len() - unsigned.len()], digits),
+    };
+    let scale = fraction.len() as i64 - i64::from(exponent);
+    let first_digit_exponent = digits.len() as i64 - 1 - scale;
+    let point = |text: &str, at: usize| {
+        if at < text.len() { format!("{}.{}", &text[..at], &text[at..]) } else { text.to_owned() }
+    };
+    Value::Number(match first_digit_exponent {
+        0.. if scale >= 0 => format!("{sign}{}", point(digits, first_digit_exponent as usize + 1)),
+        -6..0 => format!("{sign}0.{}{digits}", "0".repeat((-1 - first_digit_exponent) as usize)),
+        _ => format!("{sign}{}E{first_digit_exponent:+}", point(digits, 1)),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn decimals_print_as_in_java() {
+        for (written, printed) in [
+            ("1.50", "1.50"),
+            ("-120", "-120"),
+            ("-0.0", "0.0"),
+            ("1e3", "1E+3"),
+            ("12.5e1", "125"),
+            ("12.5e2", "1.25E+3"),
+            ("1.5e-6", "0.0000015"),
+            ("0.00000010", "1.0E-7"),
+        ] {
+            assert_eq!(through_big_decimal(written).to_string(), printed);
+        }
+    }
 
     #[test]
     fn doubles_print_as_in_java() {

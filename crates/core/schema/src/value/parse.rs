@@ -1,12 +1,17 @@
-//! The JSON parser. Beyond RFC 8259 it skips a byte order mark and comments, which Avro's parser also accepts.
+//! The JSON parser. Beyond RFC 8259 it skips a byte order mark.
 
 use super::Value;
 use crate::SchemaError;
 use crate::limits::{MAX_DEPTH, too_deep};
 
-/// Parses one value, which must be the whole text.
+/// Parses the first value and ignores the text after it, as Confluent does for JSON Schema.
+pub fn parse_first(text: &str) -> Result<Value, SchemaError> {
+    Parser::new(text, false).value(0)
+}
+
+/// Parses one value, which must be the whole text but may have comments, as Avro's parser does.
 pub fn parse(text: &str) -> Result<Value, SchemaError> {
-    let mut parser = Parser { text: text.strip_prefix('\u{feff}').unwrap_or(text), position: 0 };
+    let mut parser = Parser::new(text, true);
     let value = parser.value(0)?;
     match parser.peek_token()? {
         None => Ok(value),
@@ -17,9 +22,14 @@ pub fn parse(text: &str) -> Result<Value, SchemaError> {
 struct Parser<'a> {
     text: &'a str,
     position: usize,
+    allows_comments: bool,
 }
 
 impl<'a> Parser<'a> {
+    fn new(text: &'a str, allows_comments: bool) -> Self {
+        Self { text: text.strip_prefix('\u{feff}').unwrap_or(text), position: 0, allows_comments }
+    }
+
     fn error(&self, problem: &str) -> SchemaError {
         SchemaError::syntax(self.text, self.position, problem)
     }
@@ -39,6 +49,7 @@ impl<'a> Parser<'a> {
         loop {
             self.position += match self.rest().as_bytes() {
                 [b' ' | b'\t' | b'\n' | b'\r', ..] => 1,
+                [b'/', ..] if !self.allows_comments => return Ok(Some(b'/')),
                 [b'/', b'/', ..] => self.rest().find(['\n', '\r']).unwrap_or(self.rest().len()),
                 [b'/', b'*', ..] => {
                     self.rest()[2..].find("*/").ok_or_else(|| self.error("the comment is not closed"))? + 4
@@ -98,8 +109,6 @@ impl<'a> Parser<'a> {
     }
 
     fn number(&mut self) -> Result<Value, SchemaError> {
-        /// Jackson's limit.
-        const MAX_NUMBER_BYTES: usize = 1000;
         let start = self.position;
         self.eat("-");
         if !self.eat("0") {
@@ -111,9 +120,6 @@ impl<'a> Parser<'a> {
         if self.eat("e") || self.eat("E") {
             let _ = self.eat("+") || self.eat("-");
             self.digits()?;
-        }
-        if self.position - start > MAX_NUMBER_BYTES {
-            return Err(self.error("the number has more than 1000 characters"));
         }
         Ok(Value::Number(self.text[start..self.position].to_owned()))
     }

@@ -1,6 +1,8 @@
 //! The crate through its public API.
 
 mod avro;
+mod json;
+mod limits;
 mod protobuf;
 mod recordings;
 

@@ -65,3 +65,8 @@ fn avro_equals_the_recordings() {
 fn protobuf_equals_the_recordings() {
     check(SchemaType::Protobuf, 712);
 }
+
+#[test]
+fn json_schema_equals_the_recordings() {
+    check(SchemaType::Json, 900);
+}

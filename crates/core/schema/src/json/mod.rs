@@ -1,0 +1,212 @@
+//! JSON Schema, drafts 4 to 2020-12.
+//!
+//! The stored text is the JSON without white space. For comparisons a schema becomes a graph in which every node has
+//! one kind of constraint: `{"type":"string","enum":["a"]}` is the `allOf` of a string and an enum. Confluent's rules
+//! are defined on that graph.
+
+mod build;
+mod compatibility;
+mod pattern;
+mod references;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::value::number::through_big_decimal;
+use crate::value::{self, Value};
+use crate::{Dependency, SchemaError};
+
+pub(crate) use compatibility::incompatibilities;
+
+/// A position in [`JsonSchema::nodes`].
+type NodeId = usize;
+
+#[derive(Debug)]
+pub(crate) struct JsonSchema {
+    nodes: Vec<Node>,
+    root: NodeId,
+    /// The first invalid keyword or unresolved `$ref`. The graph is built without it.
+    defect: Option<SchemaError>,
+}
+
+#[derive(Debug, Default)]
+struct Node {
+    shape: Shape,
+    has_default: bool,
+    /// Kafka Connect's `"connect.type":"bytes"`, which has been written with different JSON types.
+    is_connect_bytes: bool,
+}
+
+#[derive(Debug, Default)]
+enum Shape {
+    /// `true` or `{}`.
+    #[default]
+    Anything,
+    /// `false`.
+    Nothing,
+    Null,
+    Boolean,
+    String(Box<StringRules>),
+    Number(Box<NumberRules>),
+    Object(Box<ObjectRules>),
+    Array(Box<ArrayRules>),
+    /// Values as JSON with sorted members.
+    Enum(BTreeSet<String>),
+    Const(String),
+    Not(NodeId),
+    /// `if`, `then` and `else`, which are not compared.
+    Conditional,
+    Combined(Combinator, Vec<NodeId>),
+    Ref(NodeId),
+    /// A `$ref` whose target is not available, with its URI.
+    External(String),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Combinator {
+    All,
+    Any,
+    One,
+}
+
+/// A lower and an upper bound.
+#[derive(Clone, Copy, Debug, Default)]
+struct Bounds {
+    min: Option<f64>,
+    max: Option<f64>,
+}
+
+#[derive(Debug)]
+struct StringRules {
+    length: Bounds,
+    pattern: Option<String>,
+}
+
+#[derive(Debug)]
+struct NumberRules {
+    is_integer: bool,
+    inclusive: Bounds,
+    exclusive: Bounds,
+    multiple_of: Option<f64>,
+}
+
+#[derive(Debug)]
+struct ObjectRules {
+    properties: BTreeMap<String, NodeId>,
+    pattern_properties: BTreeMap<String, NodeId>,
+    additional: Additional,
+    required: BTreeSet<String>,
+    dependent_required: BTreeMap<String, BTreeSet<String>>,
+    dependent_schemas: BTreeMap<String, NodeId>,
+    count: Bounds,
+}
+
+#[derive(Debug)]
+struct ArrayRules {
+    /// The schema of all items.
+    items: Option<NodeId>,
+    /// The schemas of the first items.
+    tuple: Vec<NodeId>,
+    additional: Additional,
+    count: Bounds,
+    contains: Bounds,
+    is_unique: bool,
+}
+
+/// What holds for the properties or items that have no schema of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Additional {
+    Allowed,
+    Forbidden,
+    Matching(NodeId),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Draft {
+    V4,
+    V6,
+    V7,
+    V2019,
+    V2020,
+}
+
+impl JsonSchema {
+    /// Also returns the stored text.
+    pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<(String, Self), SchemaError> {
+        let root = parse_document(text)?;
+        let documents = dependencies.iter().map(|dependency| {
+            let document =
+                parse_document(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
+            Ok((dependency.name, document))
+        });
+        let schema = build::build(&root, &documents.collect::<Result<Vec<_>, SchemaError>>()?)?;
+        Ok((root.to_string(), schema))
+    }
+
+    pub fn validate(&self) -> Result<(), SchemaError> {
+        self.defect.clone().map_or(Ok(()), Err)
+    }
+}
+
+/// The normal form: the stored text with the members of all objects sorted.
+pub(crate) fn normalize(stored: &str) -> Result<String, SchemaError> {
+    let mut document = parse_document(stored)?;
+    document.sort();
+    Ok(document.to_string())
+}
+
+fn parse_document(text: &str) -> Result<Value, SchemaError> {
+    let mut document = value::parse_first(text)?;
+    document.map_numbers(&through_big_decimal);
+    Ok(document)
+}
+
+impl Draft {
+    /// The draft of a `$schema` URI.
+    fn from_uri(uri: &str) -> Option<Self> {
+        let uri = uri.strip_prefix("http://").or_else(|| uri.strip_prefix("https://"))?;
+        match uri.strip_prefix("json-schema.org/")?.trim_end_matches('#') {
+            "schema" | "draft-04/schema" => Some(Self::V4),
+            "draft-06/schema" => Some(Self::V6),
+            "draft-07/schema" => Some(Self::V7),
+            "draft/2019-09/schema" => Some(Self::V2019),
+            "draft/2020-12/schema" => Some(Self::V2020),
+            _ => None,
+        }
+    }
+
+    fn id_keyword(self) -> &'static str {
+        if self == Self::V4 { "id" } else { "$id" }
+    }
+}
+
+impl Combinator {
+    fn keyword(self) -> &'static str {
+        match self {
+            Self::All => "allOf",
+            Self::Any => "anyOf",
+            Self::One => "oneOf",
+        }
+    }
+}
+
+impl Shape {
+    /// The kind of constraint, for messages. Shapes with different names are different types.
+    fn name(&self) -> &'static str {
+        match self {
+            Self::Anything => "any value",
+            Self::Nothing => "no value",
+            Self::Null => "null",
+            Self::Boolean => "a boolean",
+            Self::String(_) => "a string",
+            Self::Number(_) => "a number",
+            Self::Object(_) => "an object",
+            Self::Array(_) => "an array",
+            Self::Enum(_) => "an enum",
+            Self::Const(_) => "a constant",
+            Self::Not(_) => "a negation",
+            Self::Conditional => "a conditional",
+            Self::Combined(..) => "a combination of types or constraints",
+            Self::Ref(_) | Self::External(_) => "an unresolved reference",
+        }
+    }
+}

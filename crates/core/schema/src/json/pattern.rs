@@ -1,0 +1,85 @@
+//! The regular expressions of `pattern` and `patternProperties`.
+//!
+//! They may use lookaround and backreferences, which `regex` does not have because it guarantees linear time. So a
+//! pattern is registered after a check of its structure only, and [`compile`] fails for some valid patterns.
+
+use regex::{Regex, RegexBuilder};
+
+/// The most memory of a compiled pattern, and of its cache.
+const MAX_COMPILED_BYTES: usize = 128 << 10;
+
+/// Finds the mistakes that every dialect refuses.
+pub fn check(pattern: &str) -> Result<(), &'static str> {
+    let mut open_groups = 0_usize;
+    let mut in_class = false;
+    let mut previous = None;
+    let mut chars = pattern.chars();
+    while let Some(c) = chars.next() {
+        match (c, previous) {
+            ('\\', _) => _ = chars.next().ok_or("it ends with a backslash")?,
+            (']', _) => in_class = false,
+            _ if in_class => {}
+            ('[', _) => in_class = true,
+            ('(', _) => open_groups += 1,
+            (')', _) => open_groups = open_groups.checked_sub(1).ok_or("a ')' has no '('")?,
+            ('*' | '+', None | Some('(' | '|')) | ('?', None | Some('|')) | ('*', Some('*' | '+')) => {
+                return Err("a quantifier has nothing to repeat");
+            }
+            _ => {}
+        }
+        previous = Some(c);
+    }
+    match (in_class, open_groups) {
+        (true, _) => Err("a '[' is not closed"),
+        (false, 1..) => Err("a '(' is not closed"),
+        (false, 0) => Ok(()),
+    }
+}
+
+/// Compiles a pattern with ASCII meanings of `\d`, `\w`, `\s` and `\b`, as in Java and ECMAScript.
+pub fn compile(pattern: &str) -> Option<Regex> {
+    let mut translated = String::new();
+    let mut chars = pattern.chars();
+    while let Some(c) = chars.next() {
+        if c != '\\' {
+            translated.push(c);
+            continue;
+        }
+        match chars.next()? {
+            'd' => translated.push_str("[[:digit:]]"),
+            'D' => translated.push_str("[[:^digit:]]"),
+            'w' => translated.push_str("[[:word:]]"),
+            'W' => translated.push_str("[[:^word:]]"),
+            's' => translated.push_str("[[:space:]]"),
+            'S' => translated.push_str("[[:^space:]]"),
+            'b' => translated.push_str(r"(?-u:\b)"),
+            'B' => translated.push_str(r"(?-u:\B)"),
+            literal @ ('<' | '>') => translated.push(literal),
+            other => translated.extend(['\\', other]),
+        }
+    }
+    let mut builder = RegexBuilder::new(&translated);
+    builder.size_limit(MAX_COMPILED_BYTES).dfa_size_limit(MAX_COMPILED_BYTES).nest_limit(32).build().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_broken_structure_is_refused() {
+        for valid in [r"^(?!a)\p{L}", r"[(*]+?\)*", r"(a)\1|b++", r"\(*", ""] {
+            assert_eq!(check(valid), Ok(()), "{valid}");
+        }
+        for invalid in ["(", "a)", "[a", "a\\", "*a", "(+)", "a|?", "a**"] {
+            assert!(check(invalid).is_err(), "{invalid}");
+        }
+    }
+
+    #[test]
+    fn classes_are_ascii() {
+        let regex = compile(r"^x[\d-]\w\b").expect("it has no lookaround");
+        assert!(regex.is_match("x1a") && !regex.is_match("x١a"));
+        assert!(compile("(?!a)").is_none());
+    }
+}
