@@ -71,12 +71,8 @@ const LAYERS: &[Row] = &[
         ours: &["base", "protocol", "metadata", "coordinator"],
         others: &["regex"],
     },
-    // JSON Schema is validated by `jsonschema`; `protox` parses Protobuf without `protoc`.
-    Row {
-        folder: "crates/core/schema",
-        ours: &[],
-        others: &["base64", "jsonschema", "md-5", "prost-reflect", "protox", "serde", "serde_json"],
-    },
+    // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
+    Row { folder: "crates/core/schema", ours: &[], others: &["base64", "md-5", "regex", "serde_json"] },
     Row {
         folder: "crates/shell/runtime",
         ours: &["base", "disk"],
