@@ -46,6 +46,11 @@ impl LinkError {
         Self { kind, message: message.into(), may_have_left: false }
     }
 
+    /// Whether a client connects again after this failure, instead of reporting it to its caller.
+    pub(crate) fn is_retried(&self) -> bool {
+        matches!(self.kind, LinkErrorKind::Disconnected | LinkErrorKind::Protocol | LinkErrorKind::Timeout)
+    }
+
     /// The other side of a channel has ended.
     #[must_use]
     pub fn closed() -> Self {

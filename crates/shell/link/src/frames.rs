@@ -50,6 +50,10 @@ impl Frames {
     /// When a length is negative or above the limit.
     pub fn next_frame(&mut self) -> Result<Option<Vec<u8>>> {
         let Some(length) = self.length() else { return Ok(None) };
+        if length > self.limit && self.buffer.starts_with(b"HTTP") {
+            let message = "the peer is an HTTP server, not a Kafka listener";
+            return Err(LinkError::new(LinkErrorKind::Protocol, message));
+        }
         if length > self.limit {
             let message = format!("a frame of {length} bytes, of which at most {} are taken", self.limit);
             return Err(LinkError::new(LinkErrorKind::Protocol, message));
@@ -99,5 +103,12 @@ mod tests {
         frames.buffer().0.extend((1_u32 << 30).to_be_bytes());
         assert!(frames.next_frame().expect("allowed").is_none());
         assert!(frames.buffer().1 <= LARGE_READ && frames.buffer.capacity() < 1 << 10);
+    }
+
+    #[test]
+    fn an_http_response_is_named() {
+        let mut frames = Frames::new(1 << 30);
+        frames.buffer().0.extend_from_slice(b"HTTP/1.1 400 Bad Request");
+        assert!(frames.next_frame().is_err_and(|error| error.message.contains("an HTTP server")));
     }
 }

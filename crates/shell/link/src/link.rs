@@ -326,6 +326,11 @@ impl Task {
                         LinkErrorKind::Disconnected,
                         format!("connection to {} closed", self.inner.name),
                     ),
+                    // The peer accepted the connection, but closed it or speaks another protocol.
+                    Err(error) if error.is_retried() && self.inner.versions.borrow().is_none() => {
+                        tracing::debug!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
+                        error
+                    }
                     Err(error) => error,
                 }
             }

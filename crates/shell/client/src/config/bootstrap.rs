@@ -17,6 +17,12 @@ impl Bootstrap {
     pub(super) fn new(addresses: Vec<HostPort>, security: Security) -> Self {
         Self { addresses, security }
     }
+
+    /// Whether connections use TLS.
+    #[must_use]
+    pub fn is_encrypted(&self) -> bool {
+        self.security.encryption.is_some()
+    }
 }
 
 impl Deref for Bootstrap {

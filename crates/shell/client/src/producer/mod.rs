@@ -259,6 +259,13 @@ impl Producer {
         metadata.topic(topic).cloned().ok_or_else(|| Error::api(ErrorCode::UnknownTopicOrPartition, None))
     }
 
+    /// The last retriable error with which a leader rejected a batch, until that partition accepts one again. It explains why a
+    /// send or a flush is waiting.
+    #[must_use]
+    pub fn last_refusal(&self) -> Option<(headwater_base::TopicPartition, Error)> {
+        self.core.troubles.borrow().refusal.clone()
+    }
+
     /// Lets everything leave that was given before, without lingering, and waits until it is settled.
     pub async fn flush(&self) {
         let before = self.core.machine.borrow_mut().flush();

@@ -454,6 +454,11 @@ fn settle(core: &Core, sent: &Sent, outcome: Outcome) {
     {
         wait = wait.min(NEW_LEADER_PAUSE_MS);
     }
+    match &outcome {
+        Outcome::Refused { error, .. } => core.troubles.borrow_mut().responded(place, Some(error)),
+        Outcome::Written { .. } => core.troubles.borrow_mut().responded(place, None),
+        _ => {}
+    }
     let retry_at_ms = core.cluster.now().as_millis() + wait;
     let settled = core.machine.borrow_mut().answered(place, sent.id, outcome, retry_at_ms);
     if let Some(settled) = settled {

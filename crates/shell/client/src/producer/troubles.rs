@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use headwater_base::{PartitionIndex, TopicPartition};
+
 use crate::error::{Error, Result};
 
 /// The last failure of each thing that a batch needs. It is forgotten when the thing succeeds.
@@ -10,6 +12,8 @@ pub(super) struct Troubles {
     identity: Option<Error>,
     metadata: Option<Error>,
     nodes: BTreeMap<i32, Error>,
+    /// The last retriable error in a Produce response.
+    pub(super) refusal: Option<(TopicPartition, Error)>,
 }
 
 impl Troubles {
@@ -29,6 +33,17 @@ impl Troubles {
             Ok(_) => self.nodes.remove(&node),
             Err(error) => self.nodes.insert(node, error.clone()),
         };
+    }
+
+    /// A leader has responded for a batch of this partition, with an error or without.
+    pub(super) fn responded(&mut self, (topic, index): (&str, i32), error: Option<&Error>) {
+        match error.filter(|error| error.retriable()) {
+            Some(error) => {
+                let partition = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+                self.refusal = Some((partition, error.clone()));
+            }
+            None => drop(self.refusal.take_if(|(it, _)| it.topic == topic && it.partition.0 == index)),
+        }
     }
 
     /// Why nothing leaves for this leader; for one that is not known, why it is not.
