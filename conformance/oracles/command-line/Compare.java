@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /**
  * Runs Apache Kafka's tools in this JVM and ours as processes, with the same arguments on the same cluster, and compares standard output,
  * exit code and standard error. Of standard error the whole text, or its first line where the reference shows a stack trace. Where a server
- * cannot be used ours may say why, and end with 1 where the reference ends with 0.
+ * cannot be used ours may say why. There, and after a printed error, ours may exit with 1 where the reference exits with 0.
  *
  *   Compare FOLDER [PART]     FOLDER/*.txt: cases; PART: only commands that contain it. SHOW=1 prints what both printed, and how long they took.
  *
@@ -56,7 +56,9 @@ public final class Compare {
     /** Where nobody listens. */
     private static final Pattern NOBODY = Pattern.compile("localhost:1\\b");
     /** Lines that say why a server cannot be used. */
-    private static final Pattern REASON = Pattern.compile("^(WARN no connection to|Caused by:) ");
+    private static final Pattern REASON = Pattern.compile("^(Caused by: |WARN .*; trying again$)");
+    /** Errors after which Kafka's tools exit with 0. Ours exit with 1 if they have changed nothing. */
+    private static final Pattern ERROR = Pattern.compile("^Error: |\\s(Error|error): |^ERROR |^Skip getting offsets|^org\\.apache\\.kafka\\.\\S+Exception", Pattern.MULTILINE);
     private static final Pattern WORD = Pattern.compile("(?:'([^']*)'|([^\\s']+))+");
     private static final String BINARY = System.getenv("HEADWATER_BINARY");
     /** Commands that wait for nothing at the same time. More do not help: what takes time are a few that wait for half a minute. */
@@ -200,15 +202,17 @@ public final class Compare {
         long begin = System.nanoTime();
         CompletableFuture<Result> beside = together ? CompletableFuture.supplyAsync(() -> ours(one), Executors.newSingleThreadExecutor(Compare::daemon)) : null;
         Result java = masked(one, java(one.line, one), "j");
-        Result ours = masked(one, together ? beside.get() : ours(one), "h");
+        Result unmasked = together ? beside.get() : ours(one);
+        Result ours = masked(one, unmasked, "h");
         String javaErr = java.err;
         String oursErr = withoutReasons(ours.err, java.err);
         if (javaErr.contains("\n\tat ") || javaErr.contains("(Commit:")) {
             javaErr = first(javaErr);
             oursErr = first(oursErr);
         }
-        // Some of Kafka's tools end with 0 although nobody answered.
-        boolean exitsAlike = java.exit == ours.exit || (java.exit == 0 && ours.exit == 1 && NOBODY.matcher(one.line).find());
+        // Some of Kafka's tools end with 0 although no broker responded, or after an error.
+        boolean failed = NOBODY.matcher(one.line).find() || ERROR.matcher(java.out + "\n" + unmasked.err).find();
+        boolean exitsAlike = java.exit == ours.exit || (java.exit == 0 && ours.exit == 1 && failed);
         StringBuilder report = new StringBuilder();
         if (System.getenv("SHOW") != null) {
             report.append("== " + one.line + " (" + (System.nanoTime() - begin) / 1_000_000 + " ms)\n" + java + "\n" + ours + "\n");

@@ -11,6 +11,7 @@ use headwater_client::{Admin, Error, ErrorKind};
 use headwater_runtime::{RealConfig, RealGround, Runtime};
 
 use crate::console::{Stop, Thrown};
+use crate::diagnosis::{Cause, Topics, Watchdog};
 use crate::files::parse_properties;
 use crate::jopt::OptionSet;
 
@@ -111,8 +112,15 @@ pub(crate) fn config_exception(error: &Error) -> Thrown {
     Thrown::new("org.apache.kafka.common.config.ConfigException", error.message())
 }
 
-/// An administrator.
+/// An administrator. If the tool stalls, the cause is printed on standard error until the runtime ends.
 pub fn admin(runtime: &Runtime, config: ClientConfig) -> Admin {
+    let watchdog = Watchdog::new(runtime, &config, Topics::All);
+    runtime.spawn_detached("diagnosis", async move {
+        // `ConnectionLog` reports an unreachable broker.
+        watchdog
+            .warn_if_stuck(std::future::pending(), |cause| !matches!(cause, Cause::Unreachable { .. }))
+            .await
+    });
     Admin::new(runtime, config)
 }
 

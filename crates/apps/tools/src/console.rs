@@ -8,6 +8,8 @@ use crate::jopt::OptionError;
 pub struct Console {
     out: BufWriter<Box<dyn Write>>,
     err: Box<dyn Write>,
+    has_failed: bool,
+    has_changed: bool,
 }
 
 impl Console {
@@ -18,7 +20,27 @@ impl Console {
 
     /// Writes to these.
     pub fn new(out: Box<dyn Write>, err: Box<dyn Write>) -> Self {
-        Self { out: BufWriter::new(out), err }
+        Self { out: BufWriter::new(out), err, has_failed: false, has_changed: false }
+    }
+
+    /// Records an error after which Kafka's tool continues, or exits with 0.
+    pub(crate) fn note_error(&mut self) {
+        self.has_failed = true;
+    }
+
+    /// Records that the tool has changed something in the cluster.
+    pub(crate) fn note_change(&mut self) {
+        self.has_changed = true;
+    }
+
+    /// Records the result of one change.
+    pub(crate) fn note_result<T, E>(&mut self, result: &Result<T, E>) {
+        if result.is_ok() { self.note_change() } else { self.note_error() }
+    }
+
+    /// Whether there was an error, and nothing was changed.
+    pub(crate) fn failed_without_change(&self) -> bool {
+        self.has_failed && !self.has_changed
     }
 
     /// A line on standard output. As in Java, nobody is told when it cannot be written.
@@ -100,6 +122,12 @@ impl Thrown {
     #[must_use]
     pub fn caused_by(self, cause: &Thrown) -> Self {
         Self { cause: Some(cause.described()), ..self }
+    }
+
+    /// The same, with a cause in plain words.
+    #[must_use]
+    pub fn because(self, cause: impl Into<String>) -> Self {
+        Self { cause: Some(cause.into()), ..self }
     }
 
     /// A `java.lang.IllegalArgumentException`.

@@ -6,11 +6,13 @@ use headwater_client::Error;
 use crate::cluster::{admin_config, properties_of, with_admin};
 use crate::command_line::{DISPLAY_VERSION, HELP, help_or_version, require};
 use crate::console::{Console, Stop, Thrown};
+use crate::diagnosis::warn_if_missing;
 use crate::files::read_text;
 use crate::format::Format;
 use crate::java::{hash_order, partition_hash};
 use crate::jopt::{Row, parse, takes};
 use crate::json::Json;
+use crate::json_file;
 
 const OPTIONS: &[Row] = &[
     HELP,
@@ -47,7 +49,11 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         console.line("Executing records delete operation");
         console.flush();
     }
-    let results = with_admin(&properties, async |admin| Ok(admin.delete_records(wanted).await))?;
+    let partitions: Vec<TopicPartition> = wanted.iter().map(|(it, _)| it.clone()).collect();
+    let results = with_admin(&properties, async |admin| {
+        Ok(warn_if_missing(admin, &partitions, admin.delete_records(wanted)).await)
+    })?;
+    results.iter().for_each(|(_, result)| console.note_result(result));
     // The reference has them in a map whose order is another one in each JVM (`Map.ofEntries`).
     let results = hash_order(results, |(it, _)| partition_hash(it));
     if format == Format::Json {
@@ -85,11 +91,9 @@ fn operation_error(message: impl Into<String>) -> Thrown {
 
 /// The partitions of the file and the offsets before which they are to be empty.
 fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
-    let json =
-        Json::document(text).ok_or_else(|| operation_error("The input string is not a valid JSON"))??;
-    let version = json.get("version").map_or(Some(1), Json::number);
-    if version != Some(1) {
-        let version = version.map_or_else(|| "null".to_owned(), |version| version.to_string());
+    let json = json_file::read(text, operation_error("The input string is not a valid JSON"))?;
+    let version = json.get("version").map_or(Ok(1), |version| version.whole("Integer"))?;
+    if version != 1 {
         return Err(operation_error(format!("Not supported version field value {version}")));
     }
     let partitions = json.get("partitions").ok_or_else(|| operation_error("Missing partitions field"))?;
@@ -115,4 +119,15 @@ fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
         ));
     }
     Ok(wanted)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_version_in_quotes_is_named() {
+        let error = wanted(r#"{"version":"1","partitions":[]}"#).expect_err("a string");
+        assert_eq!(error.text(), "Expected `Integer` value, received \"1\"");
+    }
 }

@@ -16,7 +16,7 @@ const FOLDERS: &[&str] = &["log.dir", "log.dirs", "metadata.log.dir", "cordoned.
 pub fn read_text(path: &str) -> Result<String, Thrown> {
     let unreadable =
         |why: String| Thrown::new("java.io.IOException", format!("Unable to read file {path}{why}"));
-    let bytes = std::fs::read(path).map_err(|_| unreadable(String::new()))?;
+    let bytes = std::fs::read(path).map_err(|error| unreadable(String::new()).because(error.to_string()))?;
     text::decode(&bytes).map_err(|error| unreadable(format!(": {error}")))
 }
 

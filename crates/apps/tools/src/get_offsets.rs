@@ -115,17 +115,21 @@ async fn offsets(
     if questions.is_empty() {
         return Err(terse("Could not match any topic-partitions with the specified filters").into());
     }
-    let mut found = Vec::new();
+    let (mut found, mut has_failed) = (Vec::new(), false);
     for (it, offset) in admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await {
         match offset {
             Ok(offset) if offset.offset == -1 => {}
             Ok(offset) => found.push((it, offset.offset)),
             Err(error) => {
+                has_failed = true;
                 let why = Thrown::from(error).described();
                 console
                     .error_line(format!("Skip getting offsets for topic-partition {it} due to error: {why}"));
             }
         }
+    }
+    if found.is_empty() && has_failed {
+        console.note_error();
     }
     found.sort_by_key(|(it, _)| it.to_string());
     Ok(found)

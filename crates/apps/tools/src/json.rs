@@ -102,13 +102,13 @@ impl Json {
         (reader.at == text.len()).then_some(value)
     }
 
-    /// Reads what a file is to hold, which is an object. Kafka's tools take an empty one for a value of no kind.
-    pub fn document(text: &str) -> Option<Result<Json, Thrown>> {
-        let json = if text.trim().is_empty() { Json::Raw(String::new()) } else { Json::parse(text)? };
-        Some(json.is_object().map(|()| json))
+    /// Reads the first value of a text. Returns it with the offset of its end, or the offset of a syntax error.
+    pub(crate) fn parse_first(text: &str) -> Result<(Json, usize), usize> {
+        let mut reader = Reader { text, at: 0, depth: 0 };
+        reader.value().map(|value| (value, reader.at)).ok_or(reader.at)
     }
 
-    fn is_object(&self) -> Result<(), Thrown> {
+    pub(crate) fn is_object(&self) -> Result<(), Thrown> {
         match self {
             Self::Object(_) => Ok(()),
             _ => Err(mapping_error(format!("Expected JSON object, received {self}"))),
@@ -233,11 +233,12 @@ impl Reader<'_> {
         let rest = &self.text[self.at..];
         let end = rest.find(|it: char| !it.is_ascii_digit() && !"+-.eE".contains(it)).unwrap_or(rest.len());
         let text = &rest[..end];
+        let number = match text.parse() {
+            Ok(number) => Json::Number(number),
+            Err(_) => text.parse::<f64>().ok().map(|_| Json::Raw(text.to_owned()))?,
+        };
         self.at += end;
-        match text.parse() {
-            Ok(number) => Some(Json::Number(number)),
-            Err(_) => text.parse::<f64>().ok().map(|_| Json::Raw(text.to_owned())),
-        }
+        Some(number)
     }
 
     fn string(&mut self) -> Option<String> {

@@ -10,7 +10,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::files::read_text;
 use crate::java::{hash_order, partition_hash};
 use crate::jopt::{Kind, OptionSet, Row, flag, parse, takes};
-use crate::json::Json;
+use crate::json_file;
 
 const OPTIONS: &[Row] = &[
     HELP,
@@ -122,8 +122,8 @@ fn partitions(options: &OptionSet<'_>) -> Result<Option<Vec<TopicPartition>>, St
 fn from_file(path: &str) -> Result<Vec<TopicPartition>, Thrown> {
     let wrapped = |error: Thrown| error.wrapped("java.lang.RuntimeException");
     let text = read_text(path).map_err(wrapped)?;
-    let json = Json::document(&text).ok_or_else(|| operation("Replica election data is empty"))?;
-    let json = json.map_err(wrapped)?;
+    let json = json_file::read(&text, operation("Replica election data is empty"))
+        .map_err(|error| if error.class == operation("").class { error } else { wrapped(error) })?;
     let list = json
         .get("partitions")
         .ok_or_else(|| operation("Replica election data is missing \"partitions\" field"))?;

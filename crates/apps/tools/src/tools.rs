@@ -32,7 +32,7 @@ impl Tool {
         let log = Arc::new(ConnectionLog::new());
         let code = tracing::subscriber::with_default(log.clone(), || (self.main)(arguments, console));
         // Some of the reference's tools end with 0 whatever happened.
-        if code == 0 && log.reached_nobody() { 1 } else { code }
+        if code == 0 && (log.reached_nobody() || console.failed_without_change()) { 1 } else { code }
     }
 }
 

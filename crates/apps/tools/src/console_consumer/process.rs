@@ -63,6 +63,10 @@ impl Work<'_> {
                     self.progress.end(console);
                     let text = "Error processing message, terminating consumer process:";
                     console.logged_error(text, LOGGER, &thrown);
+                    // The end of `--timeout-ms` has no message, and is how scripts stop a consumer.
+                    if self.count == 0 && thrown.message.is_some() {
+                        console.note_error();
+                    }
                     return Ok(End::Done);
                 }
             };

@@ -7,7 +7,7 @@ mod input;
 mod lines;
 mod options;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::io::{self, IsTerminal as _};
 use std::pin::pin;
 use std::rc::Rc;
@@ -20,6 +20,7 @@ use headwater_runtime::{Runtime, Signal};
 use crate::cluster::{block_on, exception_class};
 use crate::command_line::usage;
 use crate::console::{Console, Stop, Thrown};
+use crate::diagnosis::warn_of_refusals;
 use crate::jopt::parse;
 use crate::progress::Progress;
 use input::Lines;
@@ -59,11 +60,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let sync = options.has("sync");
     block_on(async |runtime| {
         let producer = Producer::new(&runtime, config);
-        let failures = Rc::new(RefCell::new(Vec::new()));
-        let outcome = write(&runtime, &producer, reader, sync, &failures, console).await;
+        runtime.spawn_detached("refusals", warn_of_refusals(runtime.clone(), producer.clone()));
+        let outcomes = Rc::new(Outcomes::default());
+        let outcome = write(&runtime, &producer, reader, sync, &outcomes, console).await;
         // What was read before something failed is written all the same.
         producer.close().await;
-        report(&failures, console);
+        report(&outcomes, console);
         if let Err(Stop::Exit(code)) = outcome {
             // A signal. A thread still waits for the next line, which may never come.
             console.flush();
@@ -73,15 +75,20 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     })
 }
 
-/// Records that could not be written, in the words of the reference's log.
-type Failures = Rc<RefCell<Vec<String>>>;
+/// The results of the records that were sent.
+#[derive(Default)]
+struct Outcomes {
+    /// Errors that are not printed yet, in the words of the reference's log.
+    failures: RefCell<Vec<String>>,
+    any_written: Cell<bool>,
+}
 
 async fn write(
     runtime: &Runtime,
     producer: &Producer,
     mut reader: LineReader,
     sync: bool,
-    failures: &Failures,
+    outcomes: &Rc<Outcomes>,
     console: &mut Console,
 ) -> Result<(), Stop> {
     let prompts = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
@@ -102,7 +109,7 @@ async fn write(
             Either::Second(signal) => return Err(Stop::Exit(exit_code(signal))),
         };
         if let Some(progress) = &mut progress {
-            match (&line, failures.borrow().is_empty()) {
+            match (&line, outcomes.failures.borrow().is_empty()) {
                 (Ok(Some(_)), true) => progress.at(count, console),
                 _ => progress.end(console),
             }
@@ -116,19 +123,18 @@ async fn write(
             continue;
         }
         let told = message(&record);
-        let kept = failures.clone();
+        let kept = outcomes.clone();
         let callback = {
             let told = told.clone();
-            move |result: Result<_, Error>| {
-                if let Err(error) = result {
-                    kept.borrow_mut().push(failure(&told, &error));
-                }
+            move |result: Result<_, Error>| match result {
+                Ok(_) => kept.any_written.set(true),
+                Err(error) => kept.failures.borrow_mut().push(failure(&told, &error)),
             }
         };
         if let Err(error) = producer.send_with(record, callback).await {
-            failures.borrow_mut().push(failure(&told, &error));
+            outcomes.failures.borrow_mut().push(failure(&told, &error));
         }
-        report(failures, console);
+        report(outcomes, console);
     }
 }
 
@@ -142,8 +148,12 @@ fn exit_code(signal: io::Result<Signal>) -> i32 {
     }
 }
 
-fn report(failures: &Failures, console: &mut Console) {
-    for text in failures.take() {
+fn report(outcomes: &Outcomes, console: &mut Console) {
+    if outcomes.any_written.get() {
+        console.note_change();
+    }
+    for text in outcomes.failures.take() {
+        console.note_error();
         console.error_line(text);
     }
 }

@@ -22,6 +22,7 @@ pub(super) async fn groups(
     let mut removed = Vec::new();
     let mut failed = Vec::new();
     for (group, result) in admin.delete_groups(&names).await {
+        console.note_result(&result);
         match result {
             Ok(()) => removed.push(group),
             Err(error) => failed.push((group, Thrown::from(error))),
@@ -96,6 +97,9 @@ pub(super) async fn offsets(
         }
     }
     results.sort_by_key(|(it, _)| format!("{}{}", it.topic, it.partition.0));
+    for (_, error) in &results {
+        if error.is_some() { console.note_error() } else { console.note_change() }
+    }
     if format == Format::Json {
         console.line(json(&group, &results).to_string());
         return Ok(());

@@ -109,6 +109,7 @@ async fn groups(admin: &Admin, options: &OptionSet<'_>) -> Result<Vec<String>, S
 }
 
 fn print_error(console: &mut Console, message: &str) {
+    console.note_error();
     console.line(format!("\nError: {message}"));
 }
 

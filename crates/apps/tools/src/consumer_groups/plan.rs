@@ -62,7 +62,34 @@ fn lines(text: &str) -> Vec<(usize, Cells)> {
     let named = named.and_then(|it| it.chars().next().filter(|letter| letter.len_utf8() == it.len()));
     let separator = named.unwrap_or_else(|| separator(&text));
     let lines = (1..).zip(text.split('\n').map(|line| cells(line, separator)));
-    lines.skip(usize::from(named.is_some())).filter(|(_, cells)| !cells.is_empty()).collect()
+    let mut lines =
+        lines.skip(usize::from(named.is_some())).filter(|(_, cells)| !cells.is_empty()).peekable();
+    lines.next_if(|(_, cells)| is_header(cells));
+    lines.collect()
+}
+
+/// Whether a line names the columns, in the order in which they are read. Any other header fails as a line without numbers.
+fn is_header(cells: &Cells) -> bool {
+    let names: Vec<String> = cells.iter().map(|(cell, _)| cell.to_lowercase()).collect();
+    let columns = ["group", "topic", "partition", "offset"];
+    (3..=4).contains(&names.len())
+        && names.iter().rev().zip(columns.iter().rev()).all(|(name, column)| name.contains(column))
+}
+
+/// Why a line cannot be read, by the form that its own number of cells suggests.
+fn explanation(line: usize, cells: &Cells) -> String {
+    let form = "expected topic,partition,offset for a single --group, or group,topic,partition,offset";
+    let numbers = cells.iter().skip(cells.len().saturating_sub(2)).zip(["partition", "offset"]);
+    let mut wrong = numbers.filter(|((cell, _), _)| without_zero_fraction(cell).parse::<i64>().is_err());
+    match wrong.next().filter(|_| (3..=4).contains(&cells.len())) {
+        Some(((cell, _), name)) => format!("line {line}: the {name} \"{cell}\" is not an integer; {form}"),
+        None => format!("line {line} has {} values; {form}", cells.len()),
+    }
+}
+
+/// Data frames write integers as `3.0`. `3.000` stays an error, because it may mean three thousand.
+fn without_zero_fraction(cell: &str) -> &str {
+    cell.trim().strip_suffix(".0").unwrap_or(cell.trim())
 }
 
 /// What is wrong with a line: the exception without where it happened, the column, and what was to be filled.
@@ -87,7 +114,7 @@ impl Line<'_> {
         let Some((cell, column)) = self.cells.get(at).filter(|(cell, _)| !cell.is_empty()) else {
             return Ok(T::default());
         };
-        cell.trim().parse().map_err(|_| Wrong {
+        without_zero_fraction(cell).parse().map_err(|_| Wrong {
             what: Thrown::new(
                 INVALID_FORMAT,
                 format!("Cannot deserialize value of type `{kind}` from String \"{cell}\": not a valid `{kind}` value"),
@@ -137,12 +164,14 @@ pub(super) fn read(
         };
         let (partition, offset) = found.map_err(|wrong| {
             let whole = located(&wrong.what, *number, wrong.column).text().to_owned() + &wrong.target;
-            Thrown::new(INVALID_FORMAT, whole).wrapped("java.lang.RuntimeException")
+            Thrown::new(INVALID_FORMAT, whole)
+                .wrapped("java.lang.RuntimeException")
+                .because(explanation(*number, cells))
         })?;
         if let Some((_, column)) = cells.get(most) {
-            return Err(
-                located(&too_many(cells, most), *number, *column).wrapped("java.lang.RuntimeException")
-            );
+            let error =
+                located(&too_many(cells, most), *number, *column).because(explanation(*number, cells));
+            return Err(error.wrapped("java.lang.RuntimeException"));
         }
         if offset < 0 {
             return Err(Thrown::illegal_argument("Invalid negative offset"));
@@ -217,6 +246,8 @@ mod tests {
             "g;t;0;2\r\nh;u;1;3\r\n",
             "\"g\";t;0;2;\r\n\"h\";u;1;3;\r\n",
             "g\tt\t0\t2\nh\tu\t1\t3\n",
+            "Group,Topic,Partition,Offset\r\ng,t,0,2\r\nh,u,1,3\r\n",
+            "GROUP;TOPIC;PARTITION;NEW-OFFSET\ng;t;0;2.0\nh;u;1.0;3\n",
             "sep=|\r\ng|t|0|2\r\nh|u|1|3\r\n",
         ] {
             assert_eq!(told(saved, None).1, plain, "{saved:?}");
@@ -251,5 +282,18 @@ mod tests {
         assert_eq!(plan, Err(expected.to_owned()));
         let (_, plan) = told("t,0,-7\n", Some("g"));
         assert_eq!(plan, Err("java.lang.IllegalArgumentException: Invalid negative offset".to_owned()));
+    }
+
+    #[test]
+    fn the_cause_names_the_value_that_is_wrong() {
+        let cause = |text| read(text, Some("g"), drop).expect_err(text).cause.unwrap_or_default();
+        assert!(
+            cause("t,0,3.5\n").starts_with("line 1: the offset \"3.5\" is not an integer; expected topic,")
+        );
+        assert!(
+            cause("topic,offset,partition\nt,5,0\n").starts_with("line 1: the partition \"offset\" is not")
+        );
+        assert!(cause("t,0,1\nt,1,2,3,4\n").starts_with("line 2 has 5 values; "));
+        assert_eq!(told("topic,partition,offset\nt,0,2\n", Some("g")), (vec![], Ok("g t-0 2".to_owned())));
     }
 }

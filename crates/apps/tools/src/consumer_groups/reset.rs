@@ -11,6 +11,7 @@ use super::plan::Offsets;
 use super::{given, plan, print_error, targets};
 use crate::command_line::usage;
 use crate::console::{Console, Stop, Thrown};
+use crate::diagnosis::warn_if_missing;
 use crate::files::read_text;
 use crate::format::Format;
 use crate::java::{
@@ -171,6 +172,7 @@ async fn reset_group(
             .collect();
         for (_, result) in admin.alter_group_offsets(group, commits).await? {
             result?;
+            console.note_change();
         }
     }
     Ok(offsets)
@@ -321,7 +323,10 @@ async fn from_file(
     let single = if let [single] = &groups[..] { Some(single.as_str()) } else { None };
     let plan = plan::read(&text, single, |message| console.error_line(message))?;
     match plan.get(group) {
-        Some(wanted) => in_range(admin, wanted.clone()).await,
+        Some(wanted) => {
+            let partitions: Vec<TopicPartition> = wanted.keys().cloned().collect();
+            warn_if_missing(admin, &partitions, in_range(admin, wanted.clone())).await
+        }
         None => {
             print_error(console, &format!("No reset plan for group {group} found"));
             Ok(Offsets::new())

@@ -232,6 +232,9 @@ impl<'a> Load<'a> {
     fn finish(&self, with_metrics: bool, console: &mut Console) {
         tell(&self.progress, console);
         let mut progress = self.progress.borrow_mut();
+        if progress.all.sent().0 > 0 {
+            console.note_change();
+        }
         console.line(progress.all.summary(self.runtime.wall_clock_ms()));
         if let Some(steady) = &mut progress.steady {
             console.line(steady.summary(self.runtime.wall_clock_ms()));
@@ -255,6 +258,7 @@ fn tell(progress: &Rc<RefCell<Progress>>, console: &mut Console) {
     }
     console.flush();
     for error in errors {
+        console.note_error();
         console.error_line(error);
     }
 }

@@ -11,6 +11,7 @@ use super::{execution, failed, operation};
 use crate::console::{Console, Stop, Thrown};
 use crate::java::{hash_order, partition_hash};
 use crate::json::Json;
+use crate::json_file;
 
 /// Partitions and their replicas.
 pub(super) type Places = BTreeMap<TopicPartition, Vec<i32>>;
@@ -88,11 +89,13 @@ pub(super) async fn directories(
     Ok(found)
 }
 
-/// Places as a plan, with the log directories where the replicas lie now.
+/// Places as a plan, with the current log directories of the replicas. A broker that is down is not asked.
 pub(super) async fn current(admin: &Admin, places: &Places) -> Result<Json, Stop> {
+    let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
     let replicas: Vec<Replica> = places
         .iter()
         .flat_map(|(partition, replicas)| replicas.iter().map(|broker| (*broker, partition.clone())))
+        .filter(|(broker, _)| live.iter().any(|it| it.broker_id == *broker))
         .collect();
     let found = directories(admin, &replicas).await?;
     let known = found.into_iter().filter_map(|(replica, it)| Some((replica, it.current?))).collect();
@@ -101,7 +104,7 @@ pub(super) async fn current(admin: &Admin, places: &Places) -> Result<Json, Stop
 
 /// The topics of a file.
 fn topics(text: &str) -> Result<Vec<String>, Thrown> {
-    let json = Json::document(text).ok_or_else(|| operation("The input string is not a valid JSON"))??;
+    let json = json_file::read(text, operation("The input string is not a valid JSON"))?;
     version(&json)?;
     let mut topics = Vec::new();
     for entry in json.get("topics").map_or(Ok(&[][..]), Json::items)? {

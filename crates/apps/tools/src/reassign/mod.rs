@@ -63,6 +63,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         }
         Err(Stop::Thrown(thrown)) => {
             console.line(format!("Error: {}\n{}\n", thrown.text(), thrown.described()));
+            thrown.tell_cause(console);
             1
         }
     }

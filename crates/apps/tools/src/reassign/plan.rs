@@ -7,6 +7,7 @@ use headwater_base::TopicPartition;
 use super::{failed, joined, operation};
 use crate::console::Thrown;
 use crate::json::Json;
+use crate::json_file;
 
 /// A directory that is as good as any other.
 const ANY: &str = "any";
@@ -25,7 +26,7 @@ pub(super) struct Plan {
 
 /// Reads a plan. What stands there twice is for [`Plan::check`].
 pub(super) fn parse(text: &str) -> Result<Plan, Thrown> {
-    let json = Json::document(text).ok_or_else(|| operation("The input string is not a valid JSON"))??;
+    let json = json_file::read(text, operation("The input string is not a valid JSON"))?;
     version(&json)?;
     let mut plan = Plan::default();
     let Some(partitions) = json.get("partitions") else { return Ok(plan) };
