@@ -2,10 +2,12 @@
 //! passes on what one of them has for the others.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_controller::Bootstrap;
 use headwater_controller::missing::missing;
 use headwater_raft::Event;
+use headwater_raft::messages::Request;
 use headwater_runtime::sync::{Either3, mpsc, oneshot, select3};
 use headwater_runtime::{Runtime, Tick};
 use headwater_storage::log_directory::LogDirectory;
@@ -13,6 +15,7 @@ use headwater_storage::log_directory::LogDirectory;
 use super::active::ActiveController;
 use super::config::QuorumConfig;
 use super::error::{QuorumError, SubmitError};
+use super::foreign::ForeignCall;
 use super::handle::{Message, RunningQuorum};
 use super::load::{self, Machines};
 use super::metadata_loader::MetadataLoader;
@@ -30,7 +33,11 @@ struct Driver {
     outlets: Outlets,
     /// Told when the task has ended after a shutdown.
     stopping: Vec<oneshot::Sender<()>>,
+    next_foreign_warning: Tick,
 }
+
+/// The time between two warnings about calls from another cluster, which arrive every second.
+const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Starts the quorum's task and returns at once. The task loads the metadata log in `directory`, becomes the leader or catches up
 /// with one, and publishes the first image: [`RunningQuorum::activated`] waits for that. Must be called on the control core; the
@@ -63,7 +70,9 @@ pub fn start(
 
 /// Logs why the task ends, and takes the directory offline that is at fault. `served`: the node had started.
 fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
-    if served {
+    if matches!(error, QuorumError::SecondCluster(_)) {
+        // The directory is intact, and the node reports the error when it stops.
+    } else if served {
         tracing::error!(%error, "metadata quorum stopped");
         // At once: nothing may report the directory as online from here on.
         directory.fail(&error.to_string());
@@ -84,7 +93,16 @@ impl Driver {
         let Machines { raft, loader, bootstrap } =
             directory.io.run(move || load::load(disk, &load_config, now)).await?;
         let replica = Replica::new(runtime, directory, &config, raft);
-        Ok(Self { config, bootstrap, replica, loader, active: None, outlets, stopping: Vec::new() })
+        Ok(Self {
+            config,
+            bootstrap,
+            replica,
+            loader,
+            active: None,
+            outlets,
+            stopping: Vec::new(),
+            next_foreign_warning: Tick::default(),
+        })
     }
 
     /// Serves until shutdown or failure.
@@ -133,6 +151,7 @@ impl Driver {
             },
             Message::Describe { reply } => drop(reply.send(self.replica.describe())),
             Message::Raft { request, listener, reply } => {
+                self.check_caller(&request).await?;
                 self.replica.serve(request, listener, reply).await?
             }
             Message::Shutdown { done } => {
@@ -141,6 +160,30 @@ impl Driver {
                 self.replica.sync_all().await?;
                 self.replica.step(Event::Shutdown).await?;
             }
+        }
+        Ok(())
+    }
+
+    /// Stops an empty cluster of one node that has the address of another cluster's voter. Any other node only warns.
+    async fn check_caller(&mut self, request: &Request) -> Result<(), QuorumError> {
+        let raft = &self.config.raft;
+        let Some(call) = ForeignCall::of(request, &raft.cluster_id, raft.local.key) else { return Ok(()) };
+        // The image says nothing until the log has been loaded.
+        if self.outlets.first_image.is_some() {
+            return Ok(());
+        }
+        if self.replica.raft.is_only_voter() && self.loader.image().topics.is_empty() {
+            self.replica.close().await?;
+            return Err(QuorumError::SecondCluster(call));
+        }
+        let now = self.replica.runtime.now();
+        if self.next_foreign_warning <= now {
+            self.next_foreign_warning = now + FOREIGN_WARNING_INTERVAL;
+            tracing::warn!(
+                cluster_id = ?call.cluster_id,
+                caller = %call.caller,
+                "another cluster has a voter at this node's address; clients may be writing to both clusters"
+            );
         }
         Ok(())
     }

@@ -47,6 +47,8 @@ pub enum QuorumError {
     Activation(String),
     /// The log stopped taking records.
     Storage(String),
+    /// This node is a cluster of its own without topics, at the address of another cluster's voter.
+    SecondCluster(super::ForeignCall),
 }
 
 impl QuorumError {
@@ -81,6 +83,13 @@ impl fmt::Display for QuorumError {
             }
             QuorumError::Activation(why) => write!(f, "the controller cannot become active: {why}"),
             QuorumError::Storage(why) => write!(f, "the metadata log failed: {why}"),
+            QuorumError::SecondCluster(super::ForeignCall { cluster_id, caller, voter }) => write!(
+                f,
+                "node {caller} of cluster {cluster_id:?} calls this node as its voter {voter}, but this node has created a new \
+                 cluster. It has no topics, and stops so that clients do not write to two clusters.\n\
+                 To rejoin, delete this node's data, start it with `headwater start --join HOST:PORT` and a broker of that \
+                 cluster, then run `headwater cluster remove {voter}`."
+            ),
         }
     }
 }

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
+use headwater_base::ErrorCode;
 use headwater_base::config::host_port::HostPort;
 use headwater_link::{Backoff, Link, LinkConfig, LinkError, LinkErrorKind};
 use headwater_raft::messages::{Request, Response};
@@ -102,7 +103,17 @@ impl Pool {
 
     fn served(&self, to: &HostPort, link: Link, response: Response) -> Response {
         put(&self.idle, to, link);
-        if take(&self.silent, to).is_some() {
+        let before = take(&self.silent, to);
+        if is_from_another_cluster(&response) {
+            let kind = LinkErrorKind::Refused(ErrorCode::InconsistentClusterId);
+            if before != Some(kind) {
+                tracing::warn!(
+                    address = %to,
+                    "the node at a controller's address belongs to another cluster; if it lost its data, it must rejoin"
+                );
+            }
+            put(&self.silent, to, kind);
+        } else if before.is_some() {
             tracing::info!(address = %to, "a controller answers again");
         }
         response
@@ -116,6 +127,17 @@ impl Pool {
         }
         put(&self.silent, to, error.kind);
     }
+}
+
+fn is_from_another_cluster(response: &Response) -> bool {
+    let error_code = match response {
+        Response::Vote(it) => it.error_code,
+        Response::BeginQuorumEpoch(it) => it.error_code,
+        Response::EndQuorumEpoch(it) => it.error_code,
+        Response::Fetch(it) => it.error_code,
+        _ => return false,
+    };
+    error_code == ErrorCode::InconsistentClusterId.code()
 }
 
 fn take<T>(list: &RefCell<VecDeque<(HostPort, T)>>, of: &HostPort) -> Option<T> {
