@@ -78,9 +78,7 @@ impl Authorizer {
     pub fn report(&self) -> String {
         match self {
             Self::Acls(acls) => acls.report(),
-            _ => "No ACL is in force: no authorizer is configured (authorizer.class.name). Logins that failed are in the \
-                  node's log.\n"
-                .to_owned(),
+            _ => "No ACL is in force: no authorizer is configured (authorizer.class.name).\n".to_owned(),
         }
     }
 
@@ -157,11 +155,9 @@ impl AclAuthorizer {
         let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         let mut text = String::new();
         for (question, refusal) in refusals.latest() {
-            let seconds = now_ms.saturating_sub(refusal.last_ms).max(0) / 1_000;
-            let times =
-                if refusal.count == 1 { "once".to_owned() } else { format!("{} times", refusal.count) };
+            let frequency = refusal.frequency(now_ms);
             let line = format!(
-                "{} from {} may not {} {}: {}\n  {times}, the last time {seconds} s ago\n  To allow it: {}\n\n",
+                "{} from {} may not {} {}: {}\n  {frequency}\n  To allow it: {}\n\n",
                 question.principal.escape_debug(),
                 question.host,
                 question.operation,
@@ -172,7 +168,7 @@ impl AclAuthorizer {
             text.push_str(&line);
         }
         if text.is_empty() {
-            text.push_str("Nobody has been told of a refusal since this node started.\n");
+            text.push_str("No request has been denied by an ACL since this node started.\n");
         }
         text.push_str("Not recorded: topics, groups and others that are left out of a list for want of the right DESCRIBE.\n");
         text

@@ -516,6 +516,8 @@ impl Connection {
                 response
             }
             Progress::Failed(response, why) => {
+                let now_ms = self.shared.runtime.wall_clock_ms();
+                self.shared.logins.failures.note(now_ms, &self.peer.host, &self.peer.listener, &why);
                 self.ending = Some(why);
                 response
             }

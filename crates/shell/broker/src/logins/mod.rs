@@ -4,6 +4,7 @@
 
 mod bearer;
 mod delegation;
+mod failures;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,6 +21,7 @@ pub(crate) struct Logins {
     pub(crate) validators: BTreeMap<String, Arc<Validator>>,
     /// `None` without `delegation.token.secret.key`.
     pub(crate) delegation_tokens: Option<DelegationTokens>,
+    pub(crate) failures: failures::AuthenticationFailures,
 }
 
 impl Logins {
@@ -30,7 +32,7 @@ impl Logins {
             Some((listener.name.clone(), Arc::new(Validator::new(listener.name.clone(), validation))))
         });
         let delegation_tokens = config.delegation_token_secret_key().map(DelegationTokens::new);
-        Self { validators: validators.collect(), delegation_tokens }
+        Self { validators: validators.collect(), delegation_tokens, failures: Default::default() }
     }
 
     /// Fetches the keys of identity providers, and starts what keeps keys and tokens up to date.

@@ -37,6 +37,16 @@ pub struct Refusal {
     logged_count: u64,
 }
 
+impl Refusal {
+    /// How often and how long ago, in words.
+    #[must_use]
+    pub fn frequency(&self, now_ms: i64) -> String {
+        let seconds = now_ms.saturating_sub(self.last_ms).max(0) / 1_000;
+        let times = if self.count == 1 { "once".to_owned() } else { format!("{} times", self.count) };
+        format!("{times}, the last time {seconds} s ago")
+    }
+}
+
 #[derive(Debug, Default)]
 pub struct Refusals(BTreeMap<Question, Refusal>);
 

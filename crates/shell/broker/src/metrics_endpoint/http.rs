@@ -139,7 +139,9 @@ impl Endpoint {
             ("/metrics" | "/denied", _) if is_stranger => ("401 Unauthorized", "a bearer token is needed\n"),
             ("/metrics", Phase::Serving(observed)) => return metrics(stream, &head, observed).await,
             ("/denied", Phase::Serving(observed)) => {
-                let report = observed.broker.authorizer.report();
+                let broker = &observed.broker;
+                let report = broker.logins.failures.report(broker.runtime.wall_clock_ms())
+                    + &broker.authorizer.report();
                 return plain(stream, "200 OK", &report, head.wants_body).await;
             }
             ("/health/live", _) => ("200 OK", "live\n"),
