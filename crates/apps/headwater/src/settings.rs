@@ -40,10 +40,31 @@ pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
         true => Failure(format!("{error}\n{ZOOKEEPER}")),
         false => error.into(),
     })?;
-    for warning in unknown.into_iter().chain(warnings) {
+    for warning in unknown.into_iter().chain(warnings).chain(directory_warnings(&texts)) {
         tracing::warn!("{warning}");
     }
     Ok(config)
+}
+
+/// Warnings for shell syntax in the names of log directories, which a properties file takes literally.
+fn directory_warnings(texts: &BTreeMap<String, String>) -> Vec<String> {
+    let settings = ["log.dirs", "log.dir", "metadata.log.dir"].into_iter();
+    let settings = settings.filter_map(|key| Some((key, texts.get(key)?)));
+    let directories = settings.flat_map(|(key, value)| value.split(',').map(move |it| (key, it.trim())));
+    let warnings = directories.filter_map(|(key, directory)| {
+        let reason = match directory {
+            _ if directory.starts_with(['"', '\'']) || directory.ends_with(['"', '\'']) => {
+                "quotes are not removed"
+            }
+            _ if directory.starts_with('~') => "~ is not expanded",
+            _ if directory.contains(" #") || directory.contains("\t#") => {
+                "# begins a comment only at the start of a line"
+            }
+            _ => return None,
+        };
+        Some(format!("{key}: the directory is literally named `{directory}`, because {reason}"))
+    });
+    warnings.collect()
 }
 
 #[cfg(test)]
@@ -67,5 +88,17 @@ mod tests {
         for bad in ["a", "=1", ""] {
             assert!(apply_overrides(&mut texts, &[bad.to_owned()]).is_err(), "{bad}");
         }
+    }
+
+    #[test]
+    fn shell_syntax_in_a_directory_name_is_a_warning() {
+        let warnings =
+            |value: &str| directory_warnings(&BTreeMap::from([("log.dirs".to_owned(), value.to_owned())]));
+        for (value, reason) in
+            [("\"data\"", "quotes"), ("/a, ~/data", "~ is not"), ("data # the big disk", "comment")]
+        {
+            assert!(matches!(&warnings(value)[..], [only] if only.contains(reason)), "{value}");
+        }
+        assert_eq!(warnings("/var/lib/it's~1,/disk#2"), [""; 0]);
     }
 }

@@ -11,6 +11,7 @@ mod replicas;
 mod session;
 mod view;
 mod voters;
+pub mod waiting;
 
 pub use grow::after_join;
 pub use replicas::replicate;

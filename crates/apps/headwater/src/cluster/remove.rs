@@ -8,6 +8,7 @@ use super::session::Session;
 use super::view::View;
 use super::voters;
 use crate::failure::Failure;
+use crate::storage::REMOVED_FILE;
 use crate::terminal::words::{nodes, things};
 
 pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
@@ -36,6 +37,11 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     drain(session, node).await?;
     session.say(match crate::nodes::member(&view.cluster_id, node) {
         Some(own) if crate::nodes::end(&own).is_ok() => {
+            // Without the marker, a later `start` would register the node again.
+            for directory in &own.data {
+                let marker = std::path::Path::new(directory).join(REMOVED_FILE);
+                std::fs::write(&marker, "").map_err(|error| Failure::about(marker.display(), error))?;
+            }
             format!("Node {node} is removed and stopped. Nothing needs its data in {}", own.data.join(", "))
         }
         _ if view.is_up(node) => format!("Node {node} is removed. Stop it; nothing needs its data."),

@@ -3,8 +3,11 @@
 use std::process::ExitCode;
 
 use crate::cluster::{Session, grow, remove};
+use crate::commands::status::{self, StatusArguments};
 use crate::failure::Failure;
 use crate::remote::servers::{ServerOption, ask};
+use crate::remote::watch::Watch;
+use crate::terminal::OutputFormat;
 
 /// Arguments of `cluster`.
 #[derive(Debug, clap::Args)]
@@ -26,15 +29,31 @@ pub enum ClusterCommand {
         /// Its node id, as `headwater status` shows it.
         node: i32,
     },
+    /// Show the cluster and its nodes, as `headwater status` does.
+    Status {
+        /// For a person, or for a program.
+        #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+        format: OutputFormat,
+    },
 }
 
 pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
-    ask(&arguments.server, async |runtime, given| {
-        let session = Session::open(&runtime, given, false).await?;
-        match arguments.command {
-            ClusterCommand::Grow => grow::run(&session).await?,
-            ClusterCommand::Remove { node } => remove::run(&session, node).await?,
+    match arguments.command {
+        ClusterCommand::Grow => change(&arguments.server, grow::run),
+        ClusterCommand::Remove { node } => {
+            change(&arguments.server, async |session| remove::run(session, node).await)
         }
+        ClusterCommand::Status { format } => status::run(&StatusArguments::of(&arguments.server, format)),
+    }
+}
+
+fn change(
+    server: &ServerOption,
+    step: impl AsyncFnOnce(&Session) -> Result<(), Failure>,
+) -> Result<ExitCode, Failure> {
+    ask(server, async |runtime, given| {
+        let watch = Watch::of_cluster(&runtime, &given)?;
+        watch.run(async { step(&Session::open(&runtime, given, false).await?).await }).await?;
         Ok(ExitCode::SUCCESS)
     })
 }

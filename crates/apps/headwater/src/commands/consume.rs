@@ -5,13 +5,15 @@ use std::io::{self, Write as _};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
 use headwater_client::config::Properties;
-use headwater_client::{Admin, Consumer, PartitionIndex, TopicPartition};
+use headwater_client::{Admin, Batch, Consumer, ErrorCode, PartitionIndex, TopicPartition};
+use headwater_tools::diagnosis::Topics;
 
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
 use crate::remote::servers::{ServerOption, ask};
+use crate::remote::watch::Watch;
 
 /// Arguments of `consume`.
 #[derive(Debug, clap::Args)]
@@ -29,6 +31,15 @@ pub struct ConsumeArguments {
     /// Show the records of open and aborted transactions too.
     #[arg(long)]
     pub uncommitted: bool,
+    /// End after this many records.
+    #[arg(long, short = 'n', value_name = "COUNT")]
+    pub max_messages: Option<u64>,
+    /// Begin at this group's committed offsets, and commit what was shown. The group must have no active members.
+    #[arg(long, short, value_name = "GROUP")]
+    pub group: Option<String>,
+    /// Begin at the first record where there is no committed offset. This is the default.
+    #[arg(long)]
+    pub from_beginning: bool,
 }
 
 /// Behind the last record may be markers and aborted records, which are not shown: nothing for so long is the end, once the broker
@@ -36,55 +47,133 @@ pub struct ConsumeArguments {
 const SILENCE: Duration = Duration::from_secs(1);
 /// A broker that says nothing for so many times as long has failed.
 const MAX_SILENCES: u32 = 60;
+/// The cluster is diagnosed after each so many of them.
+const SILENCES_PER_DIAGNOSIS: u32 = 5;
 const ISOLATION_KEY: &str = "isolation.level";
+
+/// An offset for each of some partitions.
+type Offsets = BTreeMap<TopicPartition, i64>;
 
 pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         let admin = Admin::from_properties(&runtime, &given)?;
-        let mut open = ends(&admin, &arguments.topic, isolation(arguments, &mut given)).await?;
+        let watch = Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.clone()]))?;
+        let ends = watch.run(ends(&admin, &arguments.topic, isolation(arguments, &mut given))).await?;
+        let partitions: Vec<TopicPartition> = ends.keys().cloned().collect();
+        let mut committed = Offsets::new();
+        if let Some(group) = &arguments.group {
+            committed = watch.run(committed_offsets(&admin, group)).await?;
+            committed.retain(|partition, _| ends.contains_key(partition));
+            // A committed offset may have been deleted since.
+            given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
+        }
         let consumer = Consumer::from_properties(&runtime, &given)?;
-        let partitions: Vec<TopicPartition> = open.keys().cloned().collect();
         consumer.assign(partitions.clone());
         consumer.seek_to_beginning(&partitions)?;
-        open.retain(|_, end| *end > 0);
-        let (mut silences, mut earlier_lag) = (0, None);
-        while arguments.follow || !open.is_empty() {
-            let batch = consumer.poll(SILENCE).await?;
-            if batch.is_empty() && !arguments.follow {
-                let lag: Option<i64> = open.keys().map(|partition| consumer.lag(partition)).sum();
-                if lag == Some(0) || (lag.is_some() && lag == earlier_lag) {
-                    break;
-                }
-                earlier_lag = lag;
-                silences += u32::from(lag.is_none());
-                if silences == MAX_SILENCES {
-                    return Err(Failure(format!("topic {}: the broker does not answer", arguments.topic)));
-                }
-                continue;
-            }
-            silences = 0;
-            let mut text = Vec::new();
-            for record in batch.records() {
-                if arguments.keys {
-                    text.extend_from_slice(record.key().unwrap_or_default());
-                    text.push(b'\t');
-                }
-                text.extend_from_slice(record.value().unwrap_or_default());
-                text.push(b'\n');
-                let place = record.place();
-                if open.get(&place).is_some_and(|end| record.offset() + 1 >= *end) {
-                    open.remove(&place);
-                }
-            }
-            match io::stdout().lock().write_all(&text) {
+        committed.iter().try_for_each(|(partition, offset)| consumer.seek(partition, *offset))?;
+        let mut open = ends;
+        open.retain(|partition, end| *end > committed.get(partition).copied().unwrap_or(0));
+        let left = arguments.max_messages.unwrap_or(u64::MAX);
+        Reader { arguments, admin: &admin, consumer: &consumer, watch: &watch, open, left }.run().await?;
+        consumer.close().await?;
+        Ok(ExitCode::SUCCESS)
+    })
+}
+
+struct Reader<'a> {
+    arguments: &'a ConsumeArguments,
+    admin: &'a Admin,
+    consumer: &'a Consumer,
+    watch: &'a Watch,
+    /// The end offsets that have not been reached yet.
+    open: Offsets,
+    /// How many more records may be shown.
+    left: u64,
+}
+
+impl Reader<'_> {
+    async fn run(mut self) -> Result<(), Failure> {
+        while self.left > 0 && (self.arguments.follow || !self.open.is_empty()) {
+            let Some(batch) = self.next_batch().await? else { break };
+            let (text, next_offsets) = self.format(&batch);
+            let mut out = io::stdout();
+            match out.write_all(&text).and_then(|()| out.flush()) {
                 // Whoever pipes into `head` has seen enough.
                 Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
                 outcome => outcome.map_err(|error| Failure::about("standard output", error))?,
             }
+            if let Some(group) = &self.arguments.group {
+                self.watch.run(commit(self.admin, group, next_offsets)).await?;
+            }
         }
-        consumer.close().await?;
-        Ok(ExitCode::SUCCESS)
-    })
+        Ok(())
+    }
+
+    /// The next records, or `None` at the end of the topic.
+    async fn next_batch(&self) -> Result<Option<Batch>, Failure> {
+        let (mut silences, mut earlier_lag) = (0, None);
+        loop {
+            let batch = self.consumer.poll(SILENCE).await?;
+            if !batch.is_empty() {
+                return Ok(Some(batch));
+            }
+            if self.arguments.follow {
+                continue;
+            }
+            match self.open.keys().map(|partition| self.consumer.lag(partition)).sum::<Option<i64>>() {
+                Some(0) => return Ok(None),
+                // Records that are out of reach must not look like the end.
+                lag @ Some(_) if lag == earlier_lag => return self.watch.check().await.map(|()| None),
+                lag @ Some(_) => earlier_lag = lag,
+                None => {
+                    (silences, earlier_lag) = (silences + 1, None);
+                    if silences == MAX_SILENCES {
+                        return Err(Failure(format!(
+                            "topic {}: the broker does not answer",
+                            self.arguments.topic
+                        )));
+                    }
+                    if silences % SILENCES_PER_DIAGNOSIS == 0 {
+                        self.watch.check().await?;
+                    }
+                }
+            }
+        }
+    }
+
+    /// The lines of a batch, and the offsets after its shown records.
+    fn format(&mut self, batch: &Batch) -> (Vec<u8>, Offsets) {
+        let (mut text, mut next_offsets) = (Vec::new(), Offsets::new());
+        for record in batch.records().take(usize::try_from(self.left).unwrap_or(usize::MAX)) {
+            if self.arguments.keys {
+                text.extend_from_slice(record.key().unwrap_or_default());
+                text.push(b'\t');
+            }
+            text.extend_from_slice(record.value().unwrap_or_default());
+            text.push(b'\n');
+            next_offsets.insert(record.place(), record.offset() + 1);
+            self.left -= 1;
+        }
+        self.open.retain(|partition, end| next_offsets.get(partition).is_none_or(|next| next < end));
+        (text, next_offsets)
+    }
+}
+
+async fn committed_offsets(admin: &Admin, group: &str) -> Result<Offsets, Failure> {
+    let found = admin.list_group_offsets(group, None, false).await?.into_iter();
+    found.filter_map(|(partition, it)| it.transpose().map(|it| Ok((partition, it?.offset)))).collect()
+}
+
+async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Failure> {
+    let committed = |offset| CommittedOffset { offset, leader_epoch: -1, metadata: String::new() };
+    let offsets = offsets.into_iter().map(|(partition, offset)| (partition, committed(offset))).collect();
+    let outcome = admin.alter_group_offsets(group, offsets).await;
+    match outcome.and_then(|each| each.into_iter().try_for_each(|(_, result)| result)) {
+        Err(error) if error.is(ErrorCode::UnknownMemberId) => Err(Failure(format!(
+            "Group {group} has active members, so nothing was committed. `kafka-console-consumer --group` joins a group."
+        ))),
+        outcome => outcome.map_err(|error| Failure::about(format!("group {group}"), error)),
+    }
 }
 
 /// Chooses what is read, and tells the consumer in `given`: the flag wins over the user's file, and that over the default.

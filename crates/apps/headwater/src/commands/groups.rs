@@ -6,11 +6,13 @@ use std::process::ExitCode;
 use headwater_client::admin::OffsetSpec;
 use headwater_client::{Admin, TopicPartition};
 use headwater_tools::console::Console;
+use headwater_tools::json::Json;
 use headwater_tools::table::{Cell, Table};
 
 use crate::failure::Failure;
 use crate::remote::admin::{READ_ALL, administer};
 use crate::remote::servers::ServerOption;
+use crate::terminal::OutputFormat;
 
 /// Arguments of `groups`.
 #[derive(Debug, clap::Args)]
@@ -19,6 +21,9 @@ pub struct GroupsArguments {
     pub server: ServerOption,
     /// Show where this one stands in each partition.
     pub group: Option<String>,
+    /// For a person, or for a program.
+    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    pub format: OutputFormat,
 }
 
 /// Where a group stands in a partition.
@@ -37,11 +42,23 @@ impl Position {
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     administer(&arguments.server, async |admin| {
         let mut console = Console::standard();
-        let known = admin.list_groups(&[], &[]).await?;
-        let table = match &arguments.group {
-            Some(group) if known.iter().all(|known| known.group_id != *group) => {
+        let mut known = admin.list_groups(&[], &[]).await?;
+        if let Some(group) = &arguments.group {
+            known.retain(|it| it.group_id == *group);
+            if known.is_empty() {
                 return Err(Failure(format!("There is no group {group}. `headwater groups` lists them.")));
             }
+        }
+        if arguments.format == OutputFormat::Json {
+            let mut groups = Vec::new();
+            for it in &known {
+                groups.push(json(&it.group_id, &it.group_state, &positions(&admin, &it.group_id).await?));
+            }
+            console.line(Json::Array(groups).to_string());
+            console.flush();
+            return Ok(ExitCode::SUCCESS);
+        }
+        let table = match &arguments.group {
             Some(group) => {
                 let positions = positions(&admin, group).await?;
                 if positions.is_empty() {
@@ -67,6 +84,24 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
         console.flush();
         Ok(ExitCode::SUCCESS)
     })
+}
+
+fn json(group: &str, state: &str, positions: &[Position]) -> Json {
+    let partition = |it: &Position| {
+        Json::object([
+            ("topic", Json::text(&it.partition.topic)),
+            ("partition", Json::Number(it.partition.partition.0.into())),
+            ("committed", Json::Number(it.committed)),
+            ("end", Json::Number(it.end)),
+            ("lag", Json::Number(it.lag())),
+        ])
+    };
+    Json::object([
+        ("group", Json::text(group)),
+        ("state", Json::text(state)),
+        ("lag", Json::Number(positions.iter().map(Position::lag).sum())),
+        ("partitions", Json::Array(positions.iter().map(partition).collect())),
+    ])
 }
 
 fn one(positions: &[Position]) -> Table {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::data_directory::{self, LOG_FILE};
 use crate::failure::Failure;
-use crate::nodes::choose;
+use crate::nodes::{all_running, choose};
 
 /// Arguments of `logs`.
 #[derive(Debug, clap::Args)]
@@ -53,5 +53,12 @@ fn file_of(wanted: Option<&str>) -> Result<PathBuf, Failure> {
         Err(failure) => failure,
     };
     let left = data_directory::choose(wanted.map(Path::new))?.join(LOG_FILE);
-    if left.exists() { Ok(left) } else { Err(none) }
+    let others_run = wanted.is_none() && all_running().is_ok_and(|all| all.iter().any(|node| !node.owned));
+    if others_run || !left.exists() {
+        return Err(none);
+    }
+    if wanted.is_none() {
+        eprintln!("No node runs. This is the log of a stopped one: {}", left.display());
+    }
+    Ok(left)
 }

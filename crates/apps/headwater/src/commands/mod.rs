@@ -149,7 +149,12 @@ impl Command {
             // Nobody watches it; who looks later wants to know what happened.
             Command::Start(arguments) if arguments.detached_in.is_some() => "info",
             // They tell of nodes that are down in their own words.
-            Command::Cluster(_) | Command::Status(_) => "warn,headwater_link=error",
+            Command::Cluster(_)
+            | Command::Status(_)
+            | Command::Topics(_)
+            | Command::Groups(_)
+            | Command::Produce(_) => "warn,headwater_link=error",
+            Command::Consume(arguments) if !arguments.follow => "warn,headwater_link=error",
             _ => "warn",
         }
     }

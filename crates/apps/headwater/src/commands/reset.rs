@@ -13,6 +13,8 @@ use crate::data_directory::{
 };
 use crate::failure::Failure;
 use crate::nodes::{self, node_on};
+use crate::storage::{Membership, REMOVED_FILE};
+use crate::terminal::words;
 
 /// Arguments of `reset`.
 #[derive(Debug, clap::Args)]
@@ -60,6 +62,9 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     let folder = folder.canonicalize().map_err(|error| Failure::about(folder.display(), error))?;
     let nodes: Vec<_> =
         folders.iter().filter_map(|folder| node_on(folder).transpose()).collect::<Result<_, _>>()?;
+    if let Some(warning) = member_warning(&folder) {
+        eprintln!("{warning}");
+    }
     if !arguments.yes && !agreed(&folder, !nodes.is_empty())? {
         return Err(Failure("Nothing was deleted.".to_owned()));
     }
@@ -72,6 +77,20 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     }
     let _ = writeln!(said, "Deleted the data in {}", folder.display());
     Ok(ExitCode::SUCCESS)
+}
+
+/// The effect on the cluster, if `folder` is the data directory of one of several members.
+fn member_warning(folder: &Path) -> Option<String> {
+    let membership = Membership::read(folder).filter(|_| !folder.join(REMOVED_FILE).exists())?;
+    let (id, others) = (membership.node_id, membership.others());
+    let role = if membership.voters.contains_key(&id) { "a voter" } else { "a broker" };
+    (membership.contains(id) && !others.is_empty()).then(|| {
+        format!(
+            "Warning: node {id} is {role} in a cluster with {}. To that cluster a reset is a lost disk; \
+             `headwater cluster remove {id}` moves the node's replicas and its vote to the others.",
+            words::nodes(&others)
+        )
+    })
 }
 
 fn agreed(folder: &Path, runs: bool) -> Result<bool, Failure> {

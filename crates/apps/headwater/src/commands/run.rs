@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use crate::commands::start::{self, Preparations, StartArguments};
+use crate::data_directory::MOST_NODES;
 use crate::failure::Failure;
 use crate::launch::companion::Companion;
 
@@ -16,6 +17,12 @@ pub struct RunArguments {
     /// Set a configuration key, as in a server.properties file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
+    /// Run this many nodes as one cluster; BOOTSTRAP_SERVERS lists them all.
+    #[arg(long, value_name = "NODES", value_parser = clap::value_parser!(u16).range(1..=i64::from(MOST_NODES)))]
+    pub cluster: Option<u16>,
+    /// Require TLS and a password. HEADWATER_CLIENT_CONFIG and HEADWATER_LIBRDKAFKA_CONFIG name the files for clients.
+    #[arg(long)]
+    pub secure: bool,
     #[command(flatten)]
     pub preparations: Preparations,
     /// The command and its arguments.
@@ -31,6 +38,10 @@ pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
         listen: Some("127.0.0.1:0".to_owned()),
         ephemeral: true,
         quiet: true,
+        cluster: arguments.cluster,
+        secure: arguments.secure,
+        // The nodes of a cluster are child processes.
+        with_parent: arguments.cluster.is_some(),
         overrides: arguments.overrides.clone(),
         preparations: arguments.preparations.clone(),
         ..StartArguments::default()

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use headwater_client::admin::{NewTopic, OffsetSpec};
-use headwater_client::{Admin, PartitionIndex, TopicPartition};
+use headwater_client::config::Properties;
+use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
 use headwater_tools::console::Console;
 use headwater_tools::table::Table;
 
@@ -13,6 +14,8 @@ use crate::failure::Failure;
 use crate::launch::first_topics::{self, FirstTopic};
 use crate::remote::admin::{READ_ALL, about_topic};
 use crate::remote::servers::{ServerOption, ask};
+use crate::remote::watch::Watch;
+use crate::terminal::words::things;
 
 /// Arguments of `topics`.
 #[derive(Debug, clap::Args)]
@@ -34,6 +37,17 @@ pub enum TopicsCommand {
         /// Their names, with a number of partitions or without.
         #[arg(required = true, value_name = "NAME[:PARTITIONS]", value_parser = first_topics::parse)]
         topics: Vec<FirstTopic>,
+        /// The number of partitions for names that have none.
+        #[arg(long, short, value_parser = clap::value_parser!(i32).range(1..))]
+        partitions: Option<i32>,
+        /// The number of replicas of each partition.
+        #[arg(long, short, value_parser = clap::value_parser!(i16).range(1..))]
+        replication_factor: Option<i16>,
+    },
+    /// Show the leader, the replicas and the ISR of each partition.
+    Describe {
+        /// The topics; without names, all except the internal ones.
+        names: Vec<String>,
     },
     /// Give partitions more replicas, and wait until these are in sync.
     Replicate {
@@ -52,30 +66,35 @@ pub enum TopicsCommand {
 }
 
 pub fn run(arguments: &TopicsArguments) -> Result<ExitCode, Failure> {
+    let command = arguments.command.as_ref().unwrap_or(&TopicsCommand::List);
     ask(&arguments.server, async |runtime, given| {
-        let admin = Admin::from_properties(&runtime, &given)?;
-        match &arguments.command {
-            None | Some(TopicsCommand::List) => list(&admin).await,
-            Some(TopicsCommand::Create { topics }) => {
-                let wanted = topics
-                    .iter()
-                    .map(|(name, partitions)| NewTopic { partitions: *partitions, ..NewTopic::new(name) });
-                let made = admin.create_topics(wanted.collect(), false).await?;
-                tell("Created", made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))))
-            }
-            Some(TopicsCommand::Replicate { replicas, names }) => {
-                let session = Session::open(&runtime, given, false).await?;
-                let moved = replicate(&session, usize::from(*replicas), names).await?;
-                session.say(format!(
-                    "{moved} partitions have got new replicas; now all have {replicas} or more."
-                ));
-                Ok(ExitCode::SUCCESS)
-            }
-            Some(TopicsCommand::Delete { names }) => {
-                tell("Deleted", admin.delete_topics(names).await?.into_iter())
-            }
-        }
+        Watch::of_cluster(&runtime, &given)?.run(execute(command, &runtime, given)).await
     })
+}
+
+async fn execute(command: &TopicsCommand, runtime: &Runtime, given: Properties) -> Result<ExitCode, Failure> {
+    let admin = Admin::from_properties(runtime, &given)?;
+    match command {
+        TopicsCommand::List => list(&admin).await,
+        TopicsCommand::Describe { names } => describe(&admin, names).await,
+        TopicsCommand::Create { topics, partitions, replication_factor } => {
+            let wanted = topics.iter().map(|(name, own)| NewTopic {
+                partitions: own.or(*partitions),
+                replication_factor: *replication_factor,
+                ..NewTopic::new(name)
+            });
+            let made = admin.create_topics(wanted.collect(), false).await?;
+            tell("Created", made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))))
+        }
+        TopicsCommand::Replicate { replicas, names } => {
+            let session = Session::open(runtime, given, false).await?;
+            let moved = replicate(&session, usize::from(*replicas), names).await?;
+            session
+                .say(format!("{moved} partitions have got new replicas; now all have {replicas} or more."));
+            Ok(ExitCode::SUCCESS)
+        }
+        TopicsCommand::Delete { names } => tell("Deleted", admin.delete_topics(names).await?.into_iter()),
+    }
 }
 
 /// A line for each; the exit code is 0 when all went well.
@@ -98,42 +117,68 @@ fn tell(
     Ok(code)
 }
 
-async fn list(admin: &Admin) -> Result<ExitCode, Failure> {
-    let names: Vec<String> = admin.list_topics(false).await?.into_iter().map(|topic| topic.name).collect();
+async fn all_names(admin: &Admin) -> Result<Vec<String>, Failure> {
+    let mut names: Vec<String> =
+        admin.list_topics(false).await?.into_iter().map(|topic| topic.name).collect();
+    names.sort();
+    Ok(names)
+}
+
+async fn describe(admin: &Admin, names: &[String]) -> Result<ExitCode, Failure> {
+    let names = if names.is_empty() { all_names(admin).await? } else { names.to_vec() };
+    let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
+    let mut table = Table::new(&["TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR"]);
+    for (name, described) in admin.describe_topics(&names).await? {
+        for it in described.map_err(|error| about_topic(&name, &error))?.partitions {
+            let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
+            table.row([name.clone(), it.index.to_string(), leader, ids(&it.replicas), ids(&it.isr)]);
+        }
+    }
     let mut console = Console::standard();
     if names.is_empty() {
         console.line("There is no topic.");
-    }
-    let mut partitions = Vec::new();
-    for (topic, described) in admin.describe_topics(&names).await? {
-        // One that was deleted meanwhile is not there.
-        let Ok(described) = described else { continue };
-        partitions.extend(described.partitions.iter().map(|partition| TopicPartition {
-            topic: topic.clone(),
-            partition: PartitionIndex(partition.index),
-        }));
-    }
-    let mut table = Table::new(&["TOPIC", "PARTITIONS", "RECORDS"]);
-    for (topic, (partitions, records)) in records(admin, partitions).await {
-        table.row([topic, partitions.to_string(), records.to_string()]);
     }
     table.show(&mut console);
     console.flush();
     Ok(ExitCode::SUCCESS)
 }
 
-/// Partitions, and offsets between their first and their last record, by topic.
-async fn records(admin: &Admin, partitions: Vec<TopicPartition>) -> BTreeMap<String, (usize, i64)> {
-    let mut found: BTreeMap<String, (usize, i64)> = BTreeMap::new();
-    for partition in &partitions {
-        found.entry(partition.topic.clone()).or_default().0 += 1;
+async fn list(admin: &Admin) -> Result<ExitCode, Failure> {
+    let names = all_names(admin).await?;
+    let mut console = Console::standard();
+    if names.is_empty() {
+        console.line("There is no topic.");
+    }
+    let mut topics: BTreeMap<String, (usize, Option<i64>)> = BTreeMap::new();
+    let (mut led, mut offline) = (Vec::new(), Vec::new());
+    for (topic, described) in admin.describe_topics(&names).await? {
+        // One that was deleted meanwhile is not there.
+        let Ok(described) = described else { continue };
+        for it in &described.partitions {
+            let partition = TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) };
+            if it.leader.is_some() { led.push(partition) } else { offline.push(partition) }
+        }
+        let is_online = described.partitions.iter().all(|it| it.leader.is_some());
+        topics.insert(topic, (described.partitions.len(), is_online.then_some(0)));
     }
     for (end, sign) in [(OffsetSpec::Latest, 1), (OffsetSpec::Earliest, -1)] {
-        let asked = partitions.iter().map(|partition| (partition.clone(), end)).collect();
-        for (partition, offset) in admin.list_offsets(asked, READ_ALL).await {
-            let offset = offset.map_or(0, |listed| listed.offset);
-            found.entry(partition.topic).or_default().1 += sign * offset;
+        let asked = led.iter().map(|partition| (partition.clone(), end)).collect();
+        for (partition, listed) in admin.list_offsets(asked, READ_ALL).await {
+            let (_, records) = topics.entry(partition.topic).or_default();
+            *records = records.zip(listed.ok()).map(|(sum, listed)| sum + sign * listed.offset);
         }
     }
-    found
+    let mut table = Table::new(&["TOPIC", "PARTITIONS", "RECORDS"]);
+    for (topic, (partitions, records)) in topics {
+        table.row([topic, partitions.to_string(), records.map_or("?".to_owned(), |sum| sum.to_string())]);
+    }
+    table.show(&mut console);
+    console.flush();
+    match offline.first() {
+        None => Ok(ExitCode::SUCCESS),
+        Some(first) => Err(Failure(format!(
+            "{} without a leader, such as {first}. `headwater status` shows the nodes.",
+            things(offline.len() as u64, "partition")
+        ))),
+    }
 }

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use crate::data_directory::LIBRDKAFKA_FILE;
+use crate::data_directory::{AUTHORITY_FILE, LIBRDKAFKA_FILE};
 use crate::nodes::Running;
 use crate::remote::Endpoint;
 
 /// The text for `node`; `ending` says how it is stopped.
-pub fn text(node: &Running, program: &str, ending: &str) -> String {
+pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -> String {
     let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
     let text = format!(
         "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n  cluster id  {}\n",
@@ -17,7 +17,9 @@ pub fn text(node: &Running, program: &str, ending: &str) -> String {
         metrics.as_deref().unwrap_or("-"),
         node.cluster_id,
     );
-    text + &next_steps(node, program, ending)
+    let origin =
+        if is_new_cluster { "\nThe data directory was empty, so a new cluster was created.\n" } else { "" };
+    text + origin + &next_steps(node, program, ending)
 }
 
 /// The text for the nodes of one cluster.
@@ -59,7 +61,8 @@ fn for_clients(file: &Path, address: &str) -> String {
         "\nEverybody else has to log in, over TLS. These files have all that a client needs, with the password:\n  \
          Java    {file}\n  \
          kcat    kcat -F {librdkafka} -b {address} -L\n  \
-         Python  dict(line.strip().split(\"=\", 1) for line in open(\"{librdkafka}\"))\n"
+         Python  dict(line.strip().split(\"=\", 1) for line in open(\"{librdkafka}\"))\n\
+         On another machine, the last two also need a copy of {AUTHORITY_FILE}, with its path in ssl.ca.location.\n"
     )
 }
 
@@ -82,12 +85,15 @@ mod tests {
             roles: "broker,controller".to_owned(),
             ..Running::default()
         };
-        let said = |node: &Running| text(node, "bin/headwater", "Ctrl-C stops it.");
+        let said = |node: &Running| text(node, false, "bin/headwater", "Ctrl-C stops it.");
         let first = "| bin/headwater produce greetings\n  bin/headwater consume greetings\n";
         for part in ["PLAINTEXT://0.0.0.0:9092", "data in     /data", "http://127.0.0.1:9404/metrics", first]
         {
             assert!(said(&node).contains(part), "{part}: {}", said(&node));
         }
+        assert!(
+            text(&node, true, "", "").contains("a new cluster") && !said(&node).contains("a new cluster")
+        );
         assert!(said(&node).ends_with("\n\nCtrl-C stops it.\n"));
         let other = Running { listeners: vec!["PLAINTEXT://127.0.0.1:9192".to_owned()], ..node };
         assert!(said(&other).contains(" consume greetings --server 127.0.0.1:9192\n"), "{}", said(&other));

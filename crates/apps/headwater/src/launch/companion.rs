@@ -3,12 +3,14 @@
 use std::ffi::OsString;
 use std::io;
 use std::os::unix::process::ExitStatusExt as _;
+use std::path::Path;
 use std::pin::pin;
 use std::process::{Command, ExitCode, ExitStatus};
 
 use headwater_runtime::sync::{Either, oneshot, select2};
 use headwater_runtime::{Runtime, Signal, terminate};
 
+use crate::data_directory::LIBRDKAFKA_FILE;
 use crate::failure::Failure;
 
 /// What shells add to the number of the signal that ended a command.
@@ -30,13 +32,19 @@ impl Companion {
         &self,
         runtime: &Runtime,
         address: &str,
+        client_config: Option<&Path>,
         signal: impl Future<Output = io::Result<Signal>>,
     ) -> Result<ExitCode, Failure> {
         let (program, arguments) =
             self.words.split_first().ok_or_else(|| Failure("there is no command".to_owned()))?;
         let about = |error| Failure::about(program.display(), error);
         let variables = self.variables.iter().map(|name| (name, address));
-        let mut child = Command::new(program).args(arguments).envs(variables).spawn().map_err(about)?;
+        let mut command = Command::new(program);
+        if let Some(file) = client_config {
+            command.env("HEADWATER_CLIENT_CONFIG", file);
+            command.env("HEADWATER_LIBRDKAFKA_CONFIG", file.with_file_name(LIBRDKAFKA_FILE));
+        }
+        let mut child = command.args(arguments).envs(variables).spawn().map_err(about)?;
         let pid = child.id();
         let (ended, end) = oneshot::channel();
         // Nobody listens any more once the node has failed.

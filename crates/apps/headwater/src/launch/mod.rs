@@ -41,6 +41,8 @@ pub struct Ready<'a> {
     pub port_file: Option<PathBuf>,
     /// A person is told on standard output where the node is and what to type; else the log alone tells of it.
     pub banner: bool,
+    /// This start has created the node's cluster.
+    pub is_new_cluster: bool,
     /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
     /// Somebody waits for its run file: without it the node does not start.
@@ -128,7 +130,7 @@ async fn attend(
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
     let end = async {
         match ready.companion {
-            Some(companion) => companion.run(runtime, &address, signal).await,
+            Some(companion) => companion.run(runtime, &address, ready.client_config.as_deref(), signal).await,
             None => {
                 let signal = signal.await.map_err(|error| Failure::about("signals", error))?;
                 tracing::info!(?signal, "stopping");
@@ -214,7 +216,7 @@ pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, F
         ephemeral.keep(file);
     }
     if ready.banner {
-        text.push_str(&banner::text(this, &banner::program(), "Ctrl-C stops it."));
+        text.push_str(&banner::text(this, ready.is_new_cluster, &banner::program(), "Ctrl-C stops it."));
     }
     let mut out = io::stdout().lock();
     let written = out.write_all(text.as_bytes()).and_then(|()| out.flush());

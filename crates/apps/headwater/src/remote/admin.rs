@@ -2,8 +2,10 @@
 
 use headwater_client::admin::IsolationLevel;
 use headwater_client::{Admin, ErrorCode};
+use headwater_tools::diagnosis::Topics;
 
 use super::servers::{ServerOption, ask};
+use super::watch::Watch;
 use crate::failure::Failure;
 
 /// Ends of partitions are those of all records.
@@ -15,14 +17,21 @@ pub fn about_topic(name: &str, error: &headwater_client::Error) -> Failure {
         Some(ErrorCode::UnknownTopicOrPartition) => {
             Failure(format!("There is no topic {name}. `headwater topics` lists them."))
         }
+        Some(ErrorCode::PolicyViolation) if error.message().contains("xcessively large") => Failure(format!(
+            "topic {name}: {error} One request creates at most 10,000 topics and partitions together, so 9,999 partitions \
+             of one topic. `kafka-topics --alter --partitions` adds more."
+        )),
         _ => Failure(format!("topic {name}: {error}")),
     }
 }
 
-/// Runs requests with an admin client.
+/// Runs requests with an admin client that depend on the leaders of any partitions.
 pub fn administer<T, F: Future<Output = Result<T, Failure>>>(
     server: &ServerOption,
     question: impl FnOnce(Admin) -> F,
 ) -> Result<T, Failure> {
-    ask(server, async move |runtime, given| question(Admin::from_properties(&runtime, &given)?).await)
+    ask(server, async move |runtime, given| {
+        let admin = Admin::from_properties(&runtime, &given)?;
+        Watch::new(&runtime, &given, Topics::All)?.run(question(admin)).await
+    })
 }

@@ -1,5 +1,6 @@
 //! How commands of this program encrypt and log in.
 
+use std::net::{SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use headwater_client::config::Properties;
@@ -33,7 +34,21 @@ fn node_at(address: &str) -> Option<Running> {
     // A node that is forwarded to from elsewhere, or stands behind another name, is none of this machine as far as can be known.
     let by_port =
         || address::is_loopback(&host).then(|| nodes::choose(Some(&port.to_string()), "list").ok())?;
-    nodes::node_at(address).or_else(by_listener).or_else(by_port)
+    let by_name = || {
+        let mut secured = nodes::all_running().ok()?.into_iter().filter(|node| node.client_config.is_some());
+        secured.find(|node| node.listeners.iter().any(|listener| resolves_to(&host, port, listener)))
+    };
+    nodes::node_at(address).or_else(by_listener).or_else(by_port).or_else(by_name)
+}
+
+/// Whether a host name and a port lead to a listener of this machine, given as `NAME://IP:PORT`.
+fn resolves_to(host: &str, port: u16, listener: &str) -> bool {
+    let bound = listener.split_once("://").and_then(|(_, address)| address.parse::<SocketAddr>().ok());
+    let Some(bound) = bound.filter(|it| it.port() == port) else { return false };
+    // Only an address of this machine can be bound.
+    let is_local = |ip| UdpSocket::bind((ip, 0)).is_ok();
+    let mut resolved = (host, port).to_socket_addrs().into_iter().flatten().map(|it| it.ip());
+    resolved.any(|ip| ip == bound.ip() || bound.ip().is_unspecified() && is_local(ip))
 }
 
 /// The arguments of one of Kafka's tools, with such a file where none is named.
@@ -58,4 +73,17 @@ pub fn complete(tool: &str, mut arguments: Vec<String>) -> Vec<String> {
         arguments.splice(at..at, ["--command-config".to_owned(), file]);
     }
     arguments
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_host_name_finds_the_listener_that_it_resolves_to() {
+        assert!(resolves_to("localhost", 9092, "SASL_SSL://127.0.0.1:9092"));
+        assert!(resolves_to("localhost", 9092, "SASL_SSL://0.0.0.0:9092"));
+        assert!(!resolves_to("localhost", 9093, "SASL_SSL://127.0.0.1:9092"));
+        assert!(!resolves_to("localhost", 9092, "SASL_SSL://127.0.0.2:9092"));
+    }
 }

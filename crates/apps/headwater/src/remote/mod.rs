@@ -4,5 +4,6 @@ pub mod admin;
 pub mod credentials;
 mod endpoint;
 pub mod servers;
+pub mod watch;
 
 pub use endpoint::{Endpoint, connect, read};

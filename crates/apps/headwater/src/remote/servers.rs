@@ -1,6 +1,6 @@
 //! Which brokers a command asks.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use headwater_client::Runtime;
@@ -14,8 +14,16 @@ use crate::remote::credentials;
 /// Which cluster is asked.
 #[derive(Debug, clap::Args)]
 pub struct ServerOption {
-    /// A broker of the cluster, or a port of this machine. Without it: $BOOTSTRAP_SERVERS, your only node, or localhost:9092.
-    #[arg(long, short, global = true, value_name = "HOST:PORT")]
+    /// A broker of the cluster, or a port of this machine. Without it: bootstrap.servers of --command-config,
+    /// $BOOTSTRAP_SERVERS, your only node, or localhost:9092.
+    #[arg(
+        long,
+        short,
+        visible_alias = "bootstrap-server",
+        short_alias = 'b',
+        global = true,
+        value_name = "HOST:PORT"
+    )]
     pub server: Option<String>,
     /// A file with the properties of a client, such as security.protocol.
     #[arg(long, global = true, value_name = "FILE")]
@@ -26,6 +34,7 @@ pub struct ServerOption {
 const DEFAULT_SERVER: &str = "localhost:9092";
 /// Kafka's port.
 const DEFAULT_PORT: u16 = 9092;
+const SETTING: &str = "bootstrap.servers";
 /// The variable that `headwater run` sets.
 const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 /// How long a broker may take to accept a connection.
@@ -36,35 +45,57 @@ pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
     server: &ServerOption,
     question: impl FnOnce(Runtime, Properties) -> F,
 ) -> Result<T, Failure> {
-    let servers = servers(server);
-    let mut refused = None;
+    let own = || nodes::choose_in_cluster(None, "list").ok().and_then(|node| node.address());
+    let servers = named(server.server.as_deref(), server.command_config.as_deref())?
+        .unwrap_or_else(|| vec![own().unwrap_or_else(|| DEFAULT_SERVER.to_owned())]);
     // One that answers tells where the others are.
-    let answers = servers.iter().any(|server| match connect(server, CONNECT_TIMEOUT) {
-        Ok(_) => true,
-        Err(failure) => {
-            refused.get_or_insert(failure);
-            false
-        }
-    });
-    if let (false, Some(failure)) = (answers, refused) {
-        return Err(Failure(format!(
+    first_reachable(&servers, CONNECT_TIMEOUT).map_err(|failure| {
+        Failure(format!(
             "{failure}\nIs a broker running there? `headwater start` starts one, --server HOST:PORT names another."
-        )));
-    }
+        ))
+    })?;
     let mut given = credentials::of(server.command_config.as_deref(), &servers.join(","))?;
-    given.insert("bootstrap.servers".to_owned(), servers.join(","));
+    given.insert(SETTING.to_owned(), servers.join(","));
     headwater_client::run(|runtime| question(runtime, given))
 }
 
-/// What was given, what the environment says, this user's only node or cluster, or Kafka's usual port.
-fn servers(server: &ServerOption) -> Vec<String> {
-    let given = server.server.clone().or_else(|| std::env::var(VARIABLE).ok());
-    let given: Vec<String> = given.iter().flat_map(|text| text.split(',')).filter_map(whole).collect();
-    if !given.is_empty() {
-        return given;
+/// The first of at least one address that accepts a connection, or the error of the first.
+pub fn first_reachable(servers: &[String], timeout: Duration) -> Result<&str, Failure> {
+    let mut refused = None;
+    for server in servers {
+        match connect(server, timeout) {
+            Ok(_) => return Ok(server),
+            Err(failure) => refused.get_or_insert(failure),
+        };
     }
-    let own = nodes::choose_in_cluster(None, "list").ok().and_then(|node| node.address());
-    vec![own.unwrap_or_else(|| DEFAULT_SERVER.to_owned())]
+    Err(refused.expect("there is an address"))
+}
+
+/// The brokers that the user has named: by the flag, else in the properties file, else in the environment.
+pub fn named(flag: Option<&str>, file: Option<&Path>) -> Result<Option<Vec<String>>, Failure> {
+    let in_file = match file {
+        Some(file) if flag.is_none() => credentials::of(Some(file), "")?.remove(SETTING),
+        _ => None,
+    };
+    choose(flag, in_file.as_deref(), std::env::var(VARIABLE).ok().as_deref())
+}
+
+fn choose(
+    flag: Option<&str>,
+    in_file: Option<&str>,
+    variable: Option<&str>,
+) -> Result<Option<Vec<String>>, Failure> {
+    // An empty variable is an unset one.
+    let sources = [("--server", flag), (SETTING, in_file), (VARIABLE, variable.filter(|it| !it.is_empty()))];
+    let Some((source, text)) = sources.into_iter().find_map(|(source, text)| Some((source, text?))) else {
+        return Ok(None);
+    };
+    let servers: Vec<String> = text.split(',').filter_map(whole).collect();
+    if servers.is_empty() {
+        Err(Failure(format!("{source} is empty: expected HOST:PORT")))
+    } else {
+        Ok(Some(servers))
+    }
 }
 
 /// An address of which the host or the port may be missing.
@@ -95,5 +126,16 @@ mod tests {
         for (given, expected) in cases {
             assert_eq!(whole(given).as_deref(), expected, "{given}");
         }
+    }
+
+    #[test]
+    fn a_named_cluster_is_never_replaced_by_the_local_one() {
+        let chosen =
+            |flag, file, variable| choose(flag, file, variable).map(|it| it.map(|it| it.join(","))).ok();
+        assert_eq!(chosen(Some("a:1"), Some("b:1"), Some("c:1")), Some(Some("a:1".to_owned())));
+        assert_eq!(chosen(None, Some("b:1, d"), Some("c:1")), Some(Some("b:1,d:9092".to_owned())));
+        assert_eq!(chosen(None, None, Some("c:1")), Some(Some("c:1".to_owned())));
+        assert_eq!(chosen(None, None, Some("")), Some(None));
+        assert_eq!((chosen(Some(""), None, Some("c:1")), chosen(None, Some(" "), None)), (None, None));
     }
 }

@@ -5,6 +5,7 @@ mod features;
 pub mod first_format;
 mod format;
 pub mod info;
+mod membership;
 mod scram;
 mod voters;
 
@@ -14,6 +15,7 @@ pub use directory::read_meta_properties;
 pub use features::Levels;
 pub use format::{Plan, directories, format_directories, standalone};
 pub use info::{Report, inspect};
+pub use membership::{Membership, REMOVED_FILE};
 pub use scram::{parse as parse_scram, random_salt};
 pub use voters::{Voter, parse as parse_voters};
 

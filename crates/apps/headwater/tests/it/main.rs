@@ -13,6 +13,7 @@ mod controller_port;
 mod cordons;
 mod differential;
 mod everyday;
+mod explanations;
 mod faults;
 mod faults_on_demand;
 mod fetches;

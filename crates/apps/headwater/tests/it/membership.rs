@@ -14,19 +14,19 @@ const SAFE: &str = "at risk   nothing if one more node is lost";
 const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 
 /// A user's folder and nodes. These are killed at the end.
-struct User {
-    folder: Folder,
+pub struct User {
+    pub folder: Folder,
     /// An address that this process has for itself, so that ports can be chosen; `HOST` in commands.
     host: String,
 }
 
 impl User {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let [_, high, middle, low] = std::process::id().to_be_bytes();
         Self { folder: Folder::new(), host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string() }
     }
 
-    fn spawn(&self, words: &str) -> Child {
+    pub fn spawn(&self, words: &str) -> Child {
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
         command.args(words.replace("HOST", &self.host).split(' ')).current_dir(self.folder.path());
         command
@@ -40,17 +40,17 @@ impl User {
         command.spawn().unwrap()
     }
 
-    fn ok(&self, words: &str) -> String {
+    pub fn ok(&self, words: &str) -> String {
         succeeded(self.spawn(words))
     }
 
-    fn refused(&self, words: &str, why: &str) {
+    pub fn refused(&self, words: &str, why: &str) {
         let (is_ok, said) = ended(self.spawn(words));
         assert!(!is_ok && said.contains(why), "{words}: {said}");
     }
 
     /// Repeats a command until it says something.
-    fn until(&self, words: &str, wanted: &str) -> String {
+    pub fn until(&self, words: &str, wanted: &str) -> String {
         let begun = Instant::now();
         loop {
             let (_, said) = ended(self.spawn(words));
@@ -62,18 +62,18 @@ impl User {
         }
     }
 
-    fn status(&self, wanted: &str) -> String {
+    pub fn status(&self, wanted: &str) -> String {
         self.until("status --interval-s 0", wanted)
     }
 
-    fn produce(&self, topic: &str, line: &str) {
+    pub fn produce(&self, topic: &str, line: &str) {
         let mut producer = self.spawn(&format!("produce {topic}"));
         writeln!(producer.stdin.take().unwrap(), "{line}").unwrap();
         succeeded(producer);
     }
 
     /// SIGKILL for the nodes whose folders end so.
-    fn kill(&self, folder: &str) {
+    pub fn kill(&self, folder: &str) {
         let pids = || {
             let (_, listed) = ended(self.spawn("list"));
             let own = listed.lines().filter(|row| {
@@ -94,7 +94,7 @@ impl Drop for User {
 }
 
 /// Whether it went well, and what it said, which fits into its pipes.
-fn ended(mut child: Child) -> (bool, String) {
+pub fn ended(mut child: Child) -> (bool, String) {
     let begun = Instant::now();
     while child.try_wait().unwrap().is_none() && begun.elapsed() < PATIENCE {
         std::thread::sleep(Duration::from_millis(10));
@@ -105,14 +105,14 @@ fn ended(mut child: Child) -> (bool, String) {
 }
 
 #[track_caller]
-fn succeeded(child: Child) -> String {
+pub fn succeeded(child: Child) -> String {
     let (is_ok, said) = ended(child);
     assert!(is_ok, "{said}");
     said
 }
 
 #[track_caller]
-fn says(said: &str, sentences: &[&str]) {
+pub fn says(said: &str, sentences: &[&str]) {
     for sentence in sentences {
         assert!(said.contains(sentence), "no \"{sentence}\" in:\n{said}");
     }

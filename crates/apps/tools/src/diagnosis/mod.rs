@@ -22,7 +22,9 @@ pub use probe::{Listener, probe};
 
 /// The timeout of each request of a diagnosis.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// The wait before the first diagnosis, and between two.
+/// How long an operation runs before the first diagnosis.
+const FIRST_INTERVAL: Duration = Duration::from_secs(2);
+/// The wait between two diagnoses of a fault.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The longest wait between two diagnoses that find nothing.
 const MAX_INTERVAL: Duration = Duration::from_secs(8);
@@ -92,7 +94,7 @@ impl Watchdog {
 
     /// Diagnoses repeatedly until `judge` returns a value. It gets the cause, how long it has lasted, and whether it is new.
     async fn watch<T>(&self, judge: impl Fn(&Cause, Duration, bool) -> Option<T>) -> T {
-        let (mut current, mut pause) = (None, INTERVAL);
+        let (mut current, mut pause) = (None, FIRST_INTERVAL);
         loop {
             self.runtime.sleep(pause).await;
             let Some(cause) = self.diagnose().await else {

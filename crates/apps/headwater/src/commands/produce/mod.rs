@@ -1,14 +1,21 @@
 //! `headwater produce TOPIC`: each line of standard input is a record.
 
+mod mistakes;
+
 use std::cell::RefCell;
 use std::io::{self, BufRead as _, BufReader, IsTerminal as _};
 use std::process::ExitCode;
 use std::rc::Rc;
 
-use headwater_client::{Error, Producer, Record};
+use headwater_client::admin::{ConfigResource, ResourceType};
+use headwater_client::config::Properties;
+use headwater_client::{Admin, Error, ErrorKind, Producer, Record, Runtime};
+use headwater_tools::diagnosis::Topics;
 
 use crate::failure::Failure;
 use crate::remote::servers::{ServerOption, ask};
+use crate::remote::watch::Watch;
+use mistakes::Mistakes;
 
 /// Arguments of `produce`.
 #[derive(Debug, clap::Args)]
@@ -25,33 +32,120 @@ pub struct ProduceArguments {
 /// How much is read at once, and so written together.
 const BUFFER_BYTES: usize = 1 << 20;
 
+/// The default of `max.request.size`.
+const DEFAULT_REQUEST_BYTES: usize = 1 << 20;
+/// The default of `buffer.memory`, which must hold the largest record.
+const DEFAULT_BUFFER_MEMORY: usize = 32 << 20;
+/// More than a batch adds to the key and the value of its only record.
+const BATCH_OVERHEAD_BYTES: usize = 128;
+const REQUEST_SIZE_KEY: &str = "max.request.size";
+
 /// Runs the command. All that was read is written before more is waited for, so Ctrl-C loses no line.
 pub fn run(arguments: &ProduceArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, given| {
-        let producer = Producer::from_properties(&runtime, &given)?;
+        let mut writer = Writer::new(runtime, given, &arguments.topic)?;
         if io::stdin().is_terminal() {
             eprintln!("Each line is a record. Ctrl-D ends.");
         }
         let mut input = BufReader::with_capacity(BUFFER_BYTES, io::stdin().lock());
-        let failures = Rc::new(RefCell::new(Vec::new()));
-        let (mut line, mut lines) = (Vec::new(), 0_u64);
+        let mut mistakes = Mistakes::new(arguments.key_separator.as_deref());
+        let mut line = Vec::new();
         while input.read_until(b'\n', &mut line).map_err(|error| Failure::about("standard input", error))? > 0
         {
-            lines += 1;
-            let record = record(arguments, if lines == 1 { without_mark(&line)? } else { &line });
-            let kept = failures.clone();
-            let settled = move |outcome: Result<_, Error>| kept.borrow_mut().extend(outcome.err());
-            producer.send_with(record, settled).await?;
+            let number = writer.lines + 1;
+            let record = record(arguments, if number == 1 { without_mark(&line)? } else { &line });
+            for warning in mistakes.check(&record) {
+                eprintln!("Warning: line {number} {warning}");
+            }
+            writer.send(record).await?;
             line.clear();
             if !input.buffer().contains(&b'\n') {
-                producer.flush().await;
-                check(&failures.borrow(), lines)?;
+                writer.flush().await?;
             }
         }
-        producer.close().await;
-        check(&failures.borrow(), lines)?;
+        writer.flush().await?;
+        writer.producer.close().await;
         Ok(ExitCode::SUCCESS)
     })
+}
+
+/// A producer that fails soon where records cannot be written, and takes records as large as the topic allows.
+struct Writer<'a> {
+    runtime: Runtime,
+    given: Properties,
+    topic: &'a str,
+    producer: Producer,
+    watch: Watch,
+    failures: Rc<RefCell<Vec<Error>>>,
+    /// The number of records that were passed to [`Self::send`].
+    lines: u64,
+}
+
+impl<'a> Writer<'a> {
+    fn new(runtime: Runtime, given: Properties, topic: &'a str) -> Result<Self, Failure> {
+        let producer = Producer::from_properties(&runtime, &given)?;
+        let watch =
+            Watch::new(&runtime, &given, Topics::Named(vec![topic.to_owned()]))?.of_producer(&producer);
+        Ok(Self { runtime, given, topic, producer, watch, failures: Rc::default(), lines: 0 })
+    }
+
+    async fn send(&mut self, record: Record) -> Result<(), Failure> {
+        let bytes = [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum::<usize>();
+        if bytes + BATCH_OVERHEAD_BYTES > DEFAULT_REQUEST_BYTES && !self.given.contains_key(REQUEST_SIZE_KEY)
+        {
+            self.adopt_topic_limit().await?;
+        }
+        let kept = self.failures.clone();
+        let settled = move |outcome: Result<_, Error>| kept.borrow_mut().extend(outcome.err());
+        let sent = self.watch.run(async { Ok(self.producer.send_with(record, settled).await) }).await?;
+        match sent {
+            Err(error) if error.kind() == ErrorKind::RecordTooLarge => {
+                self.flush().await?;
+                Err(Failure(format!(
+                    "line {}: {error}\nThe lines before it were written. Unless --command-config sets {REQUEST_SIZE_KEY}, the \
+                     limit is the topic's max.message.bytes.",
+                    self.lines + 1
+                )))
+            }
+            sent => {
+                self.lines += 1;
+                Ok(sent?)
+            }
+        }
+    }
+
+    async fn flush(&self) -> Result<(), Failure> {
+        let flushed = async {
+            self.producer.flush().await;
+            Ok(())
+        };
+        self.watch.run(flushed).await?;
+        check(&self.failures.borrow(), self.lines)
+    }
+
+    /// Replaces the producer by one whose `max.request.size` is the topic's `max.message.bytes`, where that is larger.
+    async fn adopt_topic_limit(&mut self) -> Result<(), Failure> {
+        self.flush().await?;
+        let admin = Admin::from_properties(&self.runtime, &self.given)?;
+        let asked = (
+            ConfigResource::new(ResourceType::Topic, self.topic),
+            Some(vec!["max.message.bytes".to_owned()]),
+        );
+        let mut described =
+            self.watch.run(async { Ok(admin.describe_configs(vec![asked], false, false).await) }).await?;
+        admin.close();
+        // A topic that does not exist yet, or that this user may not describe, keeps the default.
+        let limit = described.pop().and_then(|(_, settings)| settings.ok()?.pop()?.value?.parse().ok());
+        let limit: usize = limit.unwrap_or(0).max(DEFAULT_REQUEST_BYTES);
+        let mut given = self.given.clone();
+        given.insert(REQUEST_SIZE_KEY.to_owned(), limit.to_string());
+        given
+            .entry("buffer.memory".to_owned())
+            .or_insert_with(|| limit.max(DEFAULT_BUFFER_MEMORY).to_string());
+        self.producer.close().await;
+        *self = Self { lines: self.lines, ..Self::new(self.runtime.clone(), given, self.topic)? };
+        Ok(())
+    }
 }
 
 /// The record of a line, whose bytes stay as they are.

@@ -15,8 +15,11 @@ use crate::storage::first_format;
 #[derive(Debug, clap::Args)]
 pub struct ServerArguments {
     /// The server.properties file.
-    #[arg(long, short, value_name = "FILE", required_unless_present = "from_env")]
+    #[arg(long, short, value_name = "FILE", required_unless_present_any = ["from_env", "file"])]
     pub config: Option<PathBuf>,
+    /// The same as --config.
+    #[arg(conflicts_with_all = ["config", "from_env"])]
+    pub file: Option<PathBuf>,
     /// Take the configuration from variables such as KAFKA_NODE_ID and CLUSTER_ID, as the image apache/kafka does, and format the
     /// storage at the first start.
     #[arg(long, conflicts_with = "config")]
@@ -33,7 +36,7 @@ pub struct ServerArguments {
 const RUNNING: &str = "The broker has been unfenced. Transitioning from RECOVERY to RUNNING.";
 
 pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
-    let (mut texts, cluster_id) = match &arguments.config {
+    let (mut texts, cluster_id) = match arguments.config.as_ref().or(arguments.file.as_ref()) {
         Some(file) => (settings::read(file)?, None),
         None => {
             let found = from_env::read()?;

@@ -6,9 +6,10 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use crate::data_directory::{LOG_FILE, OLD_LOG_FILE};
+use crate::cluster::waiting::missing_majority;
+use crate::data_directory::{self, LOG_FILE, OLD_LOG_FILE};
 use crate::failure::Failure;
 use crate::launch::banner;
 use crate::launch::hidden_overrides;
@@ -20,6 +21,9 @@ const MOST_LOG_BYTES: u64 = 10 << 20;
 /// How often the new process is looked at.
 pub const INTERVAL: Duration = Duration::from_millis(2);
 
+/// How often the cause is looked for while the node is not ready.
+const REPORT_INTERVAL: Duration = Duration::from_secs(3);
+
 /// Starts the process and returns when it is ready, or tells why it is not.
 pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
     if let Some(node) = nodes::node_on(directory)? {
@@ -29,20 +33,29 @@ pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
             "A node runs on {directory} already. `{program} stop {port}` stops it."
         )));
     }
+    let is_new_cluster = !data_directory::is_of_node(directory);
     let mut process =
         Detached::spawn(directory, std::env::args_os().skip(1).filter(|word| word != "--background"))?;
     // However long it takes: a node that looks through its logs may need minutes, and Ctrl-C here leaves it alone.
+    let (mut next_report, mut reported) = (Instant::now() + REPORT_INTERVAL, None);
     let node = loop {
-        match process.ready()? {
-            Some(node) => break node,
-            None => std::thread::sleep(INTERVAL),
+        if let Some(node) = process.ready()? {
+            break node;
         }
+        if Instant::now() >= next_report {
+            let cause = process.cause_of_wait();
+            if let Some(text) = cause.as_ref().filter(|_| cause != reported) {
+                eprintln!("{text}");
+            }
+            (next_report, reported) = (Instant::now() + REPORT_INTERVAL, cause);
+        }
+        std::thread::sleep(INTERVAL);
     };
     if !quiet {
         let program = banner::program();
         let port = node.port().unwrap_or_default();
         let ending = format!("`{program} stop {port}` stops it, `{program} logs {port}` shows its log.");
-        let text = banner::text(&node, &program, &ending);
+        let text = banner::text(&node, is_new_cluster, &program, &ending);
         let written = io::stdout().lock().write_all(text.as_bytes());
         written.map_err(|error| Failure::about("standard output", error))?;
     }
@@ -81,6 +94,15 @@ impl Detached {
         let child = hidden_overrides::spawn(&mut command, &overrides)
             .map_err(|error| Failure::about("a process of its own", error))?;
         Ok(Self { child, directory: directory.to_owned(), log_begin })
+    }
+
+    /// Why the node is not ready: voters that are down, or else the first warning in its log.
+    fn cause_of_wait(&self) -> Option<String> {
+        missing_majority(&self.directory).or_else(|| {
+            let log = self.directory.join(LOG_FILE);
+            let warnings = reasons(&tail(&log, self.log_begin));
+            Some(format!("The node is not ready yet. {} says:\n{}", log.display(), warnings.lines().next()?))
+        })
     }
 
     /// The node, once it says that it is ready. Fails when it has ended instead.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use headwater_client::admin::{ConfigResource, NewTopic, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{ErrorCode, Runtime};
+use headwater_runtime::sync::{Either, select2};
 
 use super::StartArguments;
 use super::configuration::configuration;
@@ -24,6 +25,7 @@ use crate::storage::{self, first_format};
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const FIRST_TIMEOUT_MS: u32 = 15_000;
 const LATER_TIMEOUT_MS: u32 = 2_000;
+const UNFINISHED: &str = "The node runs. `headwater cluster grow` goes on from here.";
 /// How many ports or node ids are tried, one after the other.
 const TRIES: u16 = 100;
 
@@ -89,8 +91,16 @@ pub async fn complete(runtime: &Runtime, node: &Running, quiet: bool) -> Result<
         session.say("");
         cluster::after_join(&session, node.node_id.parse().unwrap_or(-1)).await
     };
-    grown.await.map_err(|failure| {
-        Failure(format!("{failure}\nThe node runs. `headwater cluster grow` goes on from here."))
+    grown.await.map_err(|failure| Failure(format!("{failure}\n{UNFINISHED}")))
+}
+
+/// The same for a node in another process, which Ctrl-C leaves running.
+pub fn complete_in_background(node: &Running, quiet: bool) -> Result<(), Failure> {
+    headwater_client::run(async |runtime| {
+        match select2(runtime.shutdown_signal(), complete(&runtime, node, quiet)).await {
+            Either::First(_) => Err(Failure(format!("Interrupted. {UNFINISHED}"))),
+            Either::Second(outcome) => outcome,
+        }
     })
 }
 

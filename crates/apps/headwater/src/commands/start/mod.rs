@@ -4,7 +4,9 @@
 mod arguments;
 mod authority;
 mod background;
+mod checks;
 mod configuration;
+mod existing;
 mod files;
 mod join;
 mod member;
@@ -40,7 +42,10 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
     }
     if let Some(count) = arguments.cluster {
-        return several::run(count, arguments).map_err(with_way_out);
+        return several::run(count, arguments, None).map_err(with_way_out);
+    }
+    if !arguments.ephemeral && arguments.detached_in.is_none() {
+        check_before_start(&data_directory::choose(arguments.data.as_deref())?, arguments)?;
     }
     if let Some(server) = joins(arguments) {
         join::prepare(&data_directory::choose(arguments.data.as_deref())?, server, arguments)?;
@@ -60,7 +65,7 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         )?;
         let node = background::start(&directory, arguments.quiet)?;
         if joins(arguments).is_some() {
-            headwater_client::run(async |runtime| join::complete(&runtime, &node, arguments.quiet).await)?;
+            join::complete_in_background(&node, arguments.quiet)?;
         }
         return Ok(ExitCode::SUCCESS);
     }
@@ -77,13 +82,29 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     run_in(folder.path(), Some(&folder), None, arguments)
 }
 
+/// Refuses a start that would split or damage a cluster.
+fn check_before_start(directory: &Path, arguments: &StartArguments) -> Result<(), Failure> {
+    checks::not_removed(directory)?;
+    if arguments.secure && !secure::has_authority(directory) {
+        checks::may_secure_alone(directory)?;
+    }
+    if arguments.join.is_none() && !data_directory::is_of_node(directory) {
+        let member = Member::of(directory, arguments)?;
+        checks::address_is_unclaimed(&member)?;
+    }
+    Ok(())
+}
+
 /// The broker of `--join`, in the process that the person watches.
 fn joins(arguments: &StartArguments) -> Option<&str> {
     arguments.join.as_deref().filter(|_| arguments.detached_in.is_none())
 }
 
-/// An ephemeral node that ends with a command.
+/// An ephemeral node or cluster that ends with a command.
 pub fn run_beside(arguments: &StartArguments, companion: &Companion) -> Result<ExitCode, Failure> {
+    if let Some(count) = arguments.cluster {
+        return several::run(count, arguments, Some(companion));
+    }
     let folder = Ephemeral::at(ephemeral::new_path()?)?;
     run_in(folder.path(), Some(&folder), Some(companion), arguments)
 }
@@ -107,9 +128,13 @@ fn run_in(
     if let Some(secured) = &secured {
         secured.write(&config)?;
     }
+    let is_new_cluster = !data_directory::is_of_node(directory);
     first_format::if_new(&config, &storage::random_uuid()?.to_string(), cluster_level_defaults(1))?;
     if crate::nodes::node_on(directory).ok().flatten().is_none() {
         member.save(directory)?;
+    }
+    if is_new_cluster {
+        tracing::info!("the data directory was empty, so a new cluster was created");
     }
     let quiet = arguments.quiet;
     let complete: &Sequel =
@@ -119,6 +144,7 @@ fn run_in(
         command: if companion.is_some() { "run" } else { "start" },
         port_file: arguments.port_file.clone(),
         banner: !arguments.quiet && arguments.detached_in.is_none(),
+        is_new_cluster,
         owned: arguments.with_parent || companion.is_some(),
         must_be_found: arguments.detached_in.is_some(),
         ephemeral,

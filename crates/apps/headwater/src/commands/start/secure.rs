@@ -178,6 +178,11 @@ impl Secured {
     }
 }
 
+/// Whether a data directory has a CA, of its own or of its cluster.
+pub fn has_authority(folder: &Path) -> bool {
+    folder.join(AUTHORITY_KEY_FILE).exists()
+}
+
 /// Whether a folder has what only `--secure` writes, and what every copy takes along.
 fn was_secured(folder: &Path) -> bool {
     // People give the same names to files of their own, which name the authority's file and do not hold its text.

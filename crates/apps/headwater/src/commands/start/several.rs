@@ -19,24 +19,31 @@ use headwater_runtime::{Runtime, terminate};
 use super::StartArguments;
 use super::background::{Detached, INTERVAL};
 use super::configuration::configuration;
+use super::existing;
 use super::files::{self, PUBLIC};
 use super::member::{CONTROLLER, Member};
 use super::secure::{self, Secured};
 use crate::cluster::VOTERS;
 use crate::failure::Failure;
+use crate::launch::companion::Companion;
 use crate::launch::ephemeral::{self, Ephemeral};
 use crate::launch::port_file::PortFile;
 use crate::launch::{self, Ready};
 use crate::launch::{banner, first_topics};
 use crate::nodes::{self, Running};
 use crate::storage::first_format;
-use crate::storage::{self, Levels, Voter};
+use crate::storage::{self, Levels, Membership, Voter};
 use crate::{address, data_directory};
 
 /// How often nodes that serve are looked at.
 const WATCH: Duration = Duration::from_millis(200);
 
-pub fn run(count: u16, arguments: &StartArguments) -> Result<ExitCode, Failure> {
+/// Runs the nodes until a signal, or until the end of `companion`.
+pub fn run(
+    count: u16,
+    arguments: &StartArguments,
+    companion: Option<&Companion>,
+) -> Result<ExitCode, Failure> {
     if arguments.background && (arguments.ephemeral || arguments.port_file.is_some()) {
         return Err(Failure("--cluster with --background takes neither --ephemeral nor --port-file: nobody would delete them.".to_owned()));
     }
@@ -46,6 +53,17 @@ pub fn run(count: u16, arguments: &StartArguments) -> Result<ExitCode, Failure> 
     let folders = prepare(&root, count, arguments)?;
     headwater_client::run(async |runtime| {
         let mut started = Started(Vec::new());
+        let mut signal = pin!(runtime.shutdown_signal());
+        if let Some(companion) = companion {
+            let nodes = match select2(signal.as_mut(), started.start(&runtime, &folders, arguments)).await {
+                Either::First(_) => return Ok(ExitCode::SUCCESS),
+                Either::Second(nodes) => nodes?,
+            };
+            announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
+            let addresses: Vec<String> = nodes.iter().filter_map(Running::address).collect();
+            let client_config = nodes[0].client_config.as_deref().map(Path::new);
+            return companion.run(&runtime, &addresses.join(","), client_config, signal).await;
+        }
         let serve = async {
             let nodes = started.start(&runtime, &folders, arguments).await?;
             let _port_file = announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
@@ -55,7 +73,7 @@ pub fn run(count: u16, arguments: &StartArguments) -> Result<ExitCode, Failure> 
             started.watch(&runtime, arguments.quiet).await;
             Ok(ExitCode::SUCCESS)
         };
-        match select2(pin!(runtime.shutdown_signal()), serve).await {
+        match select2(signal, serve).await {
             Either::First(_) => Ok(ExitCode::SUCCESS),
             Either::Second(outcome) => outcome,
         }
@@ -70,13 +88,7 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<Pa
             root.display()
         )));
     }
-    let found = data_directory::nodes_in(root);
-    if !found.is_empty() && found.len() != usize::from(count) {
-        let (root, found) = (root.display(), found.len());
-        return Err(Failure(format!(
-            "{root} holds {found} nodes. `--cluster {found}` starts them, and `--join` adds one."
-        )));
-    }
+    let found = existing::nodes(root, count)?;
     let is_new = found.is_empty();
     let folders =
         if is_new { (1..=count).map(|id| data_directory::of_node(root, id)).collect() } else { found };
@@ -92,6 +104,9 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<Pa
         }
         member.controller_port.get_or_insert(0);
         members.push(member);
+    }
+    if arguments.secure && !secure::has_authority(&folders[0]) {
+        existing::may_secure(&folders)?;
     }
     let secured = Secured::of(&folders[0], arguments)?;
     let config = configuration(&folders[0], &members[0], arguments, secured.as_ref())?;
@@ -231,7 +246,13 @@ async fn announce(
         .await?;
     let port_file = launch::announce(first, &ready)?;
     if !arguments.quiet {
-        let text = banner::of_cluster(nodes, &banner::program(), &ending);
+        let mut text = banner::of_cluster(nodes, &banner::program(), &ending);
+        let voters = first.data.first().and_then(|it| Membership::read(Path::new(it))).map(|it| it.voters);
+        if let Some([(voter, _)]) = voters.map(Vec::from_iter).as_deref().filter(|_| nodes.len() == 2) {
+            text += &format!(
+                "\nThe cluster depends on node {voter} until a third node joins: two voters would stop when either does.\n"
+            );
+        }
         std::io::stdout()
             .write_all(text.as_bytes())
             .map_err(|error| Failure::about("standard output", error))?;

@@ -97,6 +97,7 @@ impl Broker<'_> {
         if view.members.len() > 1 {
             health.cluster.fenced = Some(view.those(|it| !it.is_up && it.broker.is_some()).len() as u64);
             health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
+            health.nodes.default_min_in_sync = self.default_min_in_sync().await;
         }
         // Last: without a leader it holds up the connection.
         health.quorum = self.quorum(&mut view).await;
@@ -130,6 +131,14 @@ impl Broker<'_> {
         described
             .filter_map(|(topic, keys)| Some((topic.name, keys.ok()?.pop()?.value?.parse().ok()?)))
             .collect()
+    }
+
+    /// The cluster-wide `min.insync.replicas`, if `headwater start` or `cluster grow` manages the replication defaults.
+    async fn default_min_in_sync(&self) -> Option<usize> {
+        let asked = (ConfigResource::new(ResourceType::Broker, ""), None);
+        let settings = self.admin.describe_configs(vec![asked], false, false).await.pop()?.1.ok()?;
+        let value = |name: &str| settings.iter().find(|it| it.name == name)?.value.as_ref()?.parse().ok();
+        value("offsets.topic.replication.factor").and(value("min.insync.replicas").or(Some(1)))
     }
 
     async fn directories(&self) -> Result<Vec<Directory>, Failure> {

@@ -26,9 +26,11 @@ use std::time::{Duration, Instant};
 use headwater_client::config::Properties;
 use headwater_tools::table::wants_colours;
 
+use crate::cluster::waiting::missing_majority;
 use crate::failure::Failure;
 use crate::nodes;
 use crate::remote::credentials;
+use crate::remote::servers::{self, ServerOption};
 use crate::terminal::OutputFormat;
 use health::Health;
 use paint::Paint;
@@ -44,7 +46,7 @@ pub struct StatusArguments {
     pub metrics: Option<String>,
     /// A broker to ask in Kafka's protocol: alone, for what can be known of any broker; with --metrics, to see that
     /// clients are served.
-    #[arg(long, value_name = "HOST:PORT")]
+    #[arg(long, short = 's', visible_alias = "server", short_alias = 'b', value_name = "HOST:PORT")]
     pub bootstrap_server: Option<String>,
     /// A file with the properties of a client, such as security.protocol, for a broker that asks for them.
     #[arg(long, value_name = "FILE")]
@@ -53,11 +55,41 @@ pub struct StatusArguments {
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
     /// Seconds between two looks, from which rates are computed.
-    #[arg(long, value_name = "SECONDS", default_value_t = 1.0)]
+    #[arg(long, value_name = "SECONDS", default_value_t = INTERVAL_S)]
     pub interval_s: f64,
     /// Seconds after which nothing is expected any more.
-    #[arg(long, value_name = "SECONDS", default_value_t = 5.0)]
+    #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT_S)]
     pub timeout_s: f64,
+}
+
+const INTERVAL_S: f64 = 1.0;
+const TIMEOUT_S: f64 = 5.0;
+
+impl StatusArguments {
+    /// The arguments of `cluster status`.
+    pub fn of(server: &ServerOption, format: OutputFormat) -> Self {
+        Self {
+            node: None,
+            metrics: None,
+            bootstrap_server: server.server.clone(),
+            command_config: server.command_config.clone(),
+            format,
+            interval_s: INTERVAL_S,
+            timeout_s: TIMEOUT_S,
+        }
+    }
+
+    /// The broker to ask in Kafka's protocol, if the user has named a cluster.
+    fn broker(&self, timeout: Duration) -> Result<Option<String>, Failure> {
+        let flag = self.bootstrap_server.as_deref();
+        if flag.is_none() && (self.node.is_some() || self.metrics.is_some()) {
+            return Ok(None);
+        }
+        Ok(servers::named(flag, self.command_config.as_deref())?.map(|servers| match servers.as_slice() {
+            [only] => only.clone(),
+            several => servers::first_reachable(several, timeout).unwrap_or(&several[0]).to_owned(),
+        }))
+    }
 }
 
 /// Nobody answered.
@@ -92,7 +124,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
 fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = Duration::from_secs_f64(arguments.timeout_s.clamp(0.1, 3_600.0));
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
-    match (&arguments.metrics, &arguments.bootstrap_server) {
+    match (&arguments.metrics, &arguments.broker(timeout)?) {
         (Some(metrics), bootstrap) => {
             let mut health = look_twice(metrics, interval, timeout)?;
             if let Some(bootstrap) = bootstrap {
@@ -123,12 +155,18 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
                     health
                 }
                 (None, Some(address)) => kafka::look(&address, &security(arguments, &address)?, timeout)?,
-                (None, None) => return Err(Failure(format!("Process {} does not serve yet.", node.pid))),
+                (None, None) => return Err(not_serving(&node)),
             };
             health.listeners = node.listeners;
             Ok(health)
         }
     }
+}
+
+fn not_serving(node: &nodes::Running) -> Failure {
+    let cause = node.data.iter().find_map(|directory| missing_majority(directory.as_ref()));
+    let cause = cause.map(|text| format!(" {text}")).unwrap_or_default();
+    Failure(format!("Process {} does not serve yet.{cause}", node.pid))
 }
 
 /// How to encrypt and log in.

@@ -17,6 +17,8 @@ pub struct Nodes {
     pub view: View,
     /// `min.insync.replicas` by topic.
     pub min_in_sync: BTreeMap<String, usize>,
+    /// The cluster-wide `min.insync.replicas`, if `headwater start` or `cluster grow` manages the replication defaults.
+    pub default_min_in_sync: Option<usize>,
 }
 
 /// What a node does, and what depends on it.
@@ -62,6 +64,15 @@ impl Nodes {
             _ if member.is_voter => "voter",
             _ => "observer",
         }
+    }
+
+    /// Whether three or more brokers still have the `min.insync.replicas` of a single node, which `cluster grow` raises last.
+    fn is_growth_unfinished(&self) -> bool {
+        let view = &self.view;
+        let can_grow = view.leader.is_some() && !view.has_static_voters() && view.brokers().len() >= VOTERS;
+        // The nodes' own settings may have raised it.
+        let is_in_effect = self.min_in_sync.is_empty() || self.min_in_sync.values().any(|it| *it == 1);
+        can_grow && self.default_min_in_sync == Some(1) && is_in_effect
     }
 
     /// A sentence for each thing that the loss of one more node would bring.
@@ -142,6 +153,11 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
     // Brokers are counted as fenced, if there is a controller to fence them.
     let down = view.those(|it| !it.is_up && (it.broker.is_none() || view.leader.is_none()));
     let mut found: Vec<_> = down.iter().map(|id| (Severity::Problem, format!("node {id} is down"))).collect();
+    if health.nodes.is_growth_unfinished() {
+        let text =
+            "growing is unfinished: min.insync.replicas is still 1; `headwater cluster grow` completes it";
+        found.push((Severity::Warning, text.to_owned()));
+    }
     if view.voters().len() == VOTERS - 1 {
         found.push((
             Severity::Warning,
@@ -156,8 +172,11 @@ mod tests {
     use super::*;
 
     fn shown(nodes: &str, partitions: &[&[i32]]) -> String {
-        let nodes =
-            Nodes { view: View::sample(nodes, partitions), min_in_sync: [("t".to_owned(), 2)].into() };
+        let nodes = Nodes {
+            view: View::sample(nodes, partitions),
+            min_in_sync: [("t".to_owned(), 2)].into(),
+            ..Nodes::default()
+        };
         lines(&Health { nodes, ..Health::default() }, Paint::new(false)).join("\n")
     }
 
@@ -173,5 +192,21 @@ mod tests {
         assert_eq!(shown("vvV", &[&[1, 2, 3], &[3, 2, 1], &[2]]), expected);
         assert!(shown("vvv", &[&[1, 2, 3]]).ends_with("at risk   nothing if one more node is lost"));
         assert_eq!(shown("v", &[&[1]]), "");
+    }
+
+    #[test]
+    fn an_interrupted_growth_is_a_warning() {
+        let warns = |nodes: &str, min_in_sync| {
+            let nodes = Nodes {
+                view: View::sample(nodes, &[]),
+                default_min_in_sync: Some(min_in_sync),
+                ..Nodes::default()
+            };
+            findings(&Health { nodes, ..Health::default() })
+                .iter()
+                .any(|(_, text)| text.contains("cluster grow"))
+        };
+        assert!(warns("vvv", 1) && warns("voo", 1));
+        assert!(!warns("vvv", 2) && !warns("vo", 1));
     }
 }

@@ -1,0 +1,53 @@
+//! Why a node that has started does not serve yet.
+
+use std::path::Path;
+use std::time::Duration;
+
+use crate::remote::connect;
+use crate::storage::Membership;
+use crate::terminal::words::listed;
+
+/// How long the controller listener of a voter may take to accept a connection.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Names the voters that the node in `directory` waits for, if no majority accepts connections.
+pub fn missing_majority(directory: &Path) -> Option<String> {
+    describe(&Membership::read(directory)?, |address| connect(address, CONNECT_TIMEOUT).is_ok())
+}
+
+fn describe(membership: &Membership, is_up: impl Fn(&str) -> bool) -> Option<String> {
+    let others = membership.voters.iter().filter(|(id, _)| **id != membership.node_id);
+    let (ids, addresses): (Vec<i32>, Vec<String>) =
+        others.map(|(id, at)| (*id, at.to_string())).filter(|(_, at)| !is_up(at)).unzip();
+    let voters = membership.voters.len();
+    let needed = (voters / 2 + 1).saturating_sub(voters - ids.len());
+    let which = match needed {
+        _ if needed == 0 || ids.is_empty() => return None,
+        1 => format!("voter {}", listed(&ids, "or")),
+        _ => format!("{needed} of the voters {}", listed(&ids, "and")),
+    };
+    Some(format!(
+        "Waiting for {which}: the quorum has no majority. No connection to {}.",
+        addresses.join(", ")
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::view::address;
+
+    #[test]
+    fn only_a_missing_majority_is_reported() {
+        let found = |node_id, up: &[&str]| {
+            let voters = (1..=3).map(|id| (id, address("h", id))).collect();
+            describe(&Membership { node_id, voters, ..Membership::default() }, |at| up.contains(&at))
+        };
+        let alone = "Waiting for voter 2 or 3: the quorum has no majority. No connection to h:2, h:3.";
+        assert_eq!(found(1, &[]).as_deref(), Some(alone));
+        assert_eq!(found(1, &["h:3"]), None);
+        assert!(
+            found(4, &[]).is_some_and(|text| text.starts_with("Waiting for 2 of the voters 1, 2 and 3: "))
+        );
+    }
+}

@@ -1,0 +1,58 @@
+//! Ends a short command that cannot succeed, with the cause, instead of retrying for minutes.
+
+use headwater_client::config::{ClientConfig, Properties};
+use headwater_client::{Producer, Runtime};
+use headwater_tools::diagnosis::{Cause, Topics, Watchdog};
+
+use crate::failure::Failure;
+
+/// A user who sets one of these has chosen how long to wait.
+const TIMEOUT_SETTINGS: [&str; 3] = ["default.api.timeout.ms", "delivery.timeout.ms", "max.block.ms"];
+
+pub struct Watch {
+    watchdog: Watchdog,
+    only_warns: bool,
+}
+
+impl Watch {
+    /// For a client with these properties.
+    pub fn new(runtime: &Runtime, given: &Properties, topics: Topics) -> Result<Self, Failure> {
+        let (config, _) = ClientConfig::from_properties(given)?;
+        let only_warns = TIMEOUT_SETTINGS.iter().any(|key| given.contains_key(*key));
+        Ok(Self { watchdog: Watchdog::new(runtime, &config, topics), only_warns })
+    }
+
+    /// For requests that need brokers and a controller, but no particular topic.
+    pub fn of_cluster(runtime: &Runtime, given: &Properties) -> Result<Self, Failure> {
+        Self::new(runtime, given, Topics::Named(Vec::new()))
+    }
+
+    /// Also reports the errors that this producer retries.
+    pub fn of_producer(self, producer: &Producer) -> Self {
+        Self { watchdog: self.watchdog.of_producer(producer), ..self }
+    }
+
+    /// Runs `work` until it ends, or is stuck for a known cause.
+    pub async fn run<T>(&self, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+        if self.only_warns {
+            return self.watchdog.warn_if_stuck(work, |_| true).await;
+        }
+        self.watchdog.abort_if_stuck(work).await?
+    }
+
+    /// Fails if the cluster has a fault now.
+    pub async fn check(&self) -> Result<(), Failure> {
+        self.watchdog.diagnose().await.map_or(Ok(()), |cause| Err(cause.into()))
+    }
+}
+
+impl From<Cause> for Failure {
+    fn from(cause: Cause) -> Self {
+        match cause {
+            Cause::NoController { .. } | Cause::NoLeader { .. } | Cause::Refused { .. } => {
+                Failure(format!("{cause}\n`headwater status` shows the nodes."))
+            }
+            _ => Failure(cause.to_string()),
+        }
+    }
+}
