@@ -15,6 +15,8 @@ mod moves;
 mod named_cases;
 mod native;
 mod native_calls;
+mod native_support;
+mod native_topic_log;
 mod planted;
 mod planted_replication;
 mod planted_transactions;

@@ -19,7 +19,7 @@ use headwater_protocol::Message;
 use headwater_runtime::{Runtime, Tick};
 
 use crate::config::{ClientConfig, Properties};
-use crate::error::{Error, Result};
+use crate::error::{Error, ErrorKind, Result};
 use crate::net::cluster::{Cluster, Topics};
 use crate::net::routing::Target;
 use headwater_link::Link;
@@ -41,6 +41,12 @@ pub use transactions::{
 
 /// A result for each of the things that were asked about.
 pub type Each<K, T> = Vec<(K, Result<T>)>;
+
+/// The result for the one thing that was asked about.
+pub(crate) fn only<K, T>(each: Each<K, T>) -> Result<T> {
+    let missing = || Error::new(ErrorKind::Protocol, "the response says nothing about what was asked");
+    each.into_iter().next().ok_or_else(missing)?.1
+}
 
 pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }

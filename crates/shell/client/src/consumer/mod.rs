@@ -20,7 +20,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, TopicPartition};
+use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_records::Scratch;
 use headwater_runtime::sync::{Notify, yield_now};
 use headwater_runtime::{Runtime, Tick};
@@ -207,7 +207,12 @@ impl Consumer {
     /// What is wrong with a partition: no offset to begin with, a damaged batch, no right to read. Others go on with the
     /// next poll.
     pub async fn poll(&self, timeout: Duration) -> Result<Batch> {
-        let deadline = self.core.cluster.now() + timeout;
+        self.poll_until(self.core.cluster.now() + timeout, || false).await
+    }
+
+    /// As [`Consumer::poll`], but it also returns without records once `is_done` holds. Positions move without records too: over
+    /// transaction markers, aborted records and empty batches.
+    pub(crate) async fn poll_until(&self, deadline: Tick, is_done: impl Fn() -> bool) -> Result<Batch> {
         let _polling = Polling::begin(&self.core);
         if self.core.gave.take() {
             // Who polls in a loop and always finds something lets the next fetch begin meanwhile.
@@ -221,7 +226,7 @@ impl Consumer {
             self.core.commit_when_due();
             self.core.take_part();
             let batch = self.core.collect()?;
-            if !batch.is_empty() {
+            if !batch.is_empty() || is_done() {
                 return Ok(batch);
             }
             let until = deadline.min(self.core.commit_due());
@@ -230,6 +235,17 @@ impl Consumer {
                 return self.core.collect();
             }
         }
+    }
+
+    /// The id under which a topic is fetched; zero if it is not known.
+    pub(crate) fn topic_id(&self, topic: &str) -> Uuid {
+        self.core.cluster.inner.metadata.borrow().topic(topic).map_or(Uuid::ZERO, |topic| topic.id)
+    }
+
+    /// Fetches again from the partitions that an error has stopped.
+    pub(crate) fn retry_failed_partitions(&self) {
+        self.core.state.borrow_mut().partitions.values_mut().for_each(|it| it.failed = false);
+        self.core.wake.notify_one();
     }
 
     /// The offset of the next record that a poll will give. Waits until it is known.

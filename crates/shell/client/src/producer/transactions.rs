@@ -106,8 +106,7 @@ impl Transaction<'_> {
     /// # Errors
     /// As there, and why an earlier record could not be written.
     pub async fn enqueue(&self, record: Record) -> Result<Delivery> {
-        self.producer.core.transaction()?.check()?;
-        self.producer.enqueue(record).await
+        self.place(self.producer.enqueue(record)).await
     }
 
     /// As [`Producer::send_with`].
@@ -119,8 +118,14 @@ impl Transaction<'_> {
         record: Record,
         callback: impl FnOnce(Result<RecordMetadata>) + 'static,
     ) -> Result<()> {
-        self.producer.core.transaction()?.check()?;
-        self.producer.send_with(record, callback).await
+        self.place(self.producer.send_with(record, callback)).await
+    }
+
+    /// A record that is refused before it is in a batch fails the transaction too. Otherwise a commit would leave it out.
+    async fn place<T>(&self, placing: impl Future<Output = Result<T>>) -> Result<T> {
+        let state = self.producer.core.transaction()?;
+        state.check()?;
+        placing.await.inspect_err(|error| state.fail(error))
     }
 
     /// Commits offsets of a consumer's group with the transaction, each the next one to read. The consumer has to have

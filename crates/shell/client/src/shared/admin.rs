@@ -13,10 +13,10 @@ use super::remote::Remote;
 use super::settings::{Options, common_settings, warn};
 use crate::admin::{
     Admin, AlterConfig, AlterOperation, CommittedOffset, ConfigResource, Each, IsolationLevel, ListedOffset,
-    NewPartitions, NewTopic, OffsetSpec, ResourceType, TopicDescription, TopicListing,
+    NewPartitions, NewTopic, OffsetSpec, ResourceType, TopicDescription, TopicListing, only,
 };
 use crate::config::{ClientConfig, Role};
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::Result;
 
 /// Settings of a [`SharedAdmin`]; what is not set is as Kafka's defaults have it.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ impl AdminBuilder {
     /// The configuration for an [`Admin`] on the caller's own runtime.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] for an invalid setting.
+    /// [`crate::ErrorKind::Config`] for an invalid setting.
     pub fn config(&self) -> Result<ClientConfig> {
         let loaded = self.options.settings.load(Role::Admin)?;
         let config = ClientConfig::from_loaded(&loaded)?;
@@ -47,7 +47,7 @@ impl AdminBuilder {
     /// The client. It connects when it is first needed.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence, [`ErrorKind::IllegalState`] when the system gives no thread.
+    /// [`crate::ErrorKind::Config`] with the reference's sentence, [`crate::ErrorKind::IllegalState`] when the system gives no thread.
     pub fn build(self) -> Result<SharedAdmin> {
         let config = self.config()?;
         let thread = self.options.thread_or_common()?;
@@ -68,12 +68,6 @@ impl fmt::Debug for SharedAdmin {
     }
 }
 
-/// The result for the one thing that was asked about.
-fn only<K, T>(each: Each<K, T>) -> Result<T> {
-    let missing = || Error::new(ErrorKind::Protocol, "the response says nothing about what was asked");
-    each.into_iter().next().ok_or_else(missing)?.1
-}
-
 impl SharedAdmin {
     /// Settings for an administrator of the cluster that these brokers belong to (`host:port`, several with commas).
     pub fn builder(bootstrap_servers: &str) -> AdminBuilder {
@@ -83,7 +77,7 @@ impl SharedAdmin {
     /// Runs code on the client's thread with the whole [`Admin`], for what has no method here.
     ///
     /// # Errors
-    /// [`ErrorKind::Closed`] when the client's thread has ended.
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
     pub async fn run<T: Send + 'static>(
         &self,
         work: impl AsyncFnOnce(&Admin) -> T + Send + 'static,
@@ -176,7 +170,7 @@ impl SharedAdmin {
     /// Offsets of partitions: the first, the last, or by time.
     ///
     /// # Errors
-    /// [`ErrorKind::Closed`] when the client's thread has ended; what is wrong with a partition is in its place.
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended; what is wrong with a partition is in its place.
     pub async fn list_offsets(
         &self,
         questions: Vec<(TopicPartition, OffsetSpec)>,

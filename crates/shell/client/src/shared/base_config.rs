@@ -1,7 +1,7 @@
 //! One parsed configuration for many clients.
 
 use super::settings::{Options, warn};
-use super::{AdminBuilder, ClientThread, ConsumerBuilder, ProducerBuilder};
+use super::{AdminBuilder, ClientThread, ConsumerBuilder, ProducerBuilder, TopicLogBuilder};
 use crate::config::{Credentials, Properties, Role, Settings};
 use crate::error::Result;
 
@@ -57,6 +57,11 @@ impl BaseConfig {
     /// A builder of a producer.
     pub fn producer(&self) -> ProducerBuilder {
         ProducerBuilder { options: self.options.for_role(Role::Producer) }
+    }
+
+    /// A builder of a log in this topic.
+    pub fn topic_log(&self, topic: &str) -> TopicLogBuilder {
+        TopicLogBuilder::new(self.options.clone(), topic)
     }
 
     /// A builder of a consumer.

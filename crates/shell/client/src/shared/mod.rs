@@ -35,6 +35,7 @@ mod producer;
 mod records;
 mod remote;
 mod settings;
+mod topic_log;
 mod transactions;
 
 use std::fmt;
@@ -55,6 +56,7 @@ pub use descriptions::{
 pub use headwater_records::Codec;
 pub use producer::{Acks, ProducerBuilder, SharedDelivery, SharedProducer, TryEnqueueError};
 pub use records::{ConsumerRecord, ConsumerRecords};
+pub use topic_log::{LogEntry, TopicLog, TopicLogBuilder, TopicLogWriter};
 pub use transactions::{SharedTransaction, SharedTransactionalProducer};
 
 pub use crate::config::{Credentials, SaslMechanism};

@@ -31,6 +31,28 @@ pub struct ConsumerRecord {
 }
 
 impl ConsumerRecord {
+    /// Copies of a batch's records.
+    pub(super) fn copy_all(batch: &Batch) -> impl Iterator<Item = ConsumerRecord> {
+        batch.parts().flat_map(|(topic, records)| {
+            let topic: Arc<str> = Arc::from(topic);
+            records.map(move |record| ConsumerRecord {
+                topic: Arc::clone(&topic),
+                partition: record.partition,
+                offset: record.offset(),
+                leader_epoch: record.leader_epoch(),
+                timestamp: record.timestamp(),
+                key: record.key().map(<[u8]>::to_vec),
+                value: record.value().map(<[u8]>::to_vec),
+                headers: record
+                    .headers()
+                    .map(|(key, value)| {
+                        (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec))
+                    })
+                    .collect(),
+            })
+        })
+    }
+
     /// Its topic and partition.
     #[must_use]
     pub fn topic_partition(&self) -> TopicPartition {
@@ -117,26 +139,7 @@ impl Unread {
     pub(super) fn put(&self, polled: Result<Batch>) {
         let mut state = self.lock();
         match polled {
-            Ok(batch) => batch.parts().for_each(|(topic, records)| {
-                let topic: Arc<str> = Arc::from(topic);
-                state.records.extend(records.map(|record| {
-                    ConsumerRecord {
-                        topic: Arc::clone(&topic),
-                        partition: record.partition,
-                        offset: record.offset(),
-                        leader_epoch: record.leader_epoch(),
-                        timestamp: record.timestamp(),
-                        key: record.key().map(<[u8]>::to_vec),
-                        value: record.value().map(<[u8]>::to_vec),
-                        headers: record
-                            .headers()
-                            .map(|(key, value)| {
-                                (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec))
-                            })
-                            .collect(),
-                    }
-                }));
-            }),
+            Ok(batch) => state.records.extend(ConsumerRecord::copy_all(&batch)),
             Err(error) => state.error = Some(error),
         }
     }

@@ -1,0 +1,90 @@
+//! A simulated node, and the shared handles of the native client on another machine.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use headwater_client::config::properties;
+use headwater_client::shared::{BaseConfig, ClientThread};
+use headwater_runtime::Runtime;
+use headwater_runtime::sim::Node;
+use headwater_runtime::sync::oneshot;
+
+use crate::support::Bench;
+
+/// Virtual time after which a test counts as stalled.
+const TIME_LIMIT: Duration = Duration::from_secs(120);
+
+const SINGLE_NODE: &[(&str, &str)] = &[
+    ("offsets.topic.replication.factor", "1"),
+    ("offsets.topic.num.partitions", "1"),
+    ("transaction.state.log.replication.factor", "1"),
+    ("transaction.state.log.min.isr", "1"),
+    ("transaction.state.log.num.partitions", "1"),
+];
+
+pub struct Scene {
+    pub bench: Rc<Bench>,
+    /// Of the clients' machine.
+    pub runtime: Runtime,
+    pub base: BaseConfig,
+}
+
+/// Starts a node with these settings and runs a test on the clients' machine.
+pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Scene) + 'static) {
+    let bench = Rc::new(Bench::new(seed, &[SINGLE_NODE, overrides].concat()));
+    let sim = bench.sim.clone();
+    sim.run_until(async move {
+        bench.start().await;
+        let (_, runtime, base) = add_machine(&bench, "application");
+        let (done, is_done) = oneshot::channel();
+        let scene = Scene { bench: Rc::clone(&bench), runtime: runtime.clone(), base };
+        runtime.spawn_detached("test", async move {
+            test(scene).await;
+            done.send(()).unwrap();
+        });
+        let outcome = bench.sim.driver().timeout(TIME_LIMIT, is_done).await;
+        assert!(matches!(outcome, Ok(Ok(()))), "seed {seed}: the test did not finish");
+    });
+}
+
+/// Another machine with a client thread.
+pub fn add_machine(bench: &Bench, name: &str) -> (Node, Runtime, BaseConfig) {
+    let machine = bench.sim.add_node(name, 1);
+    let runtime = bench.sim.start(machine, |_| async {});
+    let address = bench.server.address().to_string();
+    let given = [("bootstrap.servers", address.as_str()), ("request.timeout.ms", "2000")];
+    let base = BaseConfig::from_properties(&properties(given)).unwrap().thread(&ClientThread::on(&runtime));
+    (machine, runtime, base)
+}
+
+/// A series of crashes.
+pub struct Crashes(Rc<Cell<bool>>);
+
+impl Crashes {
+    pub fn is_running(&self) -> bool {
+        self.0.get()
+    }
+}
+
+impl Scene {
+    /// Kills the node or cuts its power at random moments, and starts it again each time.
+    pub fn crash_repeatedly(&self, times: u32) -> Crashes {
+        let (bench, running) = (Rc::clone(&self.bench), Rc::new(Cell::new(true)));
+        let crashes = Crashes(Rc::clone(&running));
+        self.bench.sim.driver().spawn_detached("crashes", async move {
+            for _ in 0..times {
+                let random = bench.sim.random_u64();
+                bench.sim.driver().sleep(Duration::from_millis(300 + random % 1_500)).await;
+                if random.is_multiple_of(2) {
+                    bench.server.kill()
+                } else {
+                    bench.server.power_loss()
+                }
+                bench.start().await;
+            }
+            running.set(false);
+        });
+        crashes
+    }
+}

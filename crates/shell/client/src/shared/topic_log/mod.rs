@@ -1,0 +1,155 @@
+//! A compacted topic as the store of a table (Kafka's `KafkaBasedLog`).
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `builder.rs` | the settings, and opening |
+//! | `topic.rs` | finds, creates and verifies the topic |
+//! | `reader.rs` | follows the topic on the client thread, and waits for offsets |
+//! | `writer.rs` | transactional writes |
+
+mod builder;
+mod reader;
+mod topic;
+mod writer;
+
+use std::fmt;
+use std::rc::Rc;
+use std::sync::Arc;
+
+pub use builder::TopicLogBuilder;
+pub use writer::TopicLogWriter;
+
+use super::remote::Remote;
+use super::settings::Options;
+use crate::error::Result;
+use crate::producer::{Record, RecordMetadata};
+use reader::Reader;
+
+/// A change of one key of a [`TopicLog`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LogEntry {
+    /// The key. It also selects the partition.
+    pub key: Vec<u8>,
+    /// The value; `None` is a tombstone.
+    pub value: Option<Vec<u8>>,
+    /// The record's headers.
+    pub headers: Vec<(String, Option<Vec<u8>>)>,
+}
+
+impl LogEntry {
+    /// Sets a key.
+    #[must_use]
+    pub fn put(key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) -> LogEntry {
+        LogEntry { key: key.into(), value: Some(value.into()), headers: Vec::new() }
+    }
+
+    /// Deletes a key with a tombstone.
+    #[must_use]
+    pub fn delete(key: impl Into<Vec<u8>>) -> LogEntry {
+        LogEntry { key: key.into(), value: None, headers: Vec::new() }
+    }
+
+    /// The same entry with one more header.
+    #[must_use]
+    pub fn with_header(mut self, name: &str, value: impl Into<Vec<u8>>) -> LogEntry {
+        self.headers.push((name.to_owned(), Some(value.into())));
+        self
+    }
+
+    fn into_record(self, topic: &str) -> Record {
+        let LogEntry { key, value, headers } = self;
+        Record { topic: topic.to_owned(), key: Some(key), value, headers, ..Record::default() }
+    }
+}
+
+/// A compacted topic that is read from its start and then followed. A callback applies each committed record to the program's
+/// state, in the order of its partition. Cheap to clone; reading stops when the last clone is dropped.
+///
+/// The state should change only in the callback. A write returns after the callback has seen it, so every instance of a program
+/// applies the same records in the same order, its own included.
+///
+/// ```no_run
+/// use std::collections::BTreeMap;
+/// use std::sync::{Arc, Mutex};
+/// use headwater_client::shared::{LogEntry, TopicLog};
+///
+/// # async fn f() -> headwater_client::Result<()> {
+/// let table = Arc::new(Mutex::new(BTreeMap::new()));
+/// let state = Arc::clone(&table);
+/// let log = TopicLog::builder("localhost:9092", "prices")
+///     .open(move |record| match record.value {
+///         Some(value) => drop(state.lock().unwrap().insert(record.key, value)),
+///         None => drop(state.lock().unwrap().remove(&record.key)),
+///     })
+///     .await?;
+/// log.write(LogEntry::put("tea", "3.50")).await?;
+/// assert!(table.lock().unwrap().contains_key(&Some(b"tea".to_vec())));
+/// # Ok(()) }
+/// ```
+///
+/// Each step of a call waits at most `default.api.timeout.ms`, and a write `delivery.timeout.ms`. Two failures are permanent, and
+/// every later call returns [`crate::ErrorKind::IllegalState`]: the callback panicked, or the topic was deleted and created again.
+/// The state is then out of date; open a new log with an empty one.
+#[derive(Clone)]
+pub struct TopicLog {
+    reader: Remote<Reader>,
+    topic: Arc<str>,
+    /// For transactional producers.
+    producer: Arc<Options>,
+}
+
+impl fmt::Debug for TopicLog {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("TopicLog").field(&self.topic).finish()
+    }
+}
+
+impl TopicLog {
+    /// Settings for a log in this topic of the cluster that these brokers belong to (`host:port`, several with commas).
+    pub fn builder(bootstrap_servers: &str, topic: &str) -> TopicLogBuilder {
+        TopicLogBuilder::new(Options::new(bootstrap_servers), topic)
+    }
+
+    /// The topic's name.
+    #[must_use]
+    pub fn topic(&self) -> &str {
+        &self.topic
+    }
+
+    /// Waits until the callback has seen every write that was acknowledged before this call, by any producer. That includes
+    /// waiting for the end of open transactions. A topic that was never created counts as empty.
+    ///
+    /// # Errors
+    /// A timeout, a missing permission, or a topic that does not have the required settings.
+    pub async fn read_to_end(&self) -> Result<()> {
+        self.reader.ask("read_to_end", async |reader: Rc<Reader>| reader.read_to_end().await).await?
+    }
+
+    /// Writes an entry and waits until the callback has seen it. Creates the topic if it does not exist.
+    ///
+    /// # Errors
+    /// Why it was not written or not read back. [`crate::Error::may_have_been_written`] tells whether it may be in the log.
+    pub async fn write(&self, entry: LogEntry) -> Result<RecordMetadata> {
+        Ok(self.write_all([entry]).await?.remove(0))
+    }
+
+    /// As [`TopicLog::write`], for several entries in order. This is not atomic: after an error some may be in the log.
+    /// [`TopicLogWriter::write_all`] is atomic.
+    ///
+    /// # Errors
+    /// As [`TopicLog::write`].
+    pub async fn write_all(
+        &self,
+        entries: impl IntoIterator<Item = LogEntry>,
+    ) -> Result<Vec<RecordMetadata>> {
+        let records: Vec<Record> = entries.into_iter().map(|entry| entry.into_record(&self.topic)).collect();
+        self.reader.ask("write", async move |reader: Rc<Reader>| reader.write(records).await).await?
+    }
+
+    /// Stops reading and closes the connections, for all clones. The callback is not called after this returns.
+    pub async fn close(&self) {
+        // An error means that the thread has ended, and the reader with it.
+        let _ = self.reader.ask("close", async |reader: Rc<Reader>| reader.close()).await;
+    }
+}

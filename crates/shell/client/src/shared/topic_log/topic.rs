@@ -1,0 +1,113 @@
+//! The topic of a log: found, created and verified (Kafka's `TopicAdmin`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_base::{ErrorCode, Uuid};
+use headwater_runtime::Tick;
+
+use crate::admin::{Admin, ConfigResource, NewTopic, ResourceType, only};
+use crate::error::{Error, ErrorKind, Result, check};
+use crate::net::cluster::Topics;
+
+pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";
+/// Of a new topic, where the cluster has that many brokers.
+const DEFAULT_REPLICAS: usize = 3;
+
+/// What the topic must be like.
+#[derive(Clone, Debug)]
+pub(super) struct TopicSpec {
+    pub(super) name: String,
+    /// `None` requires exactly one.
+    pub(super) partitions: Option<i32>,
+    pub(super) replication_factor: Option<i16>,
+    pub(super) configs: BTreeMap<String, String>,
+}
+
+/// What the metadata says about the topic.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TopicInfo {
+    pub(super) id: Uuid,
+    pub(super) partitions: i32,
+}
+
+impl TopicSpec {
+    /// Looks the topic up. If it `must_exist`, a broker that does not know it has stale metadata, and the request is repeated.
+    pub(super) async fn find(
+        &self,
+        admin: &Admin,
+        must_exist: bool,
+        deadline: Tick,
+    ) -> Result<Option<TopicInfo>> {
+        let topics = Topics::Named(vec![self.name.clone()]);
+        let attempt = async || {
+            let response = admin.cluster.refresh(&topics, false, deadline).await?;
+            let topic = response.topics.first();
+            let topic =
+                topic.ok_or_else(|| Error::new(ErrorKind::Protocol, "the metadata lacks the topic"))?;
+            match check(topic.error_code) {
+                Ok(()) => {
+                    Ok(Some(TopicInfo { id: topic.topic_id, partitions: topic.partitions.len() as i32 }))
+                }
+                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) && !must_exist => Ok(None),
+                Err(error) => Err(Error::new(error.kind(), format!("topic {}: {error}", self.name))),
+            }
+        };
+        admin.cluster.attempts("metadata", deadline, attempt).await
+    }
+
+    /// Creates the topic; another client may have been faster. The metadata must have been fetched before.
+    pub(super) async fn create(&self, admin: &Admin) -> Result<()> {
+        let brokers = admin.cluster.inner.metadata.borrow().brokers().count();
+        let topic = NewTopic {
+            partitions: Some(self.partitions.unwrap_or(1)),
+            replication_factor: self.replication_factor.or(Some(brokers.clamp(1, DEFAULT_REPLICAS) as i16)),
+            configs: self.configs.iter().map(|(key, value)| (key.clone(), Some(value.clone()))).collect(),
+            ..NewTopic::new(&self.name)
+        };
+        match only(admin.create_topics(vec![topic], false).await?) {
+            Err(error) if !error.is(ErrorCode::TopicAlreadyExists) => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn verify_partitions(&self, found: TopicInfo) -> Result<()> {
+        if self.partitions.is_some() || found.partitions == 1 {
+            return Ok(());
+        }
+        let message = format!(
+            "topic {} has {} partitions, but must have exactly one so that its records have one order",
+            self.name, found.partitions
+        );
+        Err(Error::new(ErrorKind::Config, message))
+    }
+
+    /// Refuses a topic whose retention would delete the table. Like Kafka Connect, it only warns if the client may not read
+    /// the topic's settings.
+    pub(super) async fn verify_cleanup_policy(&self, admin: &Admin, deadline: Tick) -> Result<()> {
+        let resource = ConfigResource::new(ResourceType::Topic, &self.name);
+        let wanted = vec![(resource, Some(vec![CLEANUP_POLICY.to_owned()]))];
+        let attempt = async || only(admin.describe_configs(wanted.clone(), false, false).await);
+        let entries = match admin.cluster.attempts("describeConfigs", deadline, attempt).await {
+            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {
+                tracing::warn!(topic = %self.name, %error, "cannot verify the topic's cleanup.policy");
+                return Ok(());
+            }
+            outcome => outcome?,
+        };
+        let actual =
+            entries.into_iter().find(|entry| entry.name == CLEANUP_POLICY).and_then(|entry| entry.value);
+        let (actual, required) = (actual.unwrap_or_default(), &self.configs[CLEANUP_POLICY]);
+        if policies(&actual) == policies(required) {
+            return Ok(());
+        }
+        let message = format!(
+            "topic {} has {CLEANUP_POLICY}={actual}, but must have {CLEANUP_POLICY}={required} so that no state is lost",
+            self.name
+        );
+        Err(Error::new(ErrorKind::Config, message))
+    }
+}
+
+fn policies(list: &str) -> BTreeSet<&str> {
+    list.split(',').map(str::trim).collect()
+}
