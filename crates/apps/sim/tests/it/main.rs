@@ -15,6 +15,7 @@ mod moves;
 mod named_cases;
 mod native;
 mod native_calls;
+mod native_group_member;
 mod native_support;
 mod native_topic_log;
 mod planted;

@@ -1,7 +1,9 @@
 //! One parsed configuration for many clients.
 
 use super::settings::{Options, warn};
-use super::{AdminBuilder, ClientThread, ConsumerBuilder, ProducerBuilder, TopicLogBuilder};
+use super::{
+    AdminBuilder, ClientThread, ConsumerBuilder, GroupMemberBuilder, ProducerBuilder, TopicLogBuilder,
+};
 use crate::config::{Credentials, Properties, Role, Settings};
 use crate::error::Result;
 
@@ -57,6 +59,11 @@ impl BaseConfig {
     /// A builder of a producer.
     pub fn producer(&self) -> ProducerBuilder {
         ProducerBuilder { options: self.options.for_role(Role::Producer) }
+    }
+
+    /// A builder of a member of a group with this protocol type.
+    pub fn group_member(&self, group: &str, protocol_type: &str) -> GroupMemberBuilder {
+        GroupMemberBuilder::new(self.options.for_role(Role::Admin), group, protocol_type)
     }
 
     /// A builder of a log in this topic.

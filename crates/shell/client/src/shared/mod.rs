@@ -31,6 +31,7 @@ mod admin;
 mod base_config;
 mod consumer;
 mod descriptions;
+mod group_member;
 mod producer;
 mod records;
 mod remote;
@@ -53,6 +54,7 @@ pub use descriptions::{
     BrokerDescription, ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing,
     MemberDescription,
 };
+pub use group_member::{GroupMember, GroupMemberBuilder};
 pub use headwater_records::Codec;
 pub use producer::{Acks, ProducerBuilder, SharedDelivery, SharedProducer, TryEnqueueError};
 pub use records::{ConsumerRecord, ConsumerRecords};
@@ -61,6 +63,7 @@ pub use transactions::{SharedTransaction, SharedTransactionalProducer};
 
 pub use crate::config::{Credentials, SaslMechanism};
 use crate::error::{Error, ErrorKind, Result};
+pub use crate::machine::member::custom::{Generation, GroupEvent, MemberMetadata};
 
 type Job = Box<dyn FnOnce(&Runtime) + Send>;
 

@@ -90,7 +90,7 @@ impl Core {
         let soon = self.cluster.after_ms(self.config.client.request_timeout_ms.min(LEAVE_MS));
         let deadline = deadline.min(soon);
         match leave_request {
-            LeaveRequest::Classic(request) => self.leave_classic(request, deadline).await,
+            LeaveRequest::Classic(request) => self.cluster.leave_group(request, deadline).await,
             LeaveRequest::Modern(request) => {
                 let response = self.heartbeat(&request, deadline).await?;
                 crate::error::check(response.error_code)

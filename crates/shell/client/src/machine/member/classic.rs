@@ -1,5 +1,5 @@
-//! Membership in a group of the classic protocol (`AbstractCoordinator`, `ConsumerCoordinator`): members join together, one
-//! of them shares the partitions out, and each gets its own by SyncGroup.
+//! A consumer in a group of the classic protocol (`ConsumerCoordinator`). `rebalance.rs` has JoinGroup, SyncGroup and
+//! Heartbeat; this adds subscriptions, assignors, and the revocation of partitions inside polls.
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
@@ -23,10 +23,11 @@ use headwater_base::{ErrorCode, TopicPartition};
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
-use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
+use headwater_protocol::messages::leave_group_request::LeaveGroupRequest;
 use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
+use super::rebalance::{MemberSettings, Moment, Phase, Rebalancer};
 use super::{Effect, Todo};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignor::{Assignor, read_assignment, write_assignment};
@@ -105,43 +106,34 @@ pub enum Due {
 }
 
 /// A share that is being adopted, or what is given up before joining.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Work {
     number: u64,
     target: Vec<TopicPartition>,
     /// Something is given up on the way.
     gives_up: bool,
     revoked: bool,
+    is_before_join: bool,
 }
 
 /// A member.
 #[derive(Debug)]
 pub struct ClassicMember {
-    settings: Settings,
+    group: Rebalancer,
+    assignors: Vec<Assignor>,
     rack: Option<String>,
-    state: State,
-    member_id: String,
-    generation: i32,
     topics: Option<Vec<String>>,
     /// The subscription that was last joined with.
     joined_with: Vec<String>,
-    rejoin: bool,
     losing: bool,
     /// What it reads while it joins, and what it read last, for assignors that keep it.
     owned: Vec<TopicPartition>,
     remembered: Vec<TopicPartition>,
     remembered_generation: i32,
-    answer: Option<JoinGroupResponse>,
-    assignments: Vec<SyncGroupRequestAssignment>,
     /// The leader's view of the topics when it shared them out, and their names, also of those that did not exist.
     led: Option<BTreeMap<String, i32>>,
     led_names: Vec<String>,
     work: Option<Work>,
-    number: u64,
-    asked: Option<u64>,
-    next_ms: u64,
-    rest_until_ms: u64,
-    failures: u32,
     last_poll_ms: u64,
 }
 
@@ -150,28 +142,26 @@ impl ClassicMember {
     #[must_use]
     pub fn new(settings: Settings) -> ClassicMember {
         ClassicMember {
-            settings,
+            group: Rebalancer::new(MemberSettings {
+                group: settings.group,
+                instance_id: settings.instance_id,
+                protocol_type: GROUP_TYPE.to_owned(),
+                session_timeout_ms: settings.session_timeout_ms,
+                heartbeat_ms: settings.heartbeat_ms,
+                rebalance_timeout_ms: settings.max_poll_interval_ms,
+                backoff: settings.backoff,
+            }),
+            assignors: settings.assignors,
             rack: None,
-            state: State::Outside,
-            member_id: String::new(),
-            generation: -1,
             topics: None,
             joined_with: Vec::new(),
-            rejoin: false,
             losing: false,
             owned: Vec::new(),
             remembered: Vec::new(),
             remembered_generation: -1,
-            answer: None,
-            assignments: Vec::new(),
             led: None,
             led_names: Vec::new(),
             work: None,
-            number: 0,
-            asked: None,
-            next_ms: 0,
-            rest_until_ms: 0,
-            failures: 0,
             last_poll_ms: 0,
         }
     }
@@ -186,14 +176,23 @@ impl ClassicMember {
     /// Where it stands.
     #[must_use]
     pub fn state(&self) -> State {
-        self.state
+        match (&self.work, self.group.phase()) {
+            (Some(work), _) if work.is_before_join => State::Preparing,
+            (Some(_), _) => State::Adopting,
+            (None, Phase::Outside) => State::Outside,
+            (None, Phase::Joining) => State::Joining,
+            (None, Phase::Leading) => State::Leading,
+            (None, Phase::Syncing) => State::Syncing,
+            (None, Phase::Stable) => State::Stable,
+            (None, Phase::Lost) => State::Lost,
+            (None, Phase::Failed) => State::Failed,
+        }
     }
 
     /// Generation and id for requests, while it is a member.
     #[must_use]
     pub fn identity(&self) -> Option<(i32, &str)> {
-        let inside = !matches!(self.state, State::Outside | State::Lost | State::Failed);
-        (inside && self.generation >= 0).then_some((self.generation, self.member_id.as_str()))
+        self.group.identity()
     }
 
     /// Whether what is read may be with others and the next poll says so.
@@ -203,7 +202,13 @@ impl ClassicMember {
     }
 
     fn is_cooperative(&self) -> bool {
-        self.settings.assignors.iter().all(|it| *it == Assignor::CooperativeSticky)
+        self.assignors.iter().all(|it| *it == Assignor::CooperativeSticky)
+    }
+
+    fn rejoin_if(&mut self, condition: bool) {
+        if condition {
+            self.group.set_needs_rejoin(true);
+        }
     }
 
     /// Wants these topics from now on; sorted.
@@ -211,11 +216,11 @@ impl ClassicMember {
         if self.topics.is_none() {
             self.last_poll_ms = now_ms;
         }
-        self.rejoin |= self.topics.as_ref() != Some(&topics);
+        self.rejoin_if(self.topics.as_ref() != Some(&topics));
         self.topics = Some(topics);
-        if self.state == State::Failed {
-            self.restart(if self.losing { State::Lost } else { State::Outside });
-            self.rejoin = true;
+        if self.state() == State::Failed {
+            self.group.reset(if self.losing { Phase::Lost } else { Phase::Outside });
+            self.group.set_needs_rejoin(true);
         }
     }
 
@@ -231,58 +236,49 @@ impl ClassicMember {
             return Todo::Lose;
         }
         if let Some(work) = self.work.as_mut() {
-            if self.state == State::Adopting && work.revoked {
+            if !work.is_before_join && work.revoked {
                 return Todo::Assign(work.target.clone());
             }
-            if self.state != State::Adopting || work.number > 0 {
+            if work.number > 0 {
                 return Todo::Nothing;
             }
-            self.number += 1;
-            work.number = self.number;
+            work.number = self.group.next_number();
             // What is given up can be given to others: they wait for this member to join again.
             work.gives_up = owned.iter().any(|key| !work.target.contains(key));
             return Todo::Revoke(work.number, work.target.clone());
         }
-        let Some(topics) = self.topics.as_ref().filter(|_| self.rejoin) else { return Todo::Nothing };
-        if !matches!(self.state, State::Outside | State::Stable | State::Lost) {
+        let Some(topics) = self.topics.as_ref().filter(|_| self.group.needs_rejoin()) else {
+            return Todo::Nothing;
+        };
+        if !matches!(self.state(), State::Outside | State::Stable | State::Lost) {
             return Todo::Nothing;
         }
         let keeps = self.is_cooperative();
         let wanted = |key: &&TopicPartition| keeps && topics.contains(&key.topic);
         let target: Vec<TopicPartition> = owned.iter().filter(wanted).cloned().collect();
-        self.number += 1;
-        self.state = State::Preparing;
-        self.rejoin = false;
+        let number = self.group.next_number();
+        self.group.set_needs_rejoin(false);
         self.owned.clone_from(&target);
-        self.work =
-            Some(Work { number: self.number, target: target.clone(), gives_up: false, revoked: false });
-        Todo::Revoke(self.number, target)
+        self.work = Some(Work { number, target: target.clone(), is_before_join: true, ..Work::default() });
+        Todo::Revoke(number, target)
     }
 
     /// What was to be given up is given up and committed.
     pub fn revoked(&mut self, number: u64) {
         let Some(work) = self.work.as_mut().filter(|work| work.number == number) else { return };
         work.revoked = true;
-        if self.state == State::Preparing {
+        if work.is_before_join {
             self.work = None;
-            self.join();
+            self.group.join();
         }
-    }
-
-    fn join(&mut self) {
-        self.state = State::Joining;
-        self.asked = None;
     }
 
     /// What was to be read is read.
     pub fn assigned(&mut self) {
-        let Some(work) = self.work.take_if(|work| work.revoked && self.state == State::Adopting) else {
-            return;
-        };
-        self.rejoin |= work.gives_up || self.topics.as_ref() != Some(&self.joined_with);
+        let Some(work) = self.work.take_if(|work| work.revoked) else { return };
+        self.rejoin_if(work.gives_up || self.topics.as_ref() != Some(&self.joined_with));
         self.remembered = work.target;
-        self.remembered_generation = self.generation;
-        self.state = State::Stable;
+        self.remembered_generation = self.identity().map_or(-1, |(generation, _)| generation);
     }
 
     /// Nothing is read any more.
@@ -291,104 +287,64 @@ impl ClassicMember {
         self.owned.clear();
     }
 
-    fn restart(&mut self, state: State) {
-        self.state = state;
-        self.generation = -1;
+    fn forget_generation(&mut self) {
         self.work = None;
-        self.answer = None;
         self.led = None;
         self.led_names.clear();
-        self.asked = None;
-        self.number += 1;
     }
 
-    /// The member is out, and joins again with the next poll.
-    fn lose(&mut self, keep_id: bool) {
-        self.restart(State::Lost);
-        if !keep_id {
-            self.member_id.clear();
+    /// If the membership has ended, the next poll gives up all partitions.
+    fn note_loss(&mut self) {
+        if self.group.take_lost() {
+            self.forget_generation();
+            self.losing = true;
         }
-        (self.rejoin, self.losing) = (true, true);
-    }
-
-    fn fail(&mut self, error: Error) -> Option<Effect> {
-        self.restart(State::Failed);
-        self.losing = true;
-        Some(Effect::Tell(error))
     }
 
     /// What the task of heartbeats has to do.
     pub fn due(&mut self, now_ms: u64) -> Due {
-        let beats =
-            matches!(self.state, State::Preparing | State::Adopting | State::Stable) && self.generation >= 0;
-        let patience = self.last_poll_ms.saturating_add(self.settings.max_poll_interval_ms);
+        let phase = self.group.phase();
+        let beats = phase == Phase::Stable;
+        let patience = self.last_poll_ms.saturating_add(self.group.settings().rebalance_timeout_ms);
         if beats && now_ms > patience {
-            let leave = self.leave_request("consumer poll timeout has expired.");
-            self.lose(false);
+            let leave = self.group.leave_request("consumer poll timeout has expired.");
+            self.group.lose(false);
+            self.note_loss();
             return Due::Leave(leave);
         }
-        let asks = matches!(self.state, State::Joining | State::Leading | State::Syncing);
-        if self.asked.is_some() || !(beats || asks) {
+        let asks = matches!(phase, Phase::Joining | Phase::Leading | Phase::Syncing);
+        if self.group.has_request_in_flight() || !(beats || asks) {
             return if beats { Due::At(patience + 1) } else { Due::Nothing };
         }
-        let next =
-            if beats { self.next_ms.max(self.rest_until_ms).min(patience + 1) } else { self.rest_until_ms };
+        let next = if beats {
+            self.group.heartbeat_due_ms().min(patience + 1)
+        } else {
+            self.group.backoff_until_ms()
+        };
         if now_ms < next {
             return Due::At(next);
         }
-        self.number += 1;
-        self.asked = Some(self.number);
-        self.next_ms = now_ms.saturating_add(self.settings.heartbeat_ms.max(1));
-        let ask = match self.state {
-            State::Joining => Ask::Join(self.join_request()),
-            State::Leading => Ask::Count(self.names()),
-            State::Syncing => Ask::Sync(self.sync_request()),
-            _ => Ask::Heartbeat(HeartbeatRequest {
-                group_id: self.settings.group.clone(),
-                generation_id: self.generation,
-                member_id: self.member_id.clone(),
-                group_instance_id: self.settings.instance_id.clone(),
-            }),
+        let ask = match phase {
+            Phase::Joining => Ask::Join(self.join_request()),
+            Phase::Leading => Ask::Count(self.names()),
+            Phase::Syncing => Ask::Sync(self.group.sync_request()),
+            _ => Ask::Heartbeat(self.group.heartbeat_request()),
         };
-        Due::Ask(self.number, ask)
+        Due::Ask(self.group.begin_request(now_ms), ask)
     }
 
     fn join_request(&mut self) -> JoinGroupRequest {
         let topics = self.topics.clone().unwrap_or_default();
         let generation = self.remembered_generation;
         let rack = self.rack.as_deref();
-        let protocols = self.settings.assignors.iter().map(|assignor| {
+        let protocols = self.assignors.iter().map(|assignor| {
             let reads = if *assignor == Assignor::Sticky { &self.remembered } else { &self.owned };
             let metadata = assignor.subscription_in(rack, &topics, reads, generation);
             JoinGroupRequestProtocol { name: assignor.name().to_owned(), metadata }
         });
-        let milliseconds = |ms| i32::try_from(ms).unwrap_or(i32::MAX);
-        let request = JoinGroupRequest {
-            group_id: self.settings.group.clone(),
-            session_timeout_ms: milliseconds(self.settings.session_timeout_ms),
-            rebalance_timeout_ms: milliseconds(self.settings.max_poll_interval_ms),
-            member_id: self.member_id.clone(),
-            group_instance_id: self.settings.instance_id.clone(),
-            protocol_type: GROUP_TYPE.to_owned(),
-            protocols: protocols.collect(),
-            reason: None,
-        };
+        let request = self.group.join_request(protocols.collect());
         self.joined_with = topics;
-        self.rejoin = false;
         request
-    }
-
-    fn sync_request(&self) -> SyncGroupRequest {
-        let answer = self.answer.as_ref();
-        SyncGroupRequest {
-            group_id: self.settings.group.clone(),
-            generation_id: self.generation,
-            member_id: self.member_id.clone(),
-            group_instance_id: self.settings.instance_id.clone(),
-            protocol_type: answer.and_then(|it| it.protocol_type.clone()),
-            protocol_name: answer.and_then(|it| it.protocol_name.clone()),
-            assignments: self.assignments.clone(),
-        }
     }
 
     /// A generation, or none.
@@ -399,57 +355,34 @@ impl ClassicMember {
         random: u64,
         answer: Result<JoinGroupResponse>,
     ) -> Option<Effect> {
-        self.asked.take_if(|asked| *asked == number)?;
-        let response = match answer {
-            Ok(response) => response,
-            Err(error) => return self.missed(now_ms, random, error),
-        };
-        match ErrorCode::from_code(response.error_code) {
-            ErrorCode::None => {}
-            ErrorCode::MemberIdRequired => {
-                self.member_id = response.member_id;
-                return None;
-            }
-            code => return self.refused(code, now_ms, random),
+        self.group.end_request(number).then_some(())?;
+        let effect = self.group.handle_join(Moment { now_ms, random }, answer);
+        if self.group.phase() != Phase::Joining {
+            self.forget_generation();
         }
-        let ours = |name: &String| self.settings.assignors.iter().any(|it| it.name() == name);
-        if !response.protocol_name.as_ref().is_some_and(ours) {
-            return self.fail(Error::api(ErrorCode::InconsistentGroupProtocol, None));
-        }
-        (self.failures, self.rest_until_ms) = (0, 0);
-        self.generation = response.generation_id;
-        self.member_id.clone_from(&response.member_id);
-        self.assignments.clear();
-        self.led = None;
-        self.led_names.clear();
-        let leads = response.leader == response.member_id;
-        self.answer = Some(response);
-        self.state = if leads { State::Leading } else { State::Syncing };
-        None
+        self.note_loss();
+        effect
     }
 
     /// The numbers of partitions, or none.
     pub fn counted(&mut self, number: u64, now_ms: u64, random: u64, counts: Option<BTreeMap<String, i32>>) {
-        if self.asked.take_if(|asked| *asked == number).is_none() {
+        if !self.group.end_request(number) {
             return;
         }
         let Some(counts) = counts else {
-            self.rest(now_ms, random);
+            self.group.back_off(Moment { now_ms, random });
             return;
         };
-        let answer = self.answer.as_ref();
+        let answer = self.group.join_response().filter(|it| !it.skip_assignment);
         let assignor = answer.and_then(|it| Assignor::from_name(it.protocol_name.as_deref()?));
-        if let Some(assignor) = assignor.filter(|_| answer.is_some_and(|it| !it.skip_assignment)) {
-            let shares = assignor.assign(&self.members(), &counts);
-            let one = |(member_id, share): (String, Vec<TopicPartition>)| SyncGroupRequestAssignment {
-                member_id,
-                assignment: write_assignment(&share),
-            };
-            self.assignments = shares.into_iter().map(one).collect();
-        }
+        let shares = assignor.map(|assignor| assignor.assign(&self.members(), &counts)).unwrap_or_default();
+        let one = |(member_id, share): (String, Vec<TopicPartition>)| SyncGroupRequestAssignment {
+            member_id,
+            assignment: write_assignment(&share),
+        };
         self.led_names = self.names();
         self.led = Some(counts);
-        self.state = State::Syncing;
+        self.group.assign(shares.into_iter().map(one).collect());
     }
 
     /// A share, or none.
@@ -460,126 +393,49 @@ impl ClassicMember {
         random: u64,
         answer: Result<SyncGroupResponse>,
     ) -> Option<Effect> {
-        self.asked.take_if(|asked| *asked == number)?;
-        self.assignments.clear();
-        let response = match answer {
-            Ok(response) => response,
-            Err(error) => {
-                // Whether the round goes on without this member is not known: it joins again.
-                self.state = State::Joining;
-                return self.missed(now_ms, random, error);
+        self.group.end_request(number).then_some(())?;
+        let assignment = self.group.handle_sync(Moment { now_ms, random }, answer);
+        let effect = match assignment.map(|bytes| read_assignment(&bytes)) {
+            Ok(Some(target)) => {
+                self.work = Some(Work { target, ..Work::default() });
+                None
             }
+            Ok(None) => self.group.fail(Error::new(ErrorKind::Protocol, "an assignment that cannot be read")),
+            Err(effect) => effect,
         };
-        let code = ErrorCode::from_code(response.error_code);
-        if code.is_error() {
-            self.state = State::Joining;
-            return self.refused(code, now_ms, random);
-        }
-        let Some(target) = read_assignment(&response.assignment) else {
-            return self.fail(Error::new(ErrorKind::Protocol, "an assignment that cannot be read"));
-        };
-        self.answer = None;
-        (self.failures, self.rest_until_ms) = (0, 0);
-        self.next_ms = now_ms.saturating_add(self.settings.heartbeat_ms.max(1));
-        self.state = State::Adopting;
-        self.work = Some(Work { number: 0, target, gives_up: false, revoked: false });
-        None
+        self.note_loss();
+        effect
     }
 
     /// The answer to a heartbeat: a code, or none.
     pub fn beaten(&mut self, number: u64, now_ms: u64, random: u64, answer: Result<i16>) -> Option<Effect> {
-        self.asked.take_if(|asked| *asked == number)?;
-        match answer.map(ErrorCode::from_code) {
-            Ok(ErrorCode::None) => {
-                (self.failures, self.rest_until_ms) = (0, 0);
-                None
-            }
-            Ok(ErrorCode::RebalanceInProgress) => {
-                self.rejoin = true;
-                None
-            }
-            Ok(code) => self.refused(code, now_ms, random),
-            Err(error) => self.missed(now_ms, random, error),
-        }
+        self.group.end_request(number).then_some(())?;
+        let effect = self.group.handle_heartbeat(Moment { now_ms, random }, answer);
+        self.note_loss();
+        effect
     }
 
     /// A commit in this generation was refused.
     pub fn commit_refused(&mut self, generation: i32, code: ErrorCode) {
-        if self.generation != generation || self.identity().is_none() {
+        if self.identity().is_none_or(|(current, _)| current != generation) {
             return;
         }
         match code {
-            ErrorCode::UnknownMemberId => self.lose(false),
-            ErrorCode::IllegalGeneration => self.lose(true),
-            ErrorCode::RebalanceInProgress => self.rejoin = true,
+            ErrorCode::UnknownMemberId => self.group.lose(false),
+            ErrorCode::IllegalGeneration => self.group.lose(true),
+            ErrorCode::RebalanceInProgress => self.group.set_needs_rejoin(true),
             ErrorCode::FencedInstanceId => {
-                self.fail(Error::api(code, None));
+                self.group.fail(Error::api(code, None));
             }
             _ => {}
         }
-    }
-
-    fn refused(&mut self, code: ErrorCode, now_ms: u64, random: u64) -> Option<Effect> {
-        match code {
-            ErrorCode::UnknownMemberId => self.lose(false),
-            ErrorCode::IllegalGeneration => self.lose(true),
-            ErrorCode::FencedInstanceId | ErrorCode::UnsupportedVersion => {
-                return self.fail(Error::api(code, None));
-            }
-            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
-                self.rest(now_ms, random);
-                return Some(Effect::FindCoordinator);
-            }
-            ErrorCode::RebalanceInProgress => {}
-            code if code.is_retriable() => self.rest(now_ms, random),
-            ErrorCode::GroupAuthorizationFailed => {
-                self.rest(now_ms, random);
-                let message = format!("Not authorized to access group: {}", self.settings.group);
-                return Some(Effect::Tell(Error::api(code, Some(message))));
-            }
-            // Others may leave, the coordinator's limits may change: it is told, and tried again.
-            code => {
-                self.rest(now_ms, random);
-                return Some(Effect::Tell(Error::api(code, None)));
-            }
-        }
-        None
-    }
-
-    fn missed(&mut self, now_ms: u64, random: u64, error: Error) -> Option<Effect> {
-        if !error.retriable() {
-            return self.fail(error);
-        }
-        self.rest(now_ms, random);
-        Some(Effect::FindCoordinator)
-    }
-
-    fn rest(&mut self, now_ms: u64, random: u64) {
-        self.failures = self.failures.saturating_add(1);
-        self.rest_until_ms = now_ms + self.settings.backoff.after(self.failures, random);
-    }
-
-    fn leave_request(&self, reason: &str) -> Option<LeaveGroupRequest> {
-        // A static member that comes back in time finds its place.
-        let known = !self.member_id.is_empty() && self.settings.instance_id.is_none();
-        known.then(|| LeaveGroupRequest {
-            group_id: self.settings.group.clone(),
-            members: vec![MemberIdentity {
-                member_id: self.member_id.clone(),
-                group_instance_id: None,
-                reason: Some(reason.to_owned()),
-            }],
-            ..LeaveGroupRequest::default()
-        })
+        self.note_loss();
     }
 
     /// The membership ends; what tells the coordinator, if it knows of the member.
     pub fn leave(&mut self) -> Option<LeaveGroupRequest> {
-        let request = self.leave_request("the consumer is being closed");
-        self.restart(State::Outside);
-        self.member_id.clear();
-        self.topics = None;
-        (self.rejoin, self.losing) = (false, false);
-        request
+        self.forget_generation();
+        (self.topics, self.losing) = (None, false);
+        self.group.leave("the consumer is being closed")
     }
 }

@@ -3,7 +3,9 @@
 
 pub mod classic;
 pub mod consumer;
+pub(crate) mod custom;
 mod heartbeat;
+pub(crate) mod rebalance;
 
 use headwater_base::TopicPartition;
 

@@ -18,13 +18,13 @@ impl ClassicMember {
 
     /// What topics have become; the leader of a group shares out again when it is not what it shared out.
     pub fn looked(&mut self, counts: impl Fn(&[String]) -> BTreeMap<String, i32>) {
-        if let Some(led) = self.led.as_ref().filter(|_| self.state == State::Stable) {
-            self.rejoin |= counts(&self.watched()) != *led;
+        if let Some(led) = self.led.as_ref().filter(|_| self.state() == State::Stable) {
+            self.rejoin_if(counts(&self.watched()) != *led);
         }
     }
 
     pub(super) fn members(&self) -> Vec<Member> {
-        let Some(answer) = &self.answer else { return Vec::new() };
+        let Some(answer) = self.group.join_response() else { return Vec::new() };
         let Some(assignor) = answer.protocol_name.as_deref().and_then(Assignor::from_name) else {
             return Vec::new();
         };

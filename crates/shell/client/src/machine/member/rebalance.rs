@@ -1,0 +1,368 @@
+//! JoinGroup, SyncGroup and Heartbeat of the classic group protocol, for any protocol type (`AbstractCoordinator`). What members
+//! say about themselves and what the leader assigns are opaque bytes here.
+//!
+//! | phase | event | next |
+//! | --- | --- | --- |
+//! | `Outside`, `Stable`, `Lost` | the owner joins | `Joining` |
+//! | `Joining` | MEMBER_ID_REQUIRED | the same, with that id |
+//! | `Joining` | a generation, as a follower / as the leader | `Syncing` / `Leading` |
+//! | `Leading` | the owner has the assignments | `Syncing` |
+//! | `Syncing` | an assignment / an error | `Stable` / `Joining` |
+//! | `Stable` | REBALANCE_IN_PROGRESS | the same; a rejoin is needed |
+//! | any | UNKNOWN_MEMBER_ID (the id is forgotten), ILLEGAL_GENERATION | `Lost` |
+//! | any | FENCED_INSTANCE_ID, an error that cannot be retried | `Failed` |
+//! | any | the coordinator has moved, is loading or is unreachable | the same, after a back-off |
+//!
+//! One request is in flight at a time. It has a number, and a response with another number is stale.
+
+use headwater_base::ErrorCode;
+use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
+use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
+use headwater_protocol::messages::join_group_response::JoinGroupResponse;
+use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
+use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
+use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
+
+use super::Effect;
+use crate::error::{Error, Result};
+use crate::machine::backoff::Backoff;
+
+/// The settings of a member.
+#[derive(Clone, Debug)]
+pub(crate) struct MemberSettings {
+    pub(crate) group: String,
+    pub(crate) instance_id: Option<String>,
+    pub(crate) protocol_type: String,
+    pub(crate) session_timeout_ms: u64,
+    pub(crate) heartbeat_ms: u64,
+    pub(crate) rebalance_timeout_ms: u64,
+    pub(crate) backoff: Backoff,
+}
+
+/// Where the member is in the protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Phase {
+    Outside,
+    Joining,
+    Leading,
+    Syncing,
+    Stable,
+    Lost,
+    Failed,
+}
+
+/// The time at which a response is handled, and a random number for the back-off.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Moment {
+    pub(crate) now_ms: u64,
+    pub(crate) random: u64,
+}
+
+/// The state of one member.
+#[derive(Debug)]
+pub(super) struct Rebalancer {
+    settings: MemberSettings,
+    phase: Phase,
+    member_id: String,
+    generation: i32,
+    /// The names of the protocols in the last JoinGroup request.
+    offered: Vec<String>,
+    /// From the JoinGroup response until the SyncGroup response.
+    join_response: Option<JoinGroupResponse>,
+    assignments: Vec<SyncGroupRequestAssignment>,
+    needs_rejoin: bool,
+    /// The membership has ended, and the owner has not taken note yet.
+    was_lost: bool,
+    last_number: u64,
+    in_flight: Option<u64>,
+    next_heartbeat_ms: u64,
+    backoff_until_ms: u64,
+    failures: u32,
+}
+
+/// State, and what the owner decides.
+impl Rebalancer {
+    pub(super) fn new(settings: MemberSettings) -> Rebalancer {
+        Rebalancer {
+            settings,
+            phase: Phase::Outside,
+            member_id: String::new(),
+            generation: -1,
+            offered: Vec::new(),
+            join_response: None,
+            assignments: Vec::new(),
+            needs_rejoin: false,
+            was_lost: false,
+            last_number: 0,
+            in_flight: None,
+            next_heartbeat_ms: 0,
+            backoff_until_ms: 0,
+            failures: 0,
+        }
+    }
+
+    pub(super) fn settings(&self) -> &MemberSettings {
+        &self.settings
+    }
+
+    pub(super) fn phase(&self) -> Phase {
+        self.phase
+    }
+
+    /// The generation and the member id, while it is a member.
+    pub(super) fn identity(&self) -> Option<(i32, &str)> {
+        (self.generation >= 0).then_some((self.generation, self.member_id.as_str()))
+    }
+
+    /// The JoinGroup response of the rebalance in progress.
+    pub(super) fn join_response(&self) -> Option<&JoinGroupResponse> {
+        self.join_response.as_ref()
+    }
+
+    pub(super) fn needs_rejoin(&self) -> bool {
+        self.needs_rejoin
+    }
+
+    pub(super) fn set_needs_rejoin(&mut self, needed: bool) {
+        self.needs_rejoin = needed;
+    }
+
+    /// Whether the membership has ended since the last call.
+    pub(super) fn take_lost(&mut self) -> bool {
+        std::mem::take(&mut self.was_lost)
+    }
+
+    /// A number that no request has.
+    pub(super) fn next_number(&mut self) -> u64 {
+        self.last_number += 1;
+        self.last_number
+    }
+
+    pub(super) fn join(&mut self) {
+        (self.phase, self.in_flight) = (Phase::Joining, None);
+    }
+
+    /// The leader has computed the assignments.
+    pub(super) fn assign(&mut self, assignments: Vec<SyncGroupRequestAssignment>) {
+        (self.phase, self.in_flight, self.assignments) = (Phase::Syncing, None, assignments);
+    }
+
+    /// Forgets the generation, and the request in flight.
+    pub(super) fn reset(&mut self, phase: Phase) {
+        (self.phase, self.generation, self.join_response, self.in_flight) = (phase, -1, None, None);
+        self.last_number += 1;
+    }
+
+    /// The member is no longer in the group and has to join again.
+    pub(super) fn lose(&mut self, keep_id: bool) {
+        self.reset(Phase::Lost);
+        if !keep_id {
+            self.member_id.clear();
+        }
+        (self.needs_rejoin, self.was_lost) = (true, true);
+    }
+
+    pub(super) fn fail(&mut self, error: Error) -> Option<Effect> {
+        self.reset(Phase::Failed);
+        self.was_lost = true;
+        Some(Effect::Tell(error))
+    }
+
+    /// Ends the membership. Returns the request that tells the coordinator, if it needs one.
+    pub(super) fn leave(&mut self, reason: &str) -> Option<LeaveGroupRequest> {
+        let request = self.leave_request(reason);
+        self.reset(Phase::Outside);
+        self.member_id.clear();
+        (self.needs_rejoin, self.was_lost) = (false, false);
+        request
+    }
+}
+
+/// Requests.
+impl Rebalancer {
+    pub(super) fn has_request_in_flight(&self) -> bool {
+        self.in_flight.is_some()
+    }
+
+    /// The earliest time of the next request.
+    pub(super) fn backoff_until_ms(&self) -> u64 {
+        self.backoff_until_ms
+    }
+
+    pub(super) fn heartbeat_due_ms(&self) -> u64 {
+        self.next_heartbeat_ms.max(self.backoff_until_ms)
+    }
+
+    /// Notes that a request is sent now, and returns its number.
+    pub(super) fn begin_request(&mut self, now_ms: u64) -> u64 {
+        let number = self.next_number();
+        self.in_flight = Some(number);
+        self.schedule_heartbeat(now_ms);
+        number
+    }
+
+    /// Whether a response belongs to the request in flight, which then is complete. Call it before handling a response.
+    pub(super) fn end_request(&mut self, number: u64) -> bool {
+        self.in_flight.take_if(|sent| *sent == number).is_some()
+    }
+
+    fn schedule_heartbeat(&mut self, now_ms: u64) {
+        self.next_heartbeat_ms = now_ms.saturating_add(self.settings.heartbeat_ms.max(1));
+    }
+
+    pub(super) fn join_request(&mut self, protocols: Vec<JoinGroupRequestProtocol>) -> JoinGroupRequest {
+        let milliseconds = |ms| i32::try_from(ms).unwrap_or(i32::MAX);
+        self.offered = protocols.iter().map(|protocol| protocol.name.clone()).collect();
+        self.needs_rejoin = false;
+        JoinGroupRequest {
+            group_id: self.settings.group.clone(),
+            session_timeout_ms: milliseconds(self.settings.session_timeout_ms),
+            rebalance_timeout_ms: milliseconds(self.settings.rebalance_timeout_ms),
+            member_id: self.member_id.clone(),
+            group_instance_id: self.settings.instance_id.clone(),
+            protocol_type: self.settings.protocol_type.clone(),
+            protocols,
+            reason: None,
+        }
+    }
+
+    pub(super) fn sync_request(&self) -> SyncGroupRequest {
+        let joined = self.join_response.as_ref();
+        SyncGroupRequest {
+            group_id: self.settings.group.clone(),
+            generation_id: self.generation,
+            member_id: self.member_id.clone(),
+            group_instance_id: self.settings.instance_id.clone(),
+            protocol_type: joined.and_then(|response| response.protocol_type.clone()),
+            protocol_name: joined.and_then(|response| response.protocol_name.clone()),
+            assignments: self.assignments.clone(),
+        }
+    }
+
+    pub(super) fn heartbeat_request(&self) -> HeartbeatRequest {
+        HeartbeatRequest {
+            group_id: self.settings.group.clone(),
+            generation_id: self.generation,
+            member_id: self.member_id.clone(),
+            group_instance_id: self.settings.instance_id.clone(),
+        }
+    }
+
+    /// A static member does not leave: it keeps its assignment if it returns within the session timeout.
+    pub(super) fn leave_request(&self, reason: &str) -> Option<LeaveGroupRequest> {
+        let known = !self.member_id.is_empty() && self.settings.instance_id.is_none();
+        known.then(|| LeaveGroupRequest {
+            group_id: self.settings.group.clone(),
+            members: vec![MemberIdentity {
+                member_id: self.member_id.clone(),
+                group_instance_id: None,
+                reason: Some(reason.to_owned()),
+            }],
+            ..LeaveGroupRequest::default()
+        })
+    }
+}
+
+/// Responses.
+impl Rebalancer {
+    pub(super) fn handle_join(&mut self, at: Moment, outcome: Result<JoinGroupResponse>) -> Option<Effect> {
+        let response = match outcome {
+            Ok(response) => response,
+            Err(error) => return self.handle_failure(at, error),
+        };
+        match ErrorCode::from_code(response.error_code) {
+            ErrorCode::None => {}
+            ErrorCode::MemberIdRequired => {
+                self.member_id = response.member_id;
+                return None;
+            }
+            code => return self.handle_error_code(at, code),
+        }
+        if !response.protocol_name.as_ref().is_some_and(|name| self.offered.contains(name)) {
+            return self.fail(Error::api(ErrorCode::InconsistentGroupProtocol, None));
+        }
+        self.reset_backoff();
+        self.generation = response.generation_id;
+        self.member_id.clone_from(&response.member_id);
+        self.assignments.clear();
+        self.phase = if response.leader == response.member_id { Phase::Leading } else { Phase::Syncing };
+        self.join_response = Some(response);
+        None
+    }
+
+    /// Returns the member's assignment, or what follows from the failure.
+    pub(super) fn handle_sync(
+        &mut self,
+        at: Moment,
+        outcome: Result<SyncGroupResponse>,
+    ) -> std::result::Result<Vec<u8>, Option<Effect>> {
+        self.assignments.clear();
+        // After a failure the rebalance may have completed without this member.
+        self.phase = Phase::Joining;
+        let response = outcome.map_err(|error| self.handle_failure(at, error))?;
+        let code = ErrorCode::from_code(response.error_code);
+        if code.is_error() {
+            return Err(self.handle_error_code(at, code));
+        }
+        (self.phase, self.join_response) = (Phase::Stable, None);
+        self.reset_backoff();
+        self.schedule_heartbeat(at.now_ms);
+        Ok(response.assignment)
+    }
+
+    pub(super) fn handle_heartbeat(&mut self, at: Moment, outcome: Result<i16>) -> Option<Effect> {
+        match outcome.map(ErrorCode::from_code) {
+            Ok(ErrorCode::None) => self.reset_backoff(),
+            // While the leader assigns, this may be about the current rebalance. SyncGroup reports a newer one.
+            Ok(ErrorCode::RebalanceInProgress) => self.needs_rejoin |= self.phase != Phase::Leading,
+            Ok(code) => return self.handle_error_code(at, code),
+            Err(error) => return self.handle_failure(at, error),
+        }
+        None
+    }
+
+    fn handle_error_code(&mut self, at: Moment, code: ErrorCode) -> Option<Effect> {
+        match code {
+            ErrorCode::UnknownMemberId => self.lose(false),
+            ErrorCode::IllegalGeneration => self.lose(true),
+            ErrorCode::FencedInstanceId | ErrorCode::UnsupportedVersion => {
+                return self.fail(Error::api(code, None));
+            }
+            ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable => {
+                self.back_off(at);
+                return Some(Effect::FindCoordinator);
+            }
+            ErrorCode::RebalanceInProgress => {}
+            code if code.is_retriable() => self.back_off(at),
+            ErrorCode::GroupAuthorizationFailed => {
+                self.back_off(at);
+                let message = format!("Not authorized to access group: {}", self.settings.group);
+                return Some(Effect::Tell(Error::api(code, Some(message))));
+            }
+            // Other members may leave and the coordinator's limits may change, so it is reported and retried.
+            code => {
+                self.back_off(at);
+                return Some(Effect::Tell(Error::api(code, None)));
+            }
+        }
+        None
+    }
+
+    /// No response came.
+    fn handle_failure(&mut self, at: Moment, error: Error) -> Option<Effect> {
+        if !error.retriable() {
+            return self.fail(error);
+        }
+        self.back_off(at);
+        Some(Effect::FindCoordinator)
+    }
+
+    pub(super) fn back_off(&mut self, at: Moment) {
+        self.failures = self.failures.saturating_add(1);
+        self.backoff_until_ms = at.now_ms + self.settings.backoff.after(self.failures, at.random);
+    }
+
+    fn reset_backoff(&mut self) {
+        (self.failures, self.backoff_until_ms) = (0, 0);
+    }
+}

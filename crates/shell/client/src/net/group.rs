@@ -1,0 +1,83 @@
+//! The requests of the classic group protocol, each in one attempt.
+
+use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
+use headwater_protocol::messages::join_group_request::JoinGroupRequest;
+use headwater_protocol::messages::join_group_response::JoinGroupResponse;
+use headwater_protocol::messages::leave_group_request::LeaveGroupRequest;
+use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
+use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
+use headwater_protocol::{ApiKey, Request};
+use headwater_runtime::Tick;
+
+use super::cluster::Cluster;
+use super::routing::Target;
+use crate::error::{Error, Result, check};
+
+/// Added to the rebalance timeout, for which the coordinator may hold a request.
+const REBALANCE_SLACK_MS: u64 = 5_000;
+/// The first version of JoinGroup with static members.
+const JOIN_WITH_INSTANCE: i16 = 5;
+
+/// The time limits of a member's requests.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct GroupTimeouts {
+    pub(crate) session_ms: u64,
+    pub(crate) rebalance_ms: u64,
+}
+
+impl Cluster {
+    pub(crate) async fn join_group(
+        &self,
+        request: &JoinGroupRequest,
+        timeouts: GroupTimeouts,
+    ) -> Result<JoinGroupResponse> {
+        let lowest = if request.group_instance_id.is_some() { JOIN_WITH_INSTANCE } else { 0 };
+        self.rebalance_request(&request.group_id, request, lowest, timeouts).await
+    }
+
+    pub(crate) async fn sync_group(
+        &self,
+        request: &SyncGroupRequest,
+        timeouts: GroupTimeouts,
+    ) -> Result<SyncGroupResponse> {
+        self.rebalance_request(&request.group_id, request, 0, timeouts).await
+    }
+
+    /// Returns the response's error code.
+    pub(crate) async fn group_heartbeat(
+        &self,
+        request: &HeartbeatRequest,
+        timeouts: GroupTimeouts,
+    ) -> Result<i16> {
+        let deadline = self.request_deadline(self.after_ms(timeouts.session_ms));
+        let link = self.route(&Target::Group(request.group_id.clone()), deadline).await?;
+        Ok(self.ask(&link, request, deadline).await?.error_code)
+    }
+
+    pub(crate) async fn leave_group(&self, mut request: LeaveGroupRequest, deadline: Tick) -> Result<()> {
+        let link = self.route(&Target::Group(request.group_id.clone()), deadline).await?;
+        let version = link.ready().await?.pick(ApiKey::LeaveGroup, 0, i16::MAX)?;
+        if version < 3 {
+            request.member_id = request.members.pop().map(|member| member.member_id).unwrap_or_default();
+        } else if version < 5 {
+            request.members.iter_mut().for_each(|member| member.reason = None);
+        }
+        check(self.exchange(&link, version, &request, deadline).await?.error_code)
+    }
+
+    /// A request that waits for the other members, and so may take longer than `request.timeout.ms`.
+    async fn rebalance_request<R: Request>(
+        &self,
+        group: &str,
+        request: &R,
+        lowest_version: i16,
+        timeouts: GroupTimeouts,
+    ) -> Result<R::Response> {
+        let link = self.route(&Target::Group(group.to_owned()), self.after_ms(timeouts.session_ms)).await?;
+        let version = link.ready().await?.pick(R::API, lowest_version, i16::MAX)?;
+        let wait_ms = timeouts.rebalance_ms.saturating_add(REBALANCE_SLACK_MS);
+        let deadline = self.after_ms(wait_ms.max(self.config().request_timeout_ms));
+        let response = link.send(version, request, &[], deadline)?;
+        Ok(response.await.map_err(|_| Error::closed())??.decode::<R>()?)
+    }
+}
