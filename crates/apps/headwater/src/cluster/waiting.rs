@@ -1,7 +1,11 @@
 //! Why a node that has started does not serve yet.
 
-use std::path::Path;
+use std::convert::Infallible;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
+
+use headwater_runtime::Runtime;
+use headwater_runtime::sync::oneshot;
 
 use crate::remote::connect;
 use crate::storage::Membership;
@@ -9,6 +13,23 @@ use crate::terminal::words::listed;
 
 /// How long the controller listener of a voter may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How long a start takes before it is explained.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
+
+/// Logs once which voters a starting node waits for. The caller drops it when the node is ready.
+pub async fn log_cause(runtime: &Runtime, directory: PathBuf) -> Infallible {
+    runtime.sleep(EXPLAIN_AFTER).await;
+    let (sender, receiver) = oneshot::channel();
+    // Reading the log and connecting would block the control core.
+    let check = move || drop(sender.send(missing_majority(&directory)));
+    if std::thread::Builder::new().name("waiting".to_owned()).spawn(check).is_ok()
+        && let Ok(Some(cause)) = receiver.await
+    {
+        tracing::warn!("{cause}");
+    }
+    std::future::pending().await
+}
 
 /// Names the voters that the node in `directory` waits for, if no majority accepts connections.
 pub fn missing_majority(directory: &Path) -> Option<String> {

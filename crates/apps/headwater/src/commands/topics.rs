@@ -103,18 +103,15 @@ fn tell(
     outcomes: impl Iterator<Item = (String, headwater_client::Result<()>)>,
 ) -> Result<ExitCode, Failure> {
     let mut console = Console::standard();
-    let mut code = ExitCode::SUCCESS;
+    let mut errors = Vec::new();
     for (name, outcome) in outcomes {
         match outcome {
             Ok(()) => console.line(format!("{done} topic {name}")),
-            Err(error) => {
-                console.error_line(about_topic(&name, &error).to_string());
-                code = ExitCode::FAILURE;
-            }
+            Err(error) => errors.push(about_topic(&name, &error).0),
         }
     }
     console.flush();
-    Ok(code)
+    if errors.is_empty() { Ok(ExitCode::SUCCESS) } else { Err(Failure(errors.join("\n"))) }
 }
 
 async fn all_names(admin: &Admin) -> Result<Vec<String>, Failure> {

@@ -20,6 +20,7 @@ use headwater_runtime::{
     LocalBoxFuture, RealConfig, RealGround, Runtime, Signal, install_panic_policy, raise_open_file_limit,
 };
 
+use crate::cluster::waiting;
 use crate::failure::Failure;
 use crate::nodes::{RunFile, Running};
 use crate::storage::directories;
@@ -87,9 +88,11 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     let run_file = run_file(&this, ready)?;
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
-    let mut node = match select2(signal.as_mut(), node::start(&runtime, config)).await {
-        Either::First(_) => return Ok(ExitCode::SUCCESS),
-        Either::Second(node) => node.map_err(|error| Failure(error.to_string()))?,
+    let waiting = waiting::log_cause(&runtime, config.metadata_log_dir.clone().into());
+    let mut node = match select3(signal.as_mut(), node::start(&runtime, config), waiting).await {
+        Either3::First(_) => return Ok(ExitCode::SUCCESS),
+        Either3::Second(node) => node.map_err(|error| Failure(error.to_string()))?,
+        Either3::Third(never) => match never {},
     };
     let took_ms = (runtime.now() - started).as_millis();
     logging::attach(&node.broker().loggers);

@@ -26,7 +26,7 @@ pub fn file_for(servers: &str) -> Option<String> {
 }
 
 /// The node with this address for clients or for controllers.
-fn node_at(address: &str) -> Option<Running> {
+pub fn node_at(address: &str) -> Option<Running> {
     let (host, port) = address::split(address).ok()?;
     let is_there = |listener: &String| listener.split_once("://").is_some_and(|(_, own)| own == address);
     let by_listener =

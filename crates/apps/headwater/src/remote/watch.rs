@@ -1,7 +1,7 @@
 //! Ends a short command that cannot succeed, with the cause, instead of retrying for minutes.
 
 use headwater_client::config::{ClientConfig, Properties};
-use headwater_client::{Producer, Runtime};
+use headwater_client::{ErrorCode, Producer, Runtime};
 use headwater_tools::diagnosis::{Cause, Topics, Watchdog};
 
 use crate::failure::Failure;
@@ -37,7 +37,14 @@ impl Watch {
         if self.only_warns {
             return self.watchdog.warn_if_stuck(work, |_| true).await;
         }
-        self.watchdog.abort_if_stuck(work).await?
+        match self.watchdog.abort_if_stuck(work).await? {
+            // A controller that has just lost its majority fails its pending requests before the watchdog has a result.
+            Err(failure) if failure.0.contains(ErrorCode::RequestTimedOut.message()) => {
+                self.check().await.map_err(|cause| Failure(format!("{failure}\n{cause}")))?;
+                Err(failure)
+            }
+            outcome => outcome,
+        }
     }
 
     /// Fails if the cluster has a fault now.

@@ -124,7 +124,7 @@ fn a_cluster_that_loses_nodes_says_which() {
     let plan = r#"{"partitions":[{"topic":"moved","partition":0,"replicas":[1,2]}]} Save this"#;
     let plan = file(&user.folder, "plan.json", plan);
     user.ok(&format!(
-        "kafka-reassign-partitions --bootstrap-server HOST:21711 --execute --reassignment-json-file {plan}"
+        "kafka-reassign-partitions --bootstrap-server HOST:21711 --execute --throttle 9999999 --reassignment-json-file {plan}"
     ));
     let third = "--data headwater-cluster/node-3";
     user.refused(&format!("start --background --secure {third}"), "all nodes need the same CA");
@@ -143,10 +143,12 @@ fn a_cluster_that_loses_nodes_says_which() {
     let waiting = BufReader::new(first.stderr.as_mut().unwrap()).lines().next().unwrap().unwrap();
     says(&waiting, &["Waiting for voter 2 or 3"]);
     user.refused("status", "Waiting for voter 2 or 3");
+    user.until("logs", "Waiting for voter 2 or 3");
     user.kill("");
     ended(first);
     fs::remove_dir_all(user.folder.path().join("headwater-cluster/node-3")).unwrap();
     user.refused("start --cluster 3", "`headwater cluster remove 3`");
+    says(&user.ok("start --cluster 2 --background"), &["does not start node 3"]);
 }
 
 #[test]

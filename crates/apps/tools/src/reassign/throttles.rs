@@ -109,6 +109,9 @@ pub(super) async fn between_brokers(
         (ConfigResource::new(ResourceType::Topic, topic), changes)
     });
     alter(admin, changes.collect()).await?;
+    // A broker that is down cannot take a setting, and it sends nothing.
+    let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
+    brokers.retain(|broker| live.iter().any(|it| it.broker_id == *broker));
     let rates = || vec![set(LEADER_RATE, rate.to_string()), set(FOLLOWER_RATE, rate.to_string())];
     alter(admin, brokers.iter().map(|broker| (of_broker(*broker), rates())).collect()).await?;
     console.line(format!("The inter-broker throttle limit was set to {rate} B/s"));

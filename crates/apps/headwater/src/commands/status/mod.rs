@@ -124,7 +124,11 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
 fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = Duration::from_secs_f64(arguments.timeout_s.clamp(0.1, 3_600.0));
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
-    match (&arguments.metrics, &arguments.broker(timeout)?) {
+    let broker = arguments.broker(timeout)?;
+    // A node of this machine that a file or the environment names is shown with its metrics.
+    let local =
+        broker.as_deref().filter(|_| arguments.bootstrap_server.is_none()).and_then(credentials::node_at);
+    match (&arguments.metrics, &broker.filter(|_| local.is_none())) {
         (Some(metrics), bootstrap) => {
             let mut health = look_twice(metrics, interval, timeout)?;
             if let Some(bootstrap) = bootstrap {
@@ -135,7 +139,8 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
         }
         (None, Some(bootstrap)) => kafka::look(bootstrap, &security(arguments, bootstrap)?, timeout),
         (None, None) => {
-            let node = nodes::choose_in_cluster(arguments.node.as_deref(), "status")?;
+            let node =
+                local.map_or_else(|| nodes::choose_in_cluster(arguments.node.as_deref(), "status"), Ok)?;
             let mut health = match (&node.metrics, node.address()) {
                 (Some(metrics), address) => {
                     let mut health = look_twice(metrics, interval, timeout)?;
