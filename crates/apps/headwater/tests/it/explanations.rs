@@ -133,7 +133,9 @@ fn a_cluster_that_loses_nodes_says_which() {
     says(&ended(consumer).1, &["partition only-0, with replicas on node 3, has no leader"]);
 
     user.kill("node-2");
-    for command in ["topics create u", "cluster remove 3", "consume only"].map(|words| user.spawn(words)) {
+    // The leader of the quorum may not have noticed yet.
+    user.refused("topics create u", "no controller: nodes 2 and 3 are down");
+    for command in ["cluster remove 3", "consume only"].map(|words| user.spawn(words)) {
         let (is_ok, said) = ended(command);
         assert!(!is_ok && said.contains("no controller: nodes 2 and 3 are down"), "{said}");
     }
