@@ -208,6 +208,7 @@ const LAYERS: &[Row] = &[
             "tls",
             "broker",
             "client",
+            "host",
             "tools",
         ],
         others: &[

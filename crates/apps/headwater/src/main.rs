@@ -12,6 +12,7 @@
 //! | [`cluster`] | views and changes of a running cluster |
 //! | [`remote`] | how a command reaches a node: addresses, credentials, metrics |
 //! | [`nodes`] | the registry of running nodes |
+//! | [`services`] | the table of services, and their settings |
 //! | [`storage`] | formats and inspects log directories |
 //! | [`terminal`] | log lines and other terminal output |
 
@@ -23,6 +24,7 @@ mod failure;
 mod launch;
 mod nodes;
 mod remote;
+mod services;
 mod settings;
 mod storage;
 mod terminal;

@@ -8,6 +8,7 @@ use headwater_client::config::providers;
 use headwater_tools::files::parse_properties;
 
 use crate::failure::Failure;
+use crate::services::{self, Plan};
 
 /// Said of a file that Kafka 3 and older versions had.
 const ZOOKEEPER: &str = "\
@@ -18,6 +19,20 @@ To keep the data, move the cluster to KRaft in Kafka 3.9 first.";
 pub fn read(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
     let bytes = std::fs::read(file).map_err(|error| Failure::about(file.display(), error))?;
     parse_properties(&bytes).map_err(|error| Failure::about(file.display(), error))
+}
+
+/// Reads a file with the properties of a client.
+pub fn read_client(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
+    providers::resolve_for_client(read(file)?).map_err(|error| Failure::about(file.display(), error))
+}
+
+/// The services' settings among a node's, with the client properties that they name.
+pub fn services(texts: &BTreeMap<String, String>) -> Result<Plan, Failure> {
+    let mut plan = Plan::of_node(texts)?;
+    if let Some(file) = plan.get(services::COMMAND_CONFIG) {
+        plan.client = read_client(Path::new(file))?;
+    }
+    Ok(plan)
 }
 
 /// Lays `KEY=VALUE` arguments over what is there.
@@ -35,7 +50,8 @@ pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String
 /// Checks everything and says which keys have no effect.
 pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
     let of_zookeeper = texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
-    let (texts, unknown) = providers::resolve(texts)?;
+    let (mut texts, unknown) = providers::resolve(texts)?;
+    texts.retain(|key, _| !services::is_setting(key));
     let (config, warnings) = NodeConfig::parse(&texts).map_err(|error| match of_zookeeper {
         true => Failure(format!("{error}\n{ZOOKEEPER}")),
         false => error.into(),

@@ -134,14 +134,6 @@ impl Config {
         self.options.settings.keys().map(String::as_str).filter(is_unknown).collect()
     }
 
-    /// The environment variables that name the services, with their values for a host at `url`.
-    #[must_use]
-    pub fn url_variables(&self, url: &str) -> Vec<(&'static str, String)> {
-        let variable =
-            |service: &Service| Some((service.url_variable?, format!("{url}{}", self.prefix(service))));
-        self.services.iter().filter_map(|(service, _)| variable(service)).collect()
-    }
-
     /// The path of a service on the main listener.
     pub(crate) fn prefix(&self, service: &Service) -> &'static str {
         if self.alone.is_some() { "" } else { service.prefix }
@@ -212,7 +204,6 @@ mod tests {
 
     static A: Service = Service {
         usual_port: Some(8081),
-        url_variable: Some("A_URL"),
         settings: &[int("size", is("1")).at_least(1.0)],
         ..Service::new("a", "/a", |_| axum::Router::new())
     };
@@ -233,11 +224,11 @@ mod tests {
             [("size", "7"), ("headwater.a.sise", "1"), ("headwater.services.x", "1"), ("node.id", "1")];
         let shared = read(&[], &settings, "PLAINTEXT").expect("valid");
         assert_eq!((shared.listener.port, shared.services[0].1.integer("size")), (9021, 1));
-        assert_eq!(shared.url_variables("http://h"), [("A_URL", "http://h/a".to_owned())]);
+        assert_eq!(shared.prefix(&A), "/a");
         assert_eq!(shared.unknown_keys(), ["headwater.a.sise", "headwater.services.x"]);
         let alone = read(&["a"], &settings, "PLAINTEXT").expect("valid");
         assert_eq!((alone.listener.port, alone.services[0].1.integer("size")), (8081, 7));
-        assert_eq!(alone.url_variables("http://h"), [("A_URL", "http://h".to_owned())]);
+        assert_eq!(alone.prefix(&A), "");
         assert_eq!(alone.unknown_keys(), ["headwater.a.sise", "headwater.services.x", "node.id"]);
     }
 

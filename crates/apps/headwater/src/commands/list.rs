@@ -40,6 +40,8 @@ fn json(node: &Running) -> Json {
         ("listeners", texts(&node.listeners)),
         ("logDirs", texts(&node.data)),
         ("metrics", optional(&node.metrics)),
+        ("services", optional(&node.services)),
+        ("servicesPid", node.services_pid.map_or(Json::Null, |pid| Json::Number(pid.into()))),
         ("log", optional(&node.log)),
         ("ownedByStarter", Json::Bool(node.owned)),
     ])

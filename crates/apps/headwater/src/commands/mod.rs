@@ -11,6 +11,7 @@ mod produce;
 mod reset;
 mod run;
 mod server;
+mod services;
 mod start;
 mod status;
 mod stop;
@@ -70,6 +71,8 @@ pub enum Command {
     Run(run::RunArguments),
     /// Start a node from a server.properties file, exactly as Kafka would read it.
     Server(server::ServerArguments),
+    /// Run the services, which are reached by HTTP, in front of a cluster of Headwater or Apache Kafka.
+    Services(services::ServicesArguments),
     /// Format storage and look at it, as kafka-storage does.
     Storage(storage::StorageArguments),
     /// Give a cluster three replicas of everything, or remove one of its nodes.
@@ -124,6 +127,7 @@ impl Command {
             Command::Run(arguments) => run::run(arguments),
             Command::RemoveAtEnd { dir } => ephemeral::remove_at_end(dir),
             Command::Server(arguments) => server::run(arguments),
+            Command::Services(arguments) => services::run(arguments),
             Command::Storage(arguments) => storage::run(arguments),
             Command::Cluster(arguments) => cluster::run(arguments),
             Command::Topics(arguments) => topics::run(arguments),
@@ -145,7 +149,7 @@ impl Command {
     /// What is logged when nobody says: a server tells its story, a command that a person watches only its troubles.
     pub fn default_log(&self) -> &'static str {
         match self {
-            Command::Server(_) => "info",
+            Command::Server(_) | Command::Services(_) => "info",
             // Nobody watches it; who looks later wants to know what happened.
             Command::Start(arguments) if arguments.detached_in.is_some() => "info",
             // They tell of nodes that are down in their own words.

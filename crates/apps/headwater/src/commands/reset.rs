@@ -13,6 +13,7 @@ use crate::data_directory::{
 };
 use crate::failure::Failure;
 use crate::nodes::{self, node_on};
+use crate::services;
 use crate::storage::{Membership, REMOVED_FILE};
 use crate::terminal::words;
 
@@ -70,6 +71,8 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     }
     nodes.iter().try_for_each(nodes::end)?;
     for folder in &folders {
+        let beside = services::directory_beside(folder);
+        services::delete_state(&beside).map_err(|error| Failure::about(beside.display(), error))?;
         folder
             .canonicalize()
             .and_then(|it| delete(&it))

@@ -23,6 +23,9 @@ pub struct RunArguments {
     /// Require TLS and a password. HEADWATER_CLIENT_CONFIG and HEADWATER_LIBRDKAFKA_CONFIG name the files for clients.
     #[arg(long)]
     pub secure: bool,
+    /// Run the services too, on a free port; the command gets the URL of each in an environment variable.
+    #[arg(long)]
+    pub services: bool,
     #[command(flatten)]
     pub preparations: Preparations,
     /// The command and its arguments.
@@ -42,6 +45,7 @@ pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
         secure: arguments.secure,
         // The nodes of a cluster are child processes.
         with_parent: arguments.cluster.is_some(),
+        services: arguments.services.then(|| start::SERVICES_ON.to_owned()),
         overrides: arguments.overrides.clone(),
         preparations: arguments.preparations.clone(),
         ..StartArguments::default()

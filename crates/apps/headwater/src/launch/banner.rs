@@ -9,8 +9,9 @@ use crate::remote::Endpoint;
 /// The text for `node`; `ending` says how it is stopped.
 pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -> String {
     let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
+    let services = node.services.as_ref().map(|url| format!("  services    {url}\n")).unwrap_or_default();
     let text = format!(
-        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n  cluster id  {}\n",
+        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n{services}  cluster id  {}\n",
         env!("CARGO_PKG_VERSION"),
         node.listeners.join(", "),
         node.data.join(", "),
@@ -29,6 +30,7 @@ pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
         let (address, data) = (node.address().unwrap_or_default(), node.data.join(", "));
         text.push_str(&format!("  node {}  {address}  {data}\n", node.node_id));
     }
+    text.extend(nodes.iter().filter_map(|node| Some(format!("\n  services  {}\n", node.services.as_ref()?))));
     text + &next_steps(&nodes[0], program, ending)
 }
 

@@ -12,6 +12,7 @@ use headwater_runtime::{Runtime, Signal, terminate};
 
 use crate::data_directory::LIBRDKAFKA_FILE;
 use crate::failure::Failure;
+use crate::services;
 
 /// What shells add to the number of the signal that ended a command.
 const SIGNALLED: i32 = 128;
@@ -33,6 +34,7 @@ impl Companion {
         runtime: &Runtime,
         address: &str,
         client_config: Option<&Path>,
+        services_url: Option<&str>,
         signal: impl Future<Output = io::Result<Signal>>,
     ) -> Result<ExitCode, Failure> {
         let (program, arguments) =
@@ -44,6 +46,7 @@ impl Companion {
             command.env("HEADWATER_CLIENT_CONFIG", file);
             command.env("HEADWATER_LIBRDKAFKA_CONFIG", file.with_file_name(LIBRDKAFKA_FILE));
         }
+        command.envs(services_url.map(services::url_variables).unwrap_or_default());
         let mut child = command.args(arguments).envs(variables).spawn().map_err(about)?;
         let pid = child.id();
         let (ended, end) = oneshot::channel();

@@ -10,7 +10,7 @@ use std::process::{Child, Command, ExitCode, Stdio};
 
 use crate::failure::Failure;
 use crate::launch::port_file::PortFile;
-use crate::storage;
+use crate::{services, storage};
 
 /// What the name of such a folder begins with; nothing else is deleted.
 const PREFIX: &str = "headwater-";
@@ -61,7 +61,13 @@ impl Drop for Ephemeral {
     }
 }
 
+/// The services' directory is as temporary as the node's.
 fn remove(path: &Path) {
+    remove_directory(&services::directory_beside(path));
+    remove_directory(path);
+}
+
+fn remove_directory(path: &Path) {
     match std::fs::remove_dir_all(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
             tracing::warn!(dir = %path.display(), %error, "cannot delete the temporary folder");

@@ -1,6 +1,7 @@
 //! A node from its start to the signal that stops it.
 
 pub mod banner;
+mod child;
 pub mod companion;
 pub mod ephemeral;
 pub mod first_topics;
@@ -11,6 +12,7 @@ use std::io::{self, Write as _};
 use std::path::PathBuf;
 use std::pin::pin;
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use headwater_base::config::node::NodeConfig;
 use headwater_broker::api::Scope;
@@ -23,6 +25,7 @@ use headwater_runtime::{
 use crate::cluster::waiting;
 use crate::failure::Failure;
 use crate::nodes::{RunFile, Running};
+use crate::services::{Plan, Supervisor};
 use crate::storage::directories;
 use crate::terminal::logging;
 use companion::Companion;
@@ -56,6 +59,8 @@ pub struct Ready<'a> {
     pub companion: Option<&'a Companion>,
     /// The properties of clients on this machine, where they have to log in.
     pub client_config: Option<PathBuf>,
+    /// The services that run as a child process.
+    pub services: Option<Plan>,
     /// A line on standard output.
     pub says: Option<&'static str>,
     /// What is done while the node serves. The node goes on if it fails.
@@ -85,7 +90,7 @@ pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
 
 async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     let mut this = starting(&config, ready);
-    let run_file = run_file(&this, ready)?;
+    let run_file = run_file(&this, ready)?.map(Arc::new);
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
     let waiting = waiting::log_cause(&runtime, config.metadata_log_dir.clone().into());
@@ -97,8 +102,14 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     let took_ms = (runtime.now() - started).as_millis();
     logging::attach(&node.broker().loggers);
     complete(&mut this, &node);
-    let outcome = attend(&runtime, &mut node, (&this, run_file.as_ref()), ready, signal, took_ms).await;
-    let stopped = match select2(node.stop(), runtime.impatient_signal()).await {
+    let mut services = None;
+    let outcome =
+        attend(&runtime, (&mut node, &mut services), (this, run_file.as_ref()), ready, signal, took_ms).await;
+    let stop = async {
+        child::stop(services).await;
+        node.stop().await
+    };
+    let stopped = match select2(stop, runtime.impatient_signal()).await {
         Either::First(stopped) => stopped,
         Either::Second(_) => {
             return Err(Failure(
@@ -115,25 +126,31 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
 /// Tells that the node is ready, and waits until it is to stop.
 async fn attend(
     runtime: &Runtime,
-    node: &mut Node,
-    (this, run_file): (&Running, Option<&RunFile>),
+    (node, supervisor): (&mut Node, &mut Option<Supervisor>),
+    (mut this, run_file): (Running, Option<&Arc<RunFile>>),
     ready: &Ready<'_>,
     signal: impl Future<Output = io::Result<Signal>>,
     took_ms: u128,
 ) -> Result<ExitCode, Failure> {
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
+    let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
     // `start --background` waits for this.
-    if let Some(Err(error)) = run_file.map(|file| file.rewrite(this)) {
+    if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
         tracing::warn!(%error, "`headwater list` does not know where this node listens");
     }
-    let _port_file = announce(this, ready)?;
+    let _port_file = announce(&this, ready)?;
     // In Kafka's words: what waits for a broker by looking at its log finds them here too.
     let metrics = this.metrics.as_deref().unwrap_or("off");
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
+    *supervisor = services.map(|bound| child::spawn(bound, &this, run_file)).transpose()?;
     let end = async {
         match ready.companion {
-            Some(companion) => companion.run(runtime, &address, ready.client_config.as_deref(), signal).await,
+            Some(companion) => {
+                companion
+                    .run(runtime, &address, ready.client_config.as_deref(), this.services.as_deref(), signal)
+                    .await
+            }
             None => {
                 let signal = signal.await.map_err(|error| Failure::about("signals", error))?;
                 tracing::info!(?signal, "stopping");

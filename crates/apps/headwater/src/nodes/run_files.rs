@@ -31,6 +31,10 @@ pub struct Running {
     pub data: Vec<String>,
     /// Where it gives its metrics: `HOST:PORT`, behind `https://` where they are encrypted.
     pub metrics: Option<String>,
+    /// The URL of its services, if it runs them.
+    pub services: Option<String>,
+    /// Their process, while there is one.
+    pub services_pid: Option<u32>,
     /// Its cluster; empty while it starts.
     pub cluster_id: String,
     /// The file that its log goes to, if it is one.
@@ -75,6 +79,7 @@ impl Running {
 
     fn text(&self) -> String {
         let (pid, listeners, data) = (self.pid.to_string(), self.listeners.join(","), self.data.join(","));
+        let services_pid = self.services_pid.map(|pid| pid.to_string()).unwrap_or_default();
         let entries = [
             ("pid", pid.as_str()),
             ("started", &self.started),
@@ -84,6 +89,8 @@ impl Running {
             ("listeners", &listeners),
             ("log.dirs", &data),
             ("metrics", self.metrics.as_deref().unwrap_or_default()),
+            ("services", self.services.as_deref().unwrap_or_default()),
+            ("services.pid", &services_pid),
             ("cluster.id", &self.cluster_id),
             ("log", self.log.as_deref().unwrap_or_default()),
             ("client.config", self.client_config.as_deref().unwrap_or_default()),
@@ -106,6 +113,8 @@ impl Running {
             listeners: list("listeners"),
             data: list("log.dirs"),
             metrics: optional("metrics"),
+            services: optional("services"),
+            services_pid: of("services.pid").parse().ok(),
             cluster_id: of("cluster.id"),
             log: optional("log"),
             client_config: optional("client.config"),

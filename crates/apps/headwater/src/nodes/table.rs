@@ -6,7 +6,8 @@ use super::run_files::Running;
 
 /// The nodes, a line each.
 pub fn table(nodes: &[Running]) -> String {
-    let mut table = Table::new(&["PORT", "STATE", "PROCESS", "DATA"]);
+    // Directories can have spaces, so they are last.
+    let mut table = Table::new(&["PORT", "STATE", "PROCESS", "SERVICES", "DATA"]);
     for node in nodes {
         let port = node.port().map_or_else(|| "-".to_owned(), |port| port.to_string());
         let state = match (node.is_ready(), node.owned) {
@@ -14,7 +15,9 @@ pub fn table(nodes: &[Running]) -> String {
             (true, true) => "of a test",
             (true, false) => "ready",
         };
-        table.row([port, state.to_owned(), node.pid.to_string(), node.data.join(", ")]);
+        let services = node.services.as_deref().unwrap_or("-").to_owned();
+        table.row([port, state.to_owned(), node.pid.to_string(), services, node.data.join(", ")]);
     }
+    table.leave_out_unused(&["SERVICES"]);
     table.render(Screen::of_process())
 }

@@ -4,7 +4,6 @@ use std::net::{SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::path::{Path, PathBuf};
 
 use headwater_client::config::Properties;
-use headwater_client::config::providers;
 
 use crate::address;
 use crate::failure::Failure;
@@ -16,8 +15,7 @@ pub fn of(file: Option<&Path>, servers: &str) -> Result<Properties, Failure> {
     let Some(file) = file.map(Path::to_owned).or_else(|| file_for(servers).map(PathBuf::from)) else {
         return Ok(Properties::new());
     };
-    providers::resolve_for_client(settings::read(&file)?)
-        .map_err(|error| Failure::about(file.display(), error))
+    settings::read_client(&file)
 }
 
 /// The file of a secured node of this user that listens at one of `servers`, which stand between commas.

@@ -27,6 +27,7 @@ pub enum LogFormat {
 /// What it was started with, and how to change it.
 struct Running {
     targets: Targets,
+    arguments: [String; 2],
     change: Box<dyn Fn(Targets) + Send + Sync>,
 }
 
@@ -43,10 +44,17 @@ pub fn start(filter: Option<&str>, default: &str, format: LogFormat) -> Result<(
         .with_writer(|| OneLine)
         .with_ansi(format == LogFormat::Text && io::stderr().is_terminal() && wants_colours())
         .with_max_level(tracing::Level::TRACE);
+    let format_name = if format == LogFormat::Json { "json" } else { "text" };
+    let arguments = [format!("--log={text}"), format!("--log-format={format_name}")];
     match format {
-        LogFormat::Text => install(lines.finish(), targets),
-        LogFormat::Json => install(lines.event_format(Json).finish(), targets),
+        LogFormat::Text => install(lines.finish(), targets, arguments),
+        LogFormat::Json => install(lines.event_format(Json).finish(), targets, arguments),
     }
+}
+
+/// The arguments with which a child process logs as this one did at its start.
+pub fn arguments() -> &'static [String] {
+    RUNNING.get().map_or(&[], |running| &running.arguments)
 }
 
 /// Standard error, where an event is one line: a client's names must not look like lines of ours.
@@ -83,7 +91,11 @@ fn one_line(event: &[u8]) -> Cow<'_, [u8]> {
     Cow::Owned(text)
 }
 
-fn install<S: Subscriber + Send + Sync + 'static>(lines: S, targets: Targets) -> Result<(), Failure> {
+fn install<S: Subscriber + Send + Sync + 'static>(
+    lines: S,
+    targets: Targets,
+    arguments: [String; 2],
+) -> Result<(), Failure> {
     let (layer, handle) = reload::Layer::new(self::targets(&levels(&targets)));
     tracing::subscriber::set_global_default(lines.with(layer))
         .map_err(|error| Failure(format!("logging cannot start: {error}")))?;
@@ -91,7 +103,7 @@ fn install<S: Subscriber + Send + Sync + 'static>(lines: S, targets: Targets) ->
         // It fails only when the subscriber is gone, and nobody logs then.
         let _ = handle.reload(targets);
     });
-    let _ = RUNNING.set(Running { targets, change });
+    let _ = RUNNING.set(Running { targets, arguments, change });
     Ok(())
 }
 

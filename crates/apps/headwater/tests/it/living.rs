@@ -33,7 +33,7 @@ impl Home {
         command
     }
 
-    fn headwater(&self, line: &str) -> Command {
+    pub fn headwater(&self, line: &str) -> Command {
         let mut command = self.in_home(env!("CARGO_BIN_EXE_headwater"));
         command.args(line.split_whitespace());
         command
@@ -64,7 +64,7 @@ impl Home {
     }
 }
 
-fn wait_until(what: &str, holds: impl Fn() -> bool) {
+pub fn wait_until(what: &str, holds: impl Fn() -> bool) {
     let begun = Instant::now();
     while !holds() {
         assert!(begun.elapsed() < Duration::from_secs(60), "{what}");
@@ -72,7 +72,7 @@ fn wait_until(what: &str, holds: impl Fn() -> bool) {
     }
 }
 
-fn signal(name: &str, pid: u32) {
+pub fn signal(name: &str, pid: u32) {
     assert!(Command::new("kill").args([name, &pid.to_string()]).status().unwrap().success());
 }
 

@@ -38,6 +38,8 @@ mod retention;
 mod saved_files;
 mod scripts;
 mod secured;
+#[cfg(all(feature = "services", debug_assertions))]
+mod services;
 mod status;
 mod storage;
 mod transactions;

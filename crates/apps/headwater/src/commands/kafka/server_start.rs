@@ -15,6 +15,7 @@ use headwater_tools::jopt::{Row, flag, parse, takes};
 use crate::failure::Failure;
 use crate::launch::hidden_overrides;
 use crate::launch::{self, Ready};
+use crate::services::Demand;
 use crate::settings;
 use crate::terminal::logging::{self, LogFormat};
 
@@ -87,7 +88,8 @@ fn serve(texts: &Texts, console: &mut Console) -> Result<ExitCode, Failure> {
     console.flush();
     logging::start(None, "info", LogFormat::Text)?;
     let config = settings::check(texts)?;
-    launch::run(config, &Ready { command: "kafka-server-start", ..Ready::default() })
+    let services = settings::services(texts)?.beside(&config, Demand::None)?;
+    launch::run(config, &Ready { command: "kafka-server-start", services, ..Ready::default() })
 }
 
 /// Where a daemon's output goes.

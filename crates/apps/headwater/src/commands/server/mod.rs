@@ -8,6 +8,7 @@ use std::process::ExitCode;
 
 use crate::failure::Failure;
 use crate::launch::{self, Ready};
+use crate::services::Demand;
 use crate::settings;
 use crate::storage::first_format;
 
@@ -45,11 +46,13 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     };
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     let config = settings::check(&texts)?;
+    let services = settings::services(&texts)?.beside(&config, Demand::None)?;
     if let Some(cluster_id) = &cluster_id {
         first_format::if_new(&config, cluster_id, BTreeMap::new())?;
     }
     let ready = Ready {
         command: "server",
+        services,
         port_file: arguments.port_file.clone(),
         says: cluster_id.is_some().then_some(RUNNING),
         ..Ready::default()

@@ -52,6 +52,13 @@ pub struct StartArguments {
     /// Set a configuration key, as in a server.properties file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
+    /// Where the services listen, or `off`. Without it a plain start runs them on 127.0.0.1:9021, and --join, --ephemeral,
+    /// --with-parent and port 0 run none.
+    #[arg(long, value_name = "HOST:PORT|off", num_args = 0..=1, default_missing_value = super::SERVICES_ON)]
+    pub services: Option<String>,
+    /// Let each service also listen on the port that its users expect.
+    #[arg(long)]
+    pub usual_ports: bool,
     /// Listen on an address that others can reach although there is no authentication.
     #[arg(long)]
     pub allow_public: bool,

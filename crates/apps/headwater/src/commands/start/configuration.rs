@@ -7,7 +7,7 @@ use headwater_base::config::node::NodeConfig;
 use super::StartArguments;
 use super::member::Member;
 use super::private;
-use super::secure::Secured;
+use super::secure::{self, Secured};
 use crate::failure::Failure;
 use crate::settings;
 
@@ -39,6 +39,9 @@ pub fn configuration(
         texts.insert("headwater.faults".to_owned(), arguments.preparations.faults.join(","));
     }
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
+    if secured.is_some() {
+        secure::admit_services(&mut texts);
+    }
     let config = settings::check(&texts)?;
     if !arguments.allow_public {
         private::check(&config)?;

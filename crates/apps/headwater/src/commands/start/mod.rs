@@ -12,6 +12,7 @@ mod join;
 mod member;
 mod private;
 mod secure;
+mod services;
 mod several;
 
 use std::path::Path;
@@ -33,6 +34,8 @@ pub use arguments::{Preparations, StartArguments};
 use configuration::configuration;
 use member::Member;
 use secure::Secured;
+pub use secure::secured_services;
+pub use services::ON as SERVICES_ON;
 
 pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     if let Some(file) = &arguments.port_file {
@@ -57,12 +60,9 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
             data_directory::choose(arguments.data.as_deref())?
         };
         // What is refused is refused here, before anything is made.
-        configuration(
-            &directory,
-            &Member::of(&directory, arguments)?,
-            arguments,
-            Secured::of(&directory, arguments)?.as_ref(),
-        )?;
+        let (member, secured) = (Member::of(&directory, arguments)?, Secured::of(&directory, arguments)?);
+        let config = configuration(&directory, &member, arguments, secured.as_ref())?;
+        services::plan(&member, arguments, &config, secured.as_ref())?;
         let node = background::start(&directory, arguments.quiet)?;
         if joins(arguments).is_some() {
             join::complete_in_background(&node, arguments.quiet)?;
@@ -125,8 +125,9 @@ fn run_in(
     let secured = Secured::of(directory, arguments)?;
     let member = Member::of(directory, arguments)?;
     let config = configuration(directory, &member, arguments, secured.as_ref())?;
+    let services = services::plan(&member, arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
-        secured.write(&config)?;
+        secured.write(&config, services::host_names(services.as_ref()))?;
     }
     let is_new_cluster = !data_directory::is_of_node(directory);
     first_format::if_new(&config, &storage::random_uuid()?.to_string(), cluster_level_defaults(1))?;
@@ -150,6 +151,7 @@ fn run_in(
         ephemeral,
         topics: &arguments.preparations.topics,
         companion,
+        services,
         client_config: secured.map(|secured| secured.client_file()),
         ..Ready::default()
     };

@@ -21,6 +21,7 @@ use crate::address;
 use crate::data_directory::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE, METRICS_TOKEN_FILE};
 use crate::failure::Failure;
 use crate::remote::credentials;
+use crate::services::Plan;
 use crate::settings;
 use crate::storage;
 
@@ -32,6 +33,8 @@ const SHARED: [(&str, u32); 3] =
     [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
 const USER: &str = "admin";
+/// The principal of the services.
+const SERVICES_USER: &str = "headwater-services";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const LISTENER: &str = "SASL_SSL";
 
@@ -104,6 +107,11 @@ impl Secured {
             "{MODULE} required username=\"{USER}\" password=\"{0}\" user_{USER}=\"{0}\";",
             self.password
         );
+        let with_services = format!(
+            "{} user_{SERVICES_USER}=\"{}\";",
+            module.trim_end_matches(';'),
+            self.services_password()
+        );
         let node_file = self.folder.join(NODE_FILE).display().to_string();
         let authority_file = self.folder.join(AUTHORITY_FILE).display().to_string();
         let entries = [
@@ -116,7 +124,7 @@ impl Secured {
             ("ssl.keystore.location", &node_file),
             ("ssl.truststore.type", "PEM"),
             ("ssl.truststore.location", &authority_file),
-            ("listener.name.sasl_ssl.plain.sasl.jaas.config", &module),
+            ("listener.name.sasl_ssl.plain.sasl.jaas.config", &with_services),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
             ("super.users", &format!("User:{USER}")),
@@ -131,8 +139,40 @@ impl Secured {
         base64::encode_url(&scram::salted_password(SaslMechanism::ScramSha256, &self.password, b"metrics", 1))
     }
 
-    /// Makes what is not there yet, and the node's certificate.
-    pub fn write(&self, config: &NodeConfig) -> Result<(), Failure> {
+    /// Derived like the metrics token, so a directory that an earlier release secured needs no new file.
+    fn services_password(&self) -> String {
+        base64::encode_url(&scram::salted_password(
+            SaslMechanism::ScramSha256,
+            &self.password,
+            b"services",
+            1,
+        ))
+    }
+
+    /// Gives the services their principal and the node's certificate, unless the user has configured others.
+    pub fn configure_services(&self, plan: &mut Plan) {
+        let path = |name| self.folder.join(name).display().to_string();
+        if plan.client.is_empty() {
+            let login = format!(
+                "{MODULE} required username=\"{SERVICES_USER}\" password=\"{}\";",
+                self.services_password()
+            );
+            plan.client = headwater_client::config::properties([
+                ("security.protocol", "SASL_SSL"),
+                ("ssl.truststore.type", "PEM"),
+                ("ssl.truststore.location", &path(AUTHORITY_FILE)),
+                ("sasl.mechanism", "PLAIN"),
+                ("sasl.jaas.config", &login),
+            ]);
+        }
+        if !plan.settings.keys().any(|key| key.starts_with("headwater.services.ssl.keystore.")) {
+            plan.set("headwater.services.ssl.keystore.type", "PEM");
+            plan.set("headwater.services.ssl.keystore.location", path(NODE_FILE));
+        }
+    }
+
+    /// Makes what is not there yet, and the node's certificate, which also has `more_names`.
+    pub fn write(&self, config: &NodeConfig, more_names: Vec<String>) -> Result<(), Failure> {
         let key_file = self.folder.join(AUTHORITY_KEY_FILE);
         if !key_file.exists() {
             let authority = authority::new_authority()?;
@@ -146,7 +186,7 @@ impl Secured {
         }
         self.put(METRICS_TOKEN_FILE, SECRET, &config.metrics_token().unwrap_or_default())?;
         let key = fs::read_to_string(&key_file).map_err(|error| Failure::about(key_file.display(), error))?;
-        let node = authority::new_node(&key, &names(config))?;
+        let node = authority::new_node(&key, &names(config, more_names))?;
         self.put(NODE_FILE, SECRET, &format!("{}{}", node.key, node.certificate))
     }
 
@@ -181,6 +221,20 @@ impl Secured {
 /// Whether a data directory has a CA, of its own or of its cluster.
 pub fn has_authority(folder: &Path) -> bool {
     folder.join(AUTHORITY_KEY_FILE).exists()
+}
+
+/// Adds the services' principal to `super.users`, also to a list of the user's own. The services check each caller's ACLs.
+pub fn admit_services(texts: &mut BTreeMap<String, String>) {
+    let users = texts.entry("super.users".to_owned()).or_default();
+    let separator = if users.trim().is_empty() { "" } else { ";" };
+    *users = format!("{}{separator}User:{SERVICES_USER}", users.trim().trim_end_matches(';'));
+}
+
+/// Configures services in front of the secured node that has this client file.
+pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failure> {
+    let folder = client_file.parent().unwrap_or(client_file).to_owned();
+    Secured { folder, password: password_in(client_file)? }.configure_services(plan);
+    Ok(())
 }
 
 /// Whether a folder has what only `--secure` writes, and what every copy takes along.
@@ -218,9 +272,10 @@ fn new_password() -> Result<String, Failure> {
 }
 
 /// By which clients may reach the node: this machine's own, and those that its listeners tell.
-fn names(config: &NodeConfig) -> Vec<String> {
+fn names(config: &NodeConfig, more: Vec<String>) -> Vec<String> {
     let mut names: Vec<String> = ["localhost", "127.0.0.1", "::1"].map(str::to_owned).into();
     names.push(address::host_name());
+    names.extend(more);
     let listeners = config.listeners.bound.iter().chain(&config.listeners.advertised);
     names.extend(listeners.map(|it| it.address.host.clone()));
     names.extend(config.metrics_listener.iter().map(|it| it.host.clone()));

@@ -23,6 +23,7 @@ use super::existing;
 use super::files::{self, PUBLIC};
 use super::member::{CONTROLLER, Member};
 use super::secure::{self, Secured};
+use super::services;
 use crate::cluster::VOTERS;
 use crate::failure::Failure;
 use crate::launch::companion::Companion;
@@ -62,7 +63,9 @@ pub fn run(
             announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
             let addresses: Vec<String> = nodes.iter().filter_map(Running::address).collect();
             let client_config = nodes[0].client_config.as_deref().map(Path::new);
-            return companion.run(&runtime, &addresses.join(","), client_config, signal).await;
+            return companion
+                .run(&runtime, &addresses.join(","), client_config, nodes[0].services.as_deref(), signal)
+                .await;
         }
         let serve = async {
             let nodes = started.start(&runtime, &folders, arguments).await?;
@@ -110,8 +113,9 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<Pa
     }
     let secured = Secured::of(&folders[0], arguments)?;
     let config = configuration(&folders[0], &members[0], arguments, secured.as_ref())?;
+    let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
-        secured.write(&config)?;
+        secured.write(&config, services::host_names(services.as_ref()))?;
         folders[1..].iter().try_for_each(|folder| secure::share(&folders[0], folder))?;
     }
     if is_new {
@@ -167,7 +171,7 @@ impl Started {
     ) -> Result<Vec<Running>, Failure> {
         for folder in folders {
             if nodes::node_on(folder)?.is_none() {
-                self.0.push(Detached::spawn(folder, words(arguments))?);
+                self.0.push(Detached::spawn(folder, words(arguments, *folder == folders[0]))?);
             }
         }
         if self.0.is_empty() {
@@ -215,7 +219,7 @@ impl Drop for Started {
 }
 
 /// The command line of one node. The rest stands in its folder.
-fn words(arguments: &StartArguments) -> impl Iterator<Item = OsString> {
+fn words(arguments: &StartArguments, is_first: bool) -> impl Iterator<Item = OsString> {
     let flags = [
         ("start", true),
         ("--allow-public", arguments.allow_public),
@@ -226,7 +230,8 @@ fn words(arguments: &StartArguments) -> impl Iterator<Item = OsString> {
     let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned());
     let overrides = arguments.overrides.iter().map(|pair| format!("--override={pair}"));
     let faults = arguments.preparations.faults.iter().map(|fault| format!("--fault={fault}"));
-    flags.chain(overrides).chain(faults).chain(arguments.logging.clone()).map(OsString::from)
+    let services = services::arguments_in_cluster(arguments, is_first);
+    flags.chain(services).chain(overrides).chain(faults).chain(arguments.logging.clone()).map(OsString::from)
 }
 
 async fn announce(

@@ -10,6 +10,7 @@ use super::rows::latency::Latency;
 use super::rows::nodes::Nodes;
 use super::rows::process::Process;
 use super::rows::quorum::Quorum;
+use super::rows::services::Services;
 use super::rows::traffic::Traffic;
 use super::rows::transactions::Transactions;
 use super::scrape::Samples;
@@ -45,6 +46,7 @@ pub struct Health {
     pub directories: Vec<Directory>,
     pub connections: Connections,
     pub process: Option<Process>,
+    pub services: Option<Services>,
     pub findings: Vec<(Severity, String)>,
 }
 

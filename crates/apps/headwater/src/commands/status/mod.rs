@@ -34,6 +34,7 @@ use crate::remote::servers::{self, ServerOption};
 use crate::terminal::OutputFormat;
 use health::Health;
 use paint::Paint;
+use rows::services::Services;
 
 /// Arguments of `status`.
 #[derive(Debug, clap::Args)]
@@ -163,6 +164,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
                 (None, None) => return Err(not_serving(&node)),
             };
             health.listeners = node.listeners;
+            health.services = node.services.map(|url| Services { url, pid: node.services_pid });
             Ok(health)
         }
     }

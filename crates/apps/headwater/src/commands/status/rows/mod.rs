@@ -9,6 +9,7 @@ pub mod latency;
 pub mod nodes;
 pub mod process;
 pub mod quorum;
+pub mod services;
 pub mod traffic;
 pub mod transactions;
 
@@ -42,6 +43,7 @@ pub const ROWS: &[Row] = &[
     directories::ROW,
     connections::ROW,
     process::ROW,
+    services::ROW,
 ];
 
 /// A line with a heading in front; where the heading is empty, its room stays free.

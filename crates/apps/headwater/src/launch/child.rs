@@ -1,0 +1,51 @@
+//! The services as a child process of the node. They start after the node is ready, and stop before it.
+
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+use std::sync::{Arc, Weak};
+
+use headwater_runtime::sync::oneshot;
+
+use crate::failure::Failure;
+use crate::nodes::{RunFile, Running};
+use crate::services::{Bound, Plan, Supervisor};
+use crate::terminal::logging;
+
+/// Binds the services' ports and notes their URL. The node has its own ports by now, so a default never takes one of them.
+pub fn bind(plan: &Plan, node: &mut Running) -> Result<Bound, Failure> {
+    let mut plan = plan.clone();
+    plan.client.insert("bootstrap.servers".to_owned(), node.address().unwrap_or_default());
+    let bound = Bound::new(&plan)?;
+    node.services = Some(bound.url());
+    Ok(bound)
+}
+
+/// Starts the process. From now on only the supervisor writes the run file.
+pub fn spawn(bound: Bound, node: &Running, run_file: Option<&Arc<RunFile>>) -> Result<Supervisor, Failure> {
+    let (node, run_file) = (node.clone(), run_file.map_or_else(Weak::new, Arc::downgrade));
+    bound.spawn(command, move |services_pid| {
+        if let Some(Err(error)) =
+            run_file.upgrade().map(|file| file.rewrite(&Running { services_pid, ..node.clone() }))
+        {
+            tracing::warn!(%error, "`headwater list` does not know the services' process");
+        }
+    })
+}
+
+fn command() -> Command {
+    // The node's own file, even if an upgrade has replaced it on disk.
+    let mut command = Command::new("/proc/self/exe");
+    command.arg0("headwater").args(["services", "--of-node"]).args(logging::arguments());
+    command
+}
+
+/// Stops the process. A thread waits for it, because the node has to keep serving while the services finish their work.
+pub async fn stop(supervisor: Option<Supervisor>) {
+    let Some(supervisor) = supervisor else { return };
+    let (stopped, wait) = oneshot::channel::<()>();
+    // Without a thread the closure is dropped here, which stops the process too.
+    let _ = std::thread::Builder::new()
+        .name("services-stop".to_owned())
+        .spawn(move || drop((supervisor, stopped)));
+    let _ = wait.await;
+}

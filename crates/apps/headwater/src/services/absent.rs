@@ -1,0 +1,62 @@
+//! The items of `hosted.rs` for a build without services.
+
+use std::io;
+use std::path::Path;
+use std::process::Command;
+
+use super::Plan;
+use crate::failure::Failure;
+
+pub(super) const ARE_BUILT: bool = false;
+
+fn refusal<T>() -> Result<T, Failure> {
+    Err(Failure("This build has no services.".to_owned()))
+}
+
+pub fn is_setting(key: &str) -> bool {
+    key.starts_with("headwater.services.")
+}
+
+pub fn url_variables(_: &str) -> Vec<(&'static str, String)> {
+    Vec::new()
+}
+
+pub(super) fn check(_: &Plan) -> Result<(), Failure> {
+    Ok(())
+}
+
+pub enum Supervisor {}
+
+pub enum Bound {}
+
+impl Bound {
+    pub fn new(_: &Plan) -> Result<Self, Failure> {
+        refusal()
+    }
+
+    pub fn url(&self) -> String {
+        match *self {}
+    }
+
+    pub fn spawn(self, _: fn() -> Command, _: impl Fn(Option<u32>)) -> Result<Supervisor, Failure> {
+        match self {}
+    }
+}
+
+pub fn run(
+    _: Plan,
+    _: &[String],
+    _: impl FnOnce(u16) -> Option<String>,
+    _: impl FnOnce(&str),
+) -> Result<(), Failure> {
+    refusal()
+}
+
+pub fn run_child() -> Result<(), Failure> {
+    refusal()
+}
+
+/// State that another build left has its cluster id, so a build with services discards it.
+pub fn delete_state(_: &Path) -> io::Result<()> {
+    Ok(())
+}

@@ -1,0 +1,101 @@
+//! The services of a build that has them.
+
+use std::io;
+use std::path::Path;
+use std::process::Command;
+
+use headwater_host::{Config, Listeners, Options, StartError};
+
+pub use headwater_host::Supervisor;
+
+use super::table::table;
+use super::{DIRECTORY, Plan};
+use crate::failure::Failure;
+
+pub(super) const ARE_BUILT: bool = true;
+
+impl From<StartError> for Failure {
+    fn from(error: StartError) -> Self {
+        Self(error.0)
+    }
+}
+
+/// Whether a key of a node's file belongs to the services.
+pub fn is_setting(key: &str) -> bool {
+    key.starts_with("headwater.") && headwater_host::is_setting(&table(), key)
+}
+
+fn read(plan: &Plan, names: &[String]) -> Result<Config, Failure> {
+    let options =
+        Options { names: names.to_vec(), settings: plan.settings.clone(), client: plan.client.clone() };
+    Ok(Config::read(&table(), &options)?)
+}
+
+fn warn_of_unknown_keys(config: &Config) {
+    for key in config.unknown_keys() {
+        tracing::warn!("{key} is not a setting of the services");
+    }
+}
+
+/// The environment variables that name the services, with their values for a node whose services are at `url`.
+pub fn url_variables(url: &str) -> Vec<(&'static str, String)> {
+    table().iter().filter_map(|row| Some((row.url_variable?, format!("{url}{}", row.prefix)))).collect()
+}
+
+pub(super) fn check(plan: &Plan) -> Result<(), Failure> {
+    read(plan, &[]).map(|config| warn_of_unknown_keys(&config))
+}
+
+/// The services of a node, with their sockets bound and their process not started.
+pub struct Bound {
+    config: Config,
+    listeners: Listeners,
+}
+
+impl Bound {
+    /// Fails for what would make every child process fail.
+    pub fn new(plan: &Plan) -> Result<Self, Failure> {
+        let config = read(plan, &[])?;
+        config.check_files()?;
+        Ok(Self { listeners: Listeners::bind(&config)?, config })
+    }
+
+    pub fn url(&self) -> String {
+        self.listeners.url(&self.config)
+    }
+
+    /// Starts the process and keeps it running; see [`Supervisor::start`].
+    pub fn spawn(
+        self,
+        command: fn() -> Command,
+        on_change: impl Fn(Option<u32>) + Send + 'static,
+    ) -> Result<Supervisor, Failure> {
+        Ok(Supervisor::start(&self.config, self.listeners, command, on_change)?)
+    }
+}
+
+/// Runs the named services in this process until a signal. `directory` gives the default of their directory from their port.
+pub fn run(
+    mut plan: Plan,
+    names: &[String],
+    directory: impl FnOnce(u16) -> Option<String>,
+    ready: impl FnOnce(&str),
+) -> Result<(), Failure> {
+    let config = read(&plan, names)?;
+    warn_of_unknown_keys(&config);
+    let listeners = Listeners::bind(&config)?;
+    if let Some(directory) = directory(listeners.port()) {
+        plan.set_default(DIRECTORY, directory);
+    }
+    Ok(headwater_host::run_until_signal(&read(&plan, names)?, listeners, ready)?)
+}
+
+/// Runs the services as the child process of a node.
+pub fn run_child() -> Result<(), Failure> {
+    Ok(headwater_host::run_child(&table())?)
+}
+
+/// Deletes the services' state in their directory, and no file of the user's.
+pub fn delete_state(directory: &Path) -> io::Result<()> {
+    headwater_host::delete_state(directory)
+}

@@ -1,0 +1,126 @@
+//! The services that this binary has, and the settings with which they run. `headwater-host` does the work.
+//!
+//! This is the only source file that names the feature `services`. Without it the binary compiles no service.
+
+#[cfg(not(feature = "services"))]
+mod absent;
+#[cfg(feature = "services")]
+mod hosted;
+#[cfg(feature = "services")]
+mod table;
+
+use std::path::{Path, PathBuf};
+
+use headwater_base::config::node::NodeConfig;
+use headwater_client::config::{Properties, providers};
+
+#[cfg(not(feature = "services"))]
+pub use absent::*;
+#[cfg(feature = "services")]
+pub use hosted::*;
+
+use crate::failure::Failure;
+
+/// The host's settings that commands read or set.
+pub const LISTENER: &str = "headwater.services.listener";
+pub const ADVERTISED_LISTENER: &str = "headwater.services.advertised.listener";
+pub const USUAL_PORTS: &str = "headwater.services.usual.ports";
+pub const ALLOW_PUBLIC: &str = "headwater.services.allow.public";
+pub const DIRECTORY: &str = "headwater.services.dir";
+pub const COMMAND_CONFIG: &str = "headwater.services.command.config";
+
+/// The value of [`LISTENER`] for a node without services.
+pub const OFF: &str = "off";
+
+/// What the services run with. It has secrets, and so no `Debug`.
+#[derive(Clone, Default)]
+pub struct Plan {
+    /// `headwater.services.*` and the settings of each service.
+    pub settings: Properties,
+    /// The properties of the services' Kafka clients.
+    pub client: Properties,
+}
+
+impl Plan {
+    /// The services' part of a node's configuration texts.
+    pub fn of_node(texts: &Properties) -> Result<Self, Failure> {
+        let has_variable = texts.iter().any(|(key, text)| is_setting(key) && text.contains("${"));
+        let mut settings = if has_variable { providers::resolve(texts)?.0 } else { texts.clone() };
+        settings.retain(|key, _| is_setting(key));
+        Ok(Self { settings, client: Properties::new() })
+    }
+
+    /// A setting, unless it is missing or empty.
+    pub fn get(&self, key: &str) -> Option<&str> {
+        self.settings.get(key).map(|text| text.trim()).filter(|text| !text.is_empty())
+    }
+
+    pub fn set(&mut self, key: &str, value: impl Into<String>) {
+        self.settings.insert(key.to_owned(), value.into());
+    }
+
+    /// Sets a value unless the user has.
+    pub fn set_default(&mut self, key: &str, value: impl Into<String>) {
+        if self.get(key).is_none() {
+            self.set(key, value);
+        }
+    }
+
+    /// Validates the plan, and returns it if the node is to run the services.
+    pub fn beside(mut self, node: &NodeConfig, demand: Demand) -> Result<Option<Self>, Failure> {
+        let demand = match self.get(LISTENER) {
+            Some(listener) if listener.eq_ignore_ascii_case(OFF) => {
+                self.settings.remove(LISTENER);
+                Demand::None
+            }
+            Some(_) => Demand::Asked,
+            None => demand,
+        };
+        check(&self)?;
+        match (demand, self.obstacle(node)) {
+            (Demand::Asked, Some(obstacle)) => Err(Failure(format!("The services cannot run: {obstacle}."))),
+            (Demand::None, _) | (Demand::Default, Some(_)) => Ok(None),
+            (_, None) => {
+                let log_directory = node.log_dirs.first().unwrap_or(&node.metadata_log_dir);
+                self.set_default(DIRECTORY, directory_beside(Path::new(log_directory)).display().to_string());
+                Ok(Some(self))
+            }
+        }
+    }
+
+    /// Why this node cannot run services. They connect to its first listener for clients.
+    fn obstacle(&self, node: &NodeConfig) -> Option<String> {
+        let listeners = &node.listeners;
+        match listeners.bound.iter().find(|listener| !listeners.controller_names.contains(&listener.name)) {
+            _ if !ARE_BUILT => Some("this build has none".to_owned()),
+            None => Some("this node is not a broker".to_owned()),
+            Some(listener) => {
+                let is_secured = listener.protocol.has_logins() || listener.protocol.is_encrypted();
+                (is_secured && self.client.is_empty()).then(|| {
+                    format!(
+                        "{listener} is secured, so set {COMMAND_CONFIG} to a file with a client's properties"
+                    )
+                })
+            }
+        }
+    }
+}
+
+/// Whether a command wants services where `headwater.services.listener` is not set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Demand {
+    None,
+    /// If the node can run them.
+    Default,
+    /// A node that cannot run them does not start.
+    Asked,
+}
+
+/// `DIR.services`. It is not inside the log directory, where Kafka refuses directories that are not partitions.
+pub fn directory_beside(log_directory: &Path) -> PathBuf {
+    // `.` and a link have no name of their own that `reset` would find again.
+    let whole = log_directory.canonicalize().or_else(|_| std::path::absolute(log_directory));
+    let mut name = whole.as_deref().unwrap_or(log_directory).components().as_path().as_os_str().to_owned();
+    name.push(".services");
+    name.into()
+}

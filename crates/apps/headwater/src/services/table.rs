@@ -1,0 +1,53 @@
+//! The table of services. A new service is a row here.
+
+use headwater_host::Service;
+
+const SERVICES: &[&Service] = &[];
+
+/// All services of this build.
+pub fn table() -> Vec<&'static Service> {
+    #[cfg(debug_assertions)]
+    if std::env::var_os("HEADWATER_TEST_CRASHES").is_some() {
+        return [SERVICES, &[&crashes::SERVICE]].concat();
+    }
+    SERVICES.to_vec()
+}
+
+/// A service with bugs, with which tests show that the node survives them. Release builds do not have it.
+#[cfg(debug_assertions)]
+mod crashes {
+    use std::hint::black_box;
+
+    use headwater_host::axum::Router;
+    use headwater_host::axum::routing::post;
+    use headwater_host::{Caller, Service};
+
+    pub static SERVICE: Service = Service {
+        url_variable: Some("CRASHES_URL"),
+        ..Service::new("crashes", "/crashes", |context| {
+            let clients = context.clients().clone();
+            let topics = async move |caller: Caller| {
+                let count = clients.admin()?.list_topics().await?.len();
+                let directory = context.state_directory().await.expect("a state directory");
+                Ok::<_, headwater_host::HttpError>(format!(
+                    "{} {count} {}",
+                    caller.name(),
+                    directory.display()
+                ))
+            };
+            Router::new()
+                .route("/use", post(topics))
+                .route("/panic", post(async || -> String { panic!("a planted bug") }))
+                .route("/client-panic", post(panic_in_client))
+                .route("/overflow", post(async || recurse(0).to_string()))
+        })
+    };
+
+    async fn panic_in_client(caller: Caller) -> Result<(), headwater_host::HttpError> {
+        Ok(caller.clients().admin()?.run(async |_| panic!("a planted bug")).await?)
+    }
+
+    fn recurse(depth: u64) -> u64 {
+        if black_box(depth) == u64::MAX { 0 } else { black_box(recurse(depth + 1)) + 1 }
+    }
+}
