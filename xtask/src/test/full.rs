@@ -164,6 +164,7 @@ const AREAS: &[Area] = &[
                 "transaction",
                 "security",
                 "quota",
+                "schema",
                 "client",
                 "broker",
             ],

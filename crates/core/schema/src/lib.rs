@@ -1,5 +1,5 @@
 //! Avro, JSON Schema and Protobuf schemas as a Confluent-compatible registry sees them: the stored text, the normal
-//! form, the GUID and the compatibility rules.
+//! form, the GUID and the compatibility rules. [`AvroRecords`] validates and prints Avro records.
 //!
 //! **Invariants.** The stored text is Confluent's byte for byte, because ids and GUIDs depend on it; `testdata/` has
 //! the recordings. Parsing a stored text gives the same text. Every call ends within the [`limits`] on any input, on
@@ -18,7 +18,8 @@ mod protobuf;
 mod schema;
 mod value;
 
+pub use avro::{AvroRecords, RecordError, UnionStyle};
 pub use error::SchemaError;
 pub use guid::guid;
 pub use incompatibility::Incompatibility;
-pub use schema::{Dependency, Schema, SchemaType};
+pub use schema::{Dependency, Policy, Schema, SchemaType};

@@ -6,10 +6,15 @@ use crate::SchemaError;
 pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
 /// The most text in a schema and all its transitive references together.
 pub const MAX_TOTAL_BYTES: usize = 16 << 20;
-/// The deepest nesting: of JSON arrays and objects, or of Protobuf blocks and option values.
+/// The deepest nesting: of JSON arrays and objects, of Protobuf blocks and option values, or of the values in a record.
 pub const MAX_DEPTH: usize = 256;
 /// The most incompatibilities that one comparison reports.
 pub const MAX_INCOMPATIBILITIES: usize = 100;
+/// A record may have this many values for each of its bytes, plus [`RECORD_BASE_VALUES`]. A `null` or an empty record
+/// takes no bytes, so a few bytes could otherwise describe billions of values.
+pub const RECORD_VALUES_PER_BYTE: usize = 32;
+/// The values that a record may have whatever its size.
+pub const RECORD_BASE_VALUES: usize = 1024;
 /// The most steps of one comparison or validation. A step is about one pair of types or one map lookup.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
 /// The most bytes of fully qualified names that parsing builds. Every short name repeats its namespace, so this

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::avro::{self, AvroSchema};
+use crate::avro::{self, AvroRecords, AvroSchema};
 use crate::incompatibility::{READER, WRITER};
 use crate::json::{self, JsonSchema};
 use crate::limits::{MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES, check_size};
@@ -30,6 +30,15 @@ impl SchemaType {
     pub fn from_name(name: &str) -> Option<Self> {
         [Self::Avro, Self::Json, Self::Protobuf].into_iter().find(|kind| kind.as_str() == name)
     }
+}
+
+/// The setting `compatibilityPolicy`, which affects only JSON Schema.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Policy {
+    #[default]
+    Strict,
+    /// Optional properties may be added and removed whatever the content model.
+    Lenient,
 }
 
 /// A referenced schema.
@@ -90,7 +99,7 @@ impl Schema {
         match &self.0.model {
             Model::Avro(schema) => avro::validate(schema),
             Model::Json(schema) => schema.validate(),
-            Model::Protobuf(schema) => schema.normalized().map(drop),
+            Model::Protobuf(schema) => schema.validate(),
         }
     }
 
@@ -99,7 +108,7 @@ impl Schema {
         match &self.0.model {
             Model::Avro(schema) => avro::validate_normalized(schema),
             Model::Json(_) => Ok(()),
-            Model::Protobuf(schema) => schema.normalized().map(drop),
+            Model::Protobuf(schema) => schema.validate(),
         }
     }
 
@@ -117,7 +126,8 @@ impl Schema {
     }
 
     /// The text that a registry stores with `normalize=true`. A schema that fails [`Self::validate_normalized`] may
-    /// have no normal form; then this is the stored text.
+    /// have no normal form; then this is the stored text. Store it as it is: parsing it and taking
+    /// [`Self::canonical`] can reorder the options of a Protobuf field.
     pub fn normalized(&self) -> String {
         let normalized = match &self.0.model {
             Model::Avro(schema) => avro::print(schema, avro::Form::Normalized),
@@ -129,7 +139,7 @@ impl Schema {
 
     /// The text for the query parameter `format`: `resolved` for Avro, `serialized` and `ignore_extensions` for
     /// Protobuf. `None` if the format does not apply to the
-    /// schema's type, or the text would be above the limits.
+    /// schema's type, or the schema has no such text: it would be above the limits, or names an undefined type.
     pub fn formatted(&self, format: &str) -> Option<String> {
         match (&self.0.model, format) {
             (Model::Avro(schema), "resolved") => avro::print(schema, avro::Form::Resolved).ok(),
@@ -139,12 +149,22 @@ impl Schema {
         }
     }
 
+    /// `None` if this is not an Avro schema.
+    pub fn avro_records(&self) -> Option<AvroRecords<'_>> {
+        if let Model::Avro(schema) = &self.0.model { Some(AvroRecords(schema)) } else { None }
+    }
+
     /// The reasons why this schema cannot read data that was written with `writer`; none if it can. BACKWARD is
     /// `new.incompatibilities(&old)`, FORWARD is `old.incompatibilities(&new)`.
     pub fn incompatibilities(&self, writer: &Self) -> Vec<Incompatibility> {
+        self.incompatibilities_with(writer, Policy::Strict)
+    }
+
+    /// [`Self::incompatibilities`] under a policy.
+    pub fn incompatibilities_with(&self, writer: &Self, policy: Policy) -> Vec<Incompatibility> {
         let found = match (&self.0.model, &writer.0.model) {
             (Model::Avro(reader), Model::Avro(writer)) => avro::incompatibilities(reader, writer),
-            (Model::Json(reader), Model::Json(writer)) => json::incompatibilities(reader, writer),
+            (Model::Json(reader), Model::Json(writer)) => json::incompatibilities(reader, writer, policy),
             (Model::Protobuf(reader), Model::Protobuf(writer)) => protobuf::incompatibilities(reader, writer),
             _ => Ok(vec![schema_type_changed(self.kind().as_str(), writer.kind().as_str())]),
         };

@@ -170,7 +170,10 @@ impl<'a> Comparison<'a> {
             return self.budget.spend(1).map(|()| true);
         };
         self.budget.spend_on_text(reader.name.0.len() + writer.name.0.len() * (1 + reader.aliases.len()))?;
-        Ok(reader.name.simple() == writer.name.simple() || reader.aliases.contains(&writer.name))
+        // The stored text of a type in a namespace cannot express an alias in the null namespace.
+        let can_be_alias = reader.name.namespace().is_empty() || !writer.name.namespace().is_empty();
+        Ok(reader.name.simple() == writer.name.simple()
+            || can_be_alias && reader.aliases.contains(&writer.name))
     }
 
     fn compare_names(
@@ -213,11 +216,15 @@ impl<'a> Comparison<'a> {
             [written] => return self.compare_below("type", field.node, written.node, place),
             [] if field.default.is_some() => return Ok(Findings::new()),
             // Apache Avro compares such an enum with the writer's record, and so reports another kind.
-            [] if is_enum_with_default => Incompatibility {
-                kind: "TYPE_MISMATCH",
-                path: format!("{}/type", place.path),
-                ..missing_default(&self.writer.nodes[writer_id], place)
-            },
+            [] if is_enum_with_default => {
+                let mismatch = self.compare_below("type", field.node, writer_id, place)?;
+                let path = mismatch.first().map_or_else(String::new, |it| it.path.clone());
+                Incompatibility {
+                    kind: "TYPE_MISMATCH",
+                    path,
+                    ..missing_default(&self.writer.nodes[writer_id], place)
+                }
+            }
             [] => missing_default(&self.writer.nodes[writer_id], place),
             [first, second, ..] => ambiguous_field(first, second, place),
         };

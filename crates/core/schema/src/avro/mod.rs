@@ -6,6 +6,7 @@
 mod compatibility;
 mod parse;
 mod print;
+mod records;
 mod validate;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +17,7 @@ use crate::value::{Object, Value};
 pub(crate) use compatibility::incompatibilities;
 pub(crate) use parse::parse;
 pub(crate) use print::{Form, print};
+pub use records::{AvroRecords, RecordError, UnionStyle};
 pub(crate) use validate::{validate, validate_normalized};
 
 /// A position in [`AvroSchema::nodes`].
@@ -27,6 +29,9 @@ pub(crate) struct AvroSchema {
     root: NodeId,
     /// The top-level types of the references. The stored text has only their names.
     referenced: BTreeSet<NodeId>,
+    /// A record in the null namespace that is used inside its own definition from another namespace. Avro 1.12 cannot
+    /// resolve that name, but older versions could.
+    unresolvable: Option<NodeId>,
 }
 
 #[derive(Debug)]

@@ -18,6 +18,8 @@ pub(crate) fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<AvroS
         nodes: Vec::new(),
         by_name: BTreeMap::new(),
         undefined: BTreeSet::new(),
+        open: Vec::new(),
+        unresolvable: None,
         redefinitions: Vec::new(),
         name_bytes: Budget::new(MAX_NAME_BYTES),
     };
@@ -28,7 +30,7 @@ pub(crate) fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<AvroS
         })
         .collect::<Result<_, _>>()?;
     let root = parser.document(text)?;
-    Ok(AvroSchema { nodes: parser.nodes, root, referenced })
+    Ok(AvroSchema { nodes: parser.nodes, root, referenced, unresolvable: parser.unresolvable })
 }
 
 struct Parser {
@@ -36,6 +38,9 @@ struct Parser {
     by_name: BTreeMap<Name, NodeId>,
     /// Nodes whose name was used before any definition.
     undefined: BTreeSet<NodeId>,
+    /// The records whose first definition is being parsed.
+    open: Vec<NodeId>,
+    unresolvable: Option<NodeId>,
     /// Second definitions of names, to be compared with the first when that is complete.
     redefinitions: Vec<(NodeId, Node)>,
     name_bytes: Budget,
@@ -117,8 +122,12 @@ impl Parser {
         }
         let qualified = self.name(name, namespace)?;
         let defined = |name: &Name| self.by_name.get(name).copied().filter(|id| !self.undefined.contains(id));
-        let found = defined(&qualified).or_else(|| defined(&Name::new(name, "")));
-        Ok(found.unwrap_or_else(|| self.declare(&qualified)))
+        if let Some(id) = defined(&qualified) {
+            return Ok(id);
+        }
+        let in_null_namespace = defined(&Name::new(name, ""));
+        self.unresolvable = self.unresolvable.or(in_null_namespace.filter(|id| self.open.contains(id)));
+        Ok(in_null_namespace.unwrap_or_else(|| self.declare(&qualified)))
     }
 
     fn union(&mut self, branches: &[Value], namespace: &str) -> Result<NodeId, SchemaError> {
@@ -142,6 +151,7 @@ impl Parser {
         let (owner, naming) = self.naming(kind, object, namespace)?;
         let id = self.declare(&naming.name);
         let is_first = self.undefined.remove(&id);
+        self.open.extend(is_first.then_some(id));
         let shape = match kind {
             "enum" => enumeration(object, &owner)?,
             "fixed" => {
@@ -154,6 +164,7 @@ impl Parser {
             properties(object, |name| TYPE_ATTRIBUTES.contains(&name) || kind == "enum" && name == "default");
         let node = Node { shape, naming: Some(naming), properties };
         if is_first {
+            self.open.pop();
             self.nodes[id] = node;
         } else {
             self.redefinitions.push((id, node));

@@ -101,11 +101,7 @@ impl<'a> Printer<'a> {
             aliases.sort();
         }
         let namespace = naming.name.namespace();
-        let spell = |alias: &Name| {
-            // Without the dot, an alias in the null namespace would be read back in the type's namespace.
-            let needs_dot = alias.namespace().is_empty() && !namespace.is_empty();
-            Value::String(format!("{}{}", if needs_dot { "." } else { "" }, relative_name(alias, namespace)))
-        };
+        let spell = |alias| relative_name(alias, namespace).into();
         if !aliases.is_empty() {
             members.push(("aliases", Value::Array(aliases.into_iter().map(spell).collect())));
         }

@@ -7,6 +7,12 @@ use crate::limits::{Budget, Exhausted, MAX_STEPS};
 use crate::value::Value;
 
 pub(crate) fn validate(schema: &AvroSchema) -> Result<(), SchemaError> {
+    if let Some(id) = schema.unresolvable {
+        return Err(SchemaError::invalid(format!(
+            "The {} is used from another namespace inside its own definition: give it a namespace",
+            schema.nodes[id].describe()
+        )));
+    }
     let mut defaults = Defaults { schema, budget: Budget::new(MAX_STEPS) };
     for node in &schema.nodes {
         check_names(node)?;

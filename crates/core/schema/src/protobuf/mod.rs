@@ -47,11 +47,16 @@ impl ProtobufSchema {
         print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?)?)
     }
 
+    /// A schema is valid if it has a normal form that parses. An entry type with a `float` key has none.
+    pub fn validate(&self) -> Result<(), SchemaError> {
+        parse::parse(&self.normalized()?).map(drop)
+    }
+
     pub fn without_extensions(&self) -> Result<String, SchemaError> {
         print::print(&normalize::without_extensions(self.file.clone()))
     }
 
-    /// The `FileDescriptorProto` in base64.
+    /// The `FileDescriptorProto` in base64. Fails if a type is not defined.
     pub fn serialized(&self) -> Result<String, SchemaError> {
         descriptor::encode(self)
     }

@@ -12,7 +12,6 @@ use super::ast::{
 };
 use super::symbols::{Definition, Symbols, qualify};
 use crate::SchemaError;
-use crate::error::Quoted;
 use crate::limits::{Budget, MAX_STEPS};
 
 pub fn normalize(mut file: File, symbols: &Symbols<'_>) -> Result<File, SchemaError> {
@@ -45,14 +44,7 @@ struct Normalizer<'a> {
 
 impl<'a> Normalizer<'a> {
     fn absolute(&mut self, scope: &str, name: &str) -> Result<(String, Definition<'a>), SchemaError> {
-        let found = self.symbols.find_type(scope, name, &mut self.budget)?;
-        let (full_name, symbol) = found.ok_or_else(|| {
-            let place = if scope.is_empty() { String::new() } else { format!(" in {}", Quoted(scope)) };
-            SchemaError::invalid(format!(
-                "The type {}{place} is not defined: define it in the schema or add a reference to its file",
-                Quoted(name)
-            ))
-        })?;
+        let (full_name, symbol) = self.symbols.require_type(scope, name, &mut self.budget)?;
         Ok((format!(".{full_name}"), symbol.definition))
     }
 

@@ -18,6 +18,9 @@ pub fn print(file: &File) -> Result<String, SchemaError> {
             "The stored form of the schema is longer than the limit of {MAX_SCHEMA_BYTES} bytes"
         )));
     }
+    if printer.text.is_empty() {
+        return Err(SchemaError::invalid("The schema declares nothing"));
+    }
     Ok(printer.text)
 }
 

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use super::ast::{Enum, Extend, File, Label, Message};
 use super::{ProtobufSchema, well_known};
+use crate::SchemaError;
+use crate::error::Quoted;
 use crate::limits::{Budget, Exhausted, MAX_NAME_BYTES};
 
 pub struct Symbols<'a> {
@@ -69,6 +71,22 @@ impl<'a> Symbols<'a> {
         budget: &mut Budget,
     ) -> Result<Option<(&str, Symbol<'a>)>, Exhausted> {
         find(&self.types, scope, name, budget)
+    }
+
+    /// [`Self::find_type`] for a type that must be defined.
+    pub fn require_type(
+        &self,
+        scope: &str,
+        name: &str,
+        budget: &mut Budget,
+    ) -> Result<(&str, Symbol<'a>), SchemaError> {
+        self.find_type(scope, name, budget)?.ok_or_else(|| {
+            let place = if scope.is_empty() { String::new() } else { format!(" in {}", Quoted(scope)) };
+            SchemaError::invalid(format!(
+                "The type {}{place} is not defined: define it in the schema or add a reference to its file",
+                Quoted(name)
+            ))
+        })
     }
 
     /// The full name of an extension field, and whether it is repeated.

@@ -29,7 +29,14 @@ fn a_referenced_type_is_stored_by_name_and_compared_by_content() {
 
 #[test]
 fn illegal_names_and_defaults_are_readable_but_cannot_be_registered() {
-    for field in [r#"{"name":"a-b","type":"int"}"#, r#"{"name":"a","type":"string","default":null}"#] {
+    let from_another_namespace =
+        format!(r#"{{"name":"a","type":{}}}"#, record("S", r#"{"name":"r","type":"R"}"#))
+            .replace(r#""S""#, r#""S","namespace":"x""#);
+    for field in [
+        &from_another_namespace,
+        r#"{"name":"a-b","type":"int"}"#,
+        r#"{"name":"a","type":"string","default":null}"#,
+    ] {
         let text = record("R", field);
         let schema = Schema::parse(SchemaType::Avro, &text, &[]).expect("parsing is lenient");
         assert_eq!(schema.canonical(), text);

@@ -1,6 +1,6 @@
 //! JSON Schema beyond the recordings: references, recursion, combinations and messages.
 
-use headwater_schema::{Schema, SchemaType};
+use headwater_schema::{Policy, Schema, SchemaType};
 use serde_json::{Value, json};
 
 use crate::{reasons, register};
@@ -122,5 +122,19 @@ fn a_message_names_the_property_the_cause_and_the_remedy() {
          schema. The old schema has an open content model, so its records may have a value of any type there (at path \
          '#/properties/address')', additionalInfo:'The old schema needs \"additionalProperties\": false. If it is \
          already registered, register a version with that keyword once under the compatibility level NONE'}"
+    );
+}
+
+#[test]
+fn the_lenient_policy_allows_optional_properties_but_not_required_ones() {
+    let old = schema(&json!({"properties": {"a": {"type": "string"}}}));
+    let mut new = json!({"properties": {"b": {"type": "string"}}, "additionalProperties": false});
+    assert_eq!(schema(&new).incompatibilities(&old).len(), 3);
+    assert_eq!(schema(&new).incompatibilities_with(&old, Policy::Lenient), []);
+    new["required"] = json!(["b"]);
+    let found = schema(&new).incompatibilities_with(&old, Policy::Lenient);
+    assert_eq!(
+        found.iter().map(|it| it.kind).collect::<Vec<_>>(),
+        ["REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL"]
     );
 }

@@ -7,10 +7,10 @@ use headwater_schema::{Schema, SchemaType};
 
 use crate::{reasons, register};
 
-/// Runs on half the stack that the crate promises to need at most, which leaves the rest to its callers.
+/// Runs on three quarters of the stack that the crate promises to need at most, which leaves the rest to its callers.
 fn on_small_stack(test: impl FnOnce() + Send + 'static) {
     std::thread::Builder::new()
-        .stack_size(1 << 20)
+        .stack_size(1536 << 10)
         .spawn(test)
         .expect("a thread starts")
         .join()

@@ -1,10 +1,13 @@
 //! The crate through its public API.
 
+mod apache_avro;
 mod avro;
 mod json;
 mod limits;
 mod protobuf;
 mod recordings;
+mod records;
+mod seeded;
 
 use headwater_schema::{Dependency, Schema, SchemaError, SchemaType};
 

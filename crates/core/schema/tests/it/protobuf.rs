@@ -95,3 +95,10 @@ fn schemas_of_different_types_are_incompatible() {
     let avro = register(SchemaType::Avro, "\"int\"", &[]).expect("valid");
     assert_eq!(reasons(&protobuf(&proto3("")), &avro), "SCHEMA_TYPE_CHANGED /");
 }
+
+#[test]
+fn a_schema_whose_stored_text_would_be_empty_is_refused() {
+    let error =
+        Schema::parse(SchemaType::Protobuf, "// only a comment", &[]).expect_err("it could not be read back");
+    assert_eq!(error.to_string(), "The schema declares nothing");
+}

@@ -15,17 +15,19 @@ use std::collections::BTreeMap;
 use regex::Regex;
 
 use super::{JsonSchema, Node, NodeId, Shape};
-use crate::Incompatibility;
 use crate::incompatibility::Pair;
 use crate::limits::{Budget, Exhausted, MAX_STEPS};
+use crate::{Incompatibility, Policy};
 use report::{Entry, ListId, Problem, Step};
 
 pub(crate) fn incompatibilities(
     reader: &JsonSchema,
     writer: &JsonSchema,
+    policy: Policy,
 ) -> Result<Vec<Incompatibility>, Exhausted> {
     let mut comparison = Comparison {
         schemas: Pair { reader, writer },
+        policy,
         is_negated: false,
         lists: Vec::new(),
         compared: BTreeMap::new(),
@@ -46,6 +48,7 @@ type Key = (Pair<NodeId>, bool);
 struct Comparison<'a> {
     /// Swapped inside `not`.
     schemas: Pair<&'a JsonSchema>,
+    policy: Policy,
     is_negated: bool,
     lists: Vec<Entries<'a>>,
     compared: BTreeMap<Key, State>,
@@ -116,6 +119,9 @@ impl<'a> Comparison<'a> {
             self.compare_shapes(self.nodes(ids), &mut found)?;
         }
         self.budget.ascend();
+        if self.policy == Policy::Lenient {
+            found.retain(|entry| !matches!(entry, Entry::Finding { kind, .. } if is_lenient_about(kind)));
+        }
         if found.is_empty() {
             return Ok(None);
         }
@@ -171,4 +177,13 @@ impl<'a> Comparison<'a> {
         }
         Ok(())
     }
+}
+
+/// The findings that exist only because a record may have properties that its schema does not declare, or because
+/// the reader refuses those.
+fn is_lenient_about(kind: &str) -> bool {
+    kind.starts_with("ADDITIONAL_PROPERTIES_")
+        || kind.starts_with("PROPERTY_")
+        || kind == "OPTIONAL_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL"
+        || kind == "REQUIRED_PROPERTY_WITH_DEFAULT_ADDED_TO_OPEN_CONTENT_MODEL"
 }

@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use super::options;
 use super::wire::Writer;
 use crate::SchemaError;
-use crate::limits::{Budget, Exhausted, MAX_STEPS};
+use crate::limits::{Budget, MAX_STEPS};
 use crate::protobuf::ast::{
     Enum, Extend, Field, FieldType, Group, Label, Message, Range, Reserved, Service, Syntax, scalar_number,
     standard_option,
@@ -63,7 +63,7 @@ struct Encoder<'a> {
 }
 
 impl Encoder<'_> {
-    fn message(&mut self, scope: &str, message: &Message) -> Result<Writer, Exhausted> {
+    fn message(&mut self, scope: &str, message: &Message) -> Result<Writer, SchemaError> {
         let scope = &qualify(scope, &message.name);
         let mut writer = Writer::named(&message.name);
         for nested in &message.messages {
@@ -79,7 +79,7 @@ impl Encoder<'_> {
     }
 
     /// Writes the fields and oneofs. A proto3 `optional` field gets a oneof of its own, after the declared ones.
-    fn members(&mut self, scope: &str, message: &Message, writer: &mut Writer) -> Result<(), Exhausted> {
+    fn members(&mut self, scope: &str, message: &Message, writer: &mut Writer) -> Result<(), SchemaError> {
         let mut oneof_index = 0;
         for oneof in &message.oneofs {
             writer.message(8, Writer::named(&oneof.name));
@@ -119,7 +119,7 @@ impl Encoder<'_> {
         field: &Field,
         label: Option<Label>,
         owner: &mut Writer,
-    ) -> Result<Writer, Exhausted> {
+    ) -> Result<Writer, SchemaError> {
         let mut writer = match &field.field_type {
             FieldType::Plain(type_name) => {
                 let mut writer = self.typed_field(scope, &field.name, field.number, type_name)?;
@@ -151,25 +151,22 @@ impl Encoder<'_> {
         name: &str,
         number: i32,
         type_name: &str,
-    ) -> Result<Writer, Exhausted> {
+    ) -> Result<Writer, SchemaError> {
         let mut writer = Writer::named(name);
         writer.int32(3, number);
         if let Some(scalar) = scalar_number(type_name) {
             writer.varint(5, scalar);
             return Ok(writer);
         }
-        if let Some((_, symbol)) = self.symbols.find_type(scope, type_name, &mut self.budget)? {
-            writer.varint(
-                5,
-                if matches!(symbol.definition, Definition::Enum) { TYPE_ENUM } else { TYPE_MESSAGE },
-            );
-        }
+        let (_, symbol) = self.symbols.require_type(scope, type_name, &mut self.budget)?;
+        writer
+            .varint(5, if matches!(symbol.definition, Definition::Enum) { TYPE_ENUM } else { TYPE_MESSAGE });
         writer.string(6, type_name);
         Ok(writer)
     }
 
     /// Returns the field of a group, and adds its type to `owner`.
-    fn group(&mut self, scope: &str, group: &Group, owner: &mut Writer) -> Result<Writer, Exhausted> {
+    fn group(&mut self, scope: &str, group: &Group, owner: &mut Writer) -> Result<Writer, SchemaError> {
         let message =
             Message { name: group.name.clone(), fields: group.fields.clone(), ..Message::default() };
         self.budget.spend_on_text(scope.len())?;
@@ -184,7 +181,7 @@ impl Encoder<'_> {
         extends: &[Extend],
         number: u64,
         owner: &mut Writer,
-    ) -> Result<(), Exhausted> {
+    ) -> Result<(), SchemaError> {
         for extend in extends {
             for field in &extend.fields {
                 // An extension cannot be a map, so there is no entry type to keep.

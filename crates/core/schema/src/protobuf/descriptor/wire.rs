@@ -92,7 +92,12 @@ impl<'a> Fields<'a> {
         number: u64,
         mut convert: impl FnMut(&Self) -> Result<T, E>,
     ) -> Result<Vec<T>, E> {
-        self.slices(number).map(|bytes| convert(&Self::read(bytes)?)).collect()
+        // Nested messages recurse through here, and `collect` takes kilobytes of stack a level in a debug build.
+        let mut converted = Vec::new();
+        for bytes in self.slices(number) {
+            converted.push(convert(&Self::read(bytes)?)?);
+        }
+        Ok(converted)
     }
 }
 
