@@ -3,7 +3,6 @@
 Each has an idempotent producer (`send`), a transactional one (`write`) and a member of one group (`classic`). The Java client and ours
 share a second group (`consumer`).
 """
-import itertools
 import os
 import re
 import subprocess
@@ -43,7 +42,6 @@ class Load:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.folder = cluster, Path(cluster.work, "clients")
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
-        self.spare_numbers = itertools.count(50)
         self.folder.mkdir()
 
     def history(self, name: str) -> Path:
@@ -72,18 +70,11 @@ class Load:
     def is_beside_apache(self) -> bool:
         return any(broker.kind == "apache" for broker in self.cluster.brokers.values())
 
-    def renew_fenced(self) -> None:
-        """A deposed coordinator of Apache Kafka fences a producer by a state that is old. Ours then ends without an error."""
-        if self.processes["ours-write"].poll() == 0 and self.is_beside_apache():
-            print("  our transactional producer was fenced, and is started anew")
-            self.spawn("ours-write", self.ours("ours-write", next(self.spare_numbers), *OURS["ours-write"]))
-
     def goes_on(self, names: list[str] = ALL) -> None:
         """Waits until each of these clients has written or read records, in an operation that began after now."""
         waiting = {name: self.history(name).stat().st_size for name in names}
 
         def all_have() -> None:
-            self.renew_fenced()
             for name, process in self.processes.items():
                 if process.poll() is not None:
                     raise RuntimeError(f"{name} has ended: {(self.folder / f'{name}.log').read_text()[-1200:]}")

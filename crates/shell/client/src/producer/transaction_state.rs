@@ -189,10 +189,11 @@ impl Core {
             }
             changed.await;
         }
+        if state.needs_epoch.get() {
+            self.abort_at_coordinator().await?;
+        }
         let protocol = TransactionProtocol::of(&self.cluster);
-        let raised =
-            state.protocol() == TransactionProtocol::First && protocol == TransactionProtocol::Second;
-        if state.needs_epoch.get() || raised {
+        if state.protocol() == TransactionProtocol::First && protocol == TransactionProtocol::Second {
             self.initialize(Some(state.identity())).await
         } else {
             state.protocol.set(protocol);
@@ -200,14 +201,9 @@ impl Core {
         }
     }
 
-    /// Tells the coordinator how the transaction ends, if it has heard of it.
-    pub(super) async fn end_transaction(&self, committed: bool) -> Result<()> {
+    /// Sends EndTxn. Under the second protocol the response has the producer's next identity.
+    async fn send_end(&self, committed: bool) -> Result<Option<Identity>> {
         let state = self.transaction()?;
-        if !state.has_begun.get() {
-            return Ok(());
-        }
-        // Until the answer is there.
-        let was_sure = !state.needs_epoch.replace(true);
         let identity = state.identity();
         let request = EndTxnRequest {
             transactional_id: state.id.clone(),
@@ -218,23 +214,45 @@ impl Core {
         let target = Target::Transaction(state.id.clone());
         let deadline = self.cluster.after_ms(self.config.max_block_ms);
         let verdict = |answer: &EndTxnResponse| check(answer.error_code);
-        let answer = self.ask_coordinator(&target, &request, state.protocol().end(), deadline, verdict).await;
-        let answer = answer.map_err(|error| match error.code() {
-            // It had aborted the transaction for its age. The next one gets the epoch behind that.
+        let ask = || self.ask_coordinator(&target, &request, state.protocol().end(), deadline, verdict);
+        let answer = match ask().await {
+            // A deposed coordinator of Apache Kafka fences by its stale epoch, so the coordinator is looked up once more.
+            Err(error) if error.is_fenced() => {
+                self.cluster.lost(&target);
+                ask().await
+            }
+            answer => answer,
+        }?;
+        Ok((answer.producer_id >= 0).then_some(Identity { id: answer.producer_id, epoch: answer.producer_epoch }))
+    }
+
+    fn ended(&self, state: &TransactionState, next: Option<Identity>) {
+        state.reset();
+        if let Some(identity) = next {
+            self.take_identity(state, identity);
+        }
+    }
+
+    /// Commits the transaction, if the coordinator may know of it.
+    pub(super) async fn commit_transaction(&self) -> Result<()> {
+        let state = self.transaction()?;
+        if !state.has_begun.get() {
+            return Ok(());
+        }
+        // Stays set if the commit fails or its future is dropped.
+        state.needs_epoch.set(true);
+        let next = self.send_end(true).await.map_err(|error| match error.code() {
+            // The coordinator has aborted the transaction after its timeout.
             Some(ErrorCode::InvalidTxnState) => state.refused(error),
+            // Any of the attempts may have been written, whatever the last one returned.
+            _ if error.retriable() || error.kind() == ErrorKind::Timeout => error.with_written(true),
             _ => error,
         })?;
-        state.reset();
-        // Only the second protocol gives one.
-        if answer.producer_id >= 0 {
-            self.take_identity(state, Identity { id: answer.producer_id, epoch: answer.producer_epoch });
-        } else {
-            state.needs_epoch.set(!was_sure);
-        }
+        self.ended(state, next);
         Ok(())
     }
 
-    /// Gives up what has not left, and ends the transaction.
+    /// Fails the batches that are not acknowledged, and aborts the transaction.
     pub(super) async fn abort_transaction(&self) -> Result<()> {
         let state = self.transaction()?;
         let error = Error::new(ErrorKind::Closed, "Failing batch since transaction was aborted");
@@ -251,11 +269,39 @@ impl Core {
             }
             changed.await;
         }
-        self.end_transaction(false).await?;
-        if state.needs_epoch.get() {
-            self.initialize(Some(state.identity())).await?;
+        if state.has_begun.get() || state.needs_epoch.get() { self.abort_at_coordinator().await } else { Ok(()) }
+    }
+
+    /// Leaves no transaction open at the coordinator, and gets a new epoch if the producer needs one. Can be repeated after any failure.
+    ///
+    /// InitProducerId is the last resort, because it can fence the producer that sends it: the coordinator aborts an open transaction
+    /// in a new epoch, and it forgets the previous epoch when it restarts or moves. A repeated EndTxn is recognized from the log.
+    async fn abort_at_coordinator(&self) -> Result<()> {
+        let state = self.transaction()?;
+        let needed_epoch = state.needs_epoch.replace(true);
+        let is_first = state.protocol() == TransactionProtocol::First;
+        let aborted = match is_first && !state.has_begun.get() {
+            true => Ok(None),
+            false => self.send_end(false).await,
+        };
+        let outcome = match aborted {
+            // A commit whose response was lost has taken effect. Repeating it only returns the next epoch.
+            Err(error) if error.is(ErrorCode::InvalidTxnState) && !is_first => self.send_end(true).await,
+            outcome => outcome,
+        };
+        match outcome {
+            Ok(next) if next.is_some() || !needed_epoch => {
+                self.ended(state, next);
+                return Ok(());
+            }
+            Ok(_) => {}
+            // The transactional id has expired.
+            Err(error) if error.is(ErrorCode::InvalidProducerIdMapping) => {}
+            // No transaction is open in this epoch. InitProducerId tells whether the producer is fenced.
+            Err(error) if is_first && (error.is(ErrorCode::InvalidTxnState) || error.is_fenced()) => {}
+            Err(error) => return Err(error),
         }
-        Ok(())
+        self.initialize(Some(state.identity())).await
     }
 
     /// Which of these partitions may be written to in the transaction. The others are being added.
@@ -268,13 +314,14 @@ impl Core {
         let is_added = |it: &Ready| state.added.borrow().contains(&(it.topic.clone(), it.partition));
         let (added, new): (Vec<Ready>, Vec<Ready>) = ready.into_iter().partition(is_added);
         if !new.is_empty() && !state.is_adding.replace(true) {
+            // The request may take effect even if no response arrives.
+            state.has_begun.set(true);
             let core = Rc::clone(self);
             self.cluster.runtime().spawn_detached("producer-partitions", async move {
                 let outcome = core.add(&new).await;
                 let Some(state) = &core.transaction else { return };
                 match outcome {
                     Ok(()) => {
-                        state.has_begun.set(true);
                         state.added.borrow_mut().extend(new.into_iter().map(|it| (it.topic, it.partition)));
                     }
                     Err(error) => state.fail(&error),

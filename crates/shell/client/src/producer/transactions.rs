@@ -212,7 +212,7 @@ impl Transaction<'_> {
             return Err(abortable(error));
         }
         self.is_over = true;
-        core.end_transaction(true).await
+        core.commit_transaction().await
     }
 
     /// Makes nothing of it count.

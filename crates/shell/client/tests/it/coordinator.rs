@@ -35,6 +35,10 @@ pub struct TransactionCoordinator {
     /// The epoch of who may ask again what was answered already.
     last_epoch: Option<i16>,
     is_open: bool,
+    /// The last change of the epoch was the end of a transaction. Unlike `last_epoch` this is in the log.
+    has_just_ended: bool,
+    /// EndTxn and AddPartitionsToTxn take effect, but return a retriable error.
+    pub loses_responses: bool,
     /// Every transaction that has ended, with the epoch in which it was written.
     pub ended: Vec<(i16, End)>,
 }
@@ -58,6 +62,17 @@ impl TransactionCoordinator {
     fn raise_epoch(&mut self) {
         self.last_epoch = Some(self.epoch);
         self.epoch += 1;
+        self.has_just_ended = true;
+    }
+
+    /// Forgets what is not in the log, as a restart or a move to another broker does.
+    pub fn restart(&mut self) {
+        self.last_epoch = None;
+        self.loses_responses = false;
+    }
+
+    fn unless_lost(&self, code: ErrorCode) -> ErrorCode {
+        if self.loses_responses { ErrorCode::NotCoordinator } else { code }
     }
 
     /// Ends the open transaction, as after `transaction.timeout.ms`.
@@ -81,7 +96,14 @@ impl TransactionCoordinator {
             return InitProducerIdResponse { error_code, ..Default::default() };
         }
         if self.is_open {
+            // The abort takes an epoch of its own, and the client has to ask again.
             self.finish(End::Aborted);
+            self.raise_epoch();
+            if self.level < 2 {
+                self.last_epoch = None;
+            }
+            let error_code = ErrorCode::ConcurrentTransactions.code();
+            return InitProducerIdResponse { error_code, ..Default::default() };
         }
         if request.producer_id < 0 || asked == Some(self.epoch) {
             self.raise_epoch();
@@ -90,6 +112,7 @@ impl TransactionCoordinator {
             // Whoever was here before is fenced.
             self.last_epoch = None;
         }
+        self.has_just_ended = false;
         InitProducerIdResponse { producer_id: PRODUCER, producer_epoch: self.epoch, ..Default::default() }
     }
 
@@ -103,7 +126,8 @@ impl TransactionCoordinator {
     }
 
     pub fn add_partitions(&mut self, request: AddPartitionsToTxnRequest) -> add::AddPartitionsToTxnResponse {
-        let partition_error_code = self.add(request.v3_and_below_producer_epoch).code();
+        let added = self.add(request.v3_and_below_producer_epoch);
+        let partition_error_code = self.unless_lost(added).code();
         let partition = |partition_index| add::AddPartitionsToTxnPartitionResult {
             partition_index,
             partition_error_code,
@@ -157,12 +181,17 @@ impl TransactionCoordinator {
     }
 
     pub fn end(&mut self, version: i16, request: &EndTxnRequest) -> EndTxnResponse {
+        let response = self.decide_end(version, request);
+        EndTxnResponse { error_code: self.unless_lost(ErrorCode::from_code(response.error_code)).code(), ..response }
+    }
+
+    fn decide_end(&mut self, version: i16, request: &EndTxnRequest) -> EndTxnResponse {
         let refused = |code: ErrorCode| EndTxnResponse { error_code: code.code(), ..Default::default() };
         let goes_on =
             |epoch| EndTxnResponse { producer_id: PRODUCER, producer_epoch: epoch, ..Default::default() };
         let end = if request.committed { End::Committed } else { End::Aborted };
         let second = version >= 5;
-        if second && !self.is_open && self.last_epoch == Some(request.producer_epoch) {
+        if second && !self.is_open && self.has_just_ended && self.epoch == request.producer_epoch + 1 {
             let is_aborted = self.ended.last().is_some_and(|(_, end)| *end != End::Committed);
             let agrees = is_aborted != request.committed;
             return if agrees { goes_on(self.epoch) } else { refused(ErrorCode::InvalidTxnState) };
@@ -170,7 +199,8 @@ impl TransactionCoordinator {
         if request.producer_epoch != self.epoch {
             return refused(ErrorCode::ProducerFenced);
         }
-        if !self.is_open {
+        // The second protocol accepts an abort in every state.
+        if !self.is_open && (request.committed || !second) {
             return refused(ErrorCode::InvalidTxnState);
         }
         self.finish(end);

@@ -12,7 +12,7 @@ use headwater_client::shared::{ClientThread, SharedProducer};
 use headwater_client::{Consumer, ErrorKind, Record};
 use headwater_protocol::ApiKey;
 
-use crate::coordinator::End::{Aborted, Committed, TimedOut};
+use crate::coordinator::End::{self, Aborted, Committed, TimedOut};
 use crate::mock::{World, play};
 
 /// A connection that nothing was sent on for this long is closed, and the next one tells the features anew.
@@ -140,6 +140,59 @@ fn a_transaction_that_was_ended_for_its_age_is_over_and_its_producer_goes_on() {
 
         write_and_commit(&world, &mut producer).await;
         assert_eq!(world.broker.borrow().coordinator.ended, [(1, TimedOut), (2, TimedOut), (3, Committed)]);
+    });
+}
+
+fn outcomes(world: &World) -> Vec<End> {
+    world.broker.borrow().coordinator.ended.iter().map(|(_, end)| *end).collect()
+}
+
+#[test]
+fn a_producer_survives_a_timed_out_transaction_and_a_coordinator_restart() {
+    play(async |world| {
+        begin(&world, 2);
+        let mut producer = producer(&world).await;
+        let transaction = producer.begin().await.unwrap();
+        transaction.send(Record::new("t", "v").with_partition(0)).await.unwrap();
+        world.broker.borrow_mut().coordinator.time_out();
+        assert!(!transaction.commit().await.unwrap_err().is_fenced());
+        world.broker.borrow_mut().coordinator.restart();
+        write_and_commit(&world, &mut producer).await;
+        assert_eq!(outcomes(&world), [TimedOut, Committed]);
+    });
+}
+
+#[test]
+fn a_producer_survives_a_lost_commit_response_and_a_coordinator_restart() {
+    for level in [1, 2] {
+        play(async move |world| {
+            begin(&world, level);
+            let mut producer = producer(&world).await;
+            let transaction = producer.begin().await.unwrap();
+            transaction.send(Record::new("t", "v").with_partition(0)).await.unwrap();
+            world.broker.borrow_mut().coordinator.loses_responses = true;
+            assert!(transaction.commit().await.unwrap_err().may_have_been_written(), "level {level}");
+            world.broker.borrow_mut().coordinator.restart();
+            write_and_commit(&world, &mut producer).await;
+            assert_eq!(outcomes(&world), [Committed, Committed], "level {level}");
+        });
+    }
+}
+
+#[test]
+fn a_transaction_that_a_lost_response_left_open_is_aborted_before_the_next_epoch() {
+    play(async |world| {
+        begin(&world, 1);
+        let mut producer = producer(&world).await;
+        let transaction = producer.begin().await.unwrap();
+        world.broker.borrow_mut().coordinator.loses_responses = true;
+        transaction.send(Record::new("t", "v").with_partition(0)).await.unwrap_err();
+        // AddPartitionsToTxn is retried a little longer than the batch waits.
+        world.runtime.sleep(Duration::from_secs(10)).await;
+        world.broker.borrow_mut().coordinator.restart();
+        transaction.abort().await.unwrap();
+        write_and_commit(&world, &mut producer).await;
+        assert_eq!(outcomes(&world), [Aborted, Committed]);
     });
 }
 
