@@ -20,6 +20,7 @@ pub mod api;
 pub mod authorizer;
 pub mod broker;
 pub mod client_quotas;
+mod concurrent;
 pub mod connection;
 mod controller_calls;
 pub mod coordinator;

@@ -23,6 +23,7 @@ use headwater_transaction::{AddPartitions, ProducerIdAndEpoch, VerifyPartitions}
 use super::topic_names::is_internal;
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
+use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: Decides::Broker(handle) };
 
@@ -56,15 +57,16 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         message.transactions.iter().map(|transaction| refuse(request, transaction)).collect();
     let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
     Ok(request.answerer.later(async move {
-        let mut results = Vec::new();
-        for (transaction, refused) in message.transactions.into_iter().zip(refused) {
+        let broker = &broker;
+        let result = |(transaction, refused): (AddPartitionsToTxnTransaction, Option<Verdicts>)| async move {
             let transactional_id = transaction.transactional_id.clone();
             let verdicts = match refused {
                 Some(verdicts) => verdicts,
-                None => ask(&broker, transaction, version).await,
+                None => ask(broker, transaction, version).await,
             };
-            results.push(AddPartitionsToTxnResult { transactional_id, topic_results: by_topic(verdicts) });
-        }
+            AddPartitionsToTxnResult { transactional_id, topic_results: by_topic(verdicts) }
+        };
+        let mut results = join_all(message.transactions.into_iter().zip(refused).map(result)).await;
         if version >= FROM_BROKERS {
             return AddPartitionsToTxnResponse {
                 results_by_transaction: results,

@@ -19,6 +19,7 @@ use headwater_storage::moves;
 
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
+use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::AlterReplicaLogDirs, decides: Decides::Broker(handle) };
 
@@ -36,12 +37,16 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 }
             }
         }
-        let mut results: Vec<AlterReplicaLogDirTopicResult> = Vec::new();
-        for ((topic_name, index), path) in wanted {
-            let outcome = match allowed {
-                true => alter(&broker, &topic_name, index, &path).await,
+        let broker = &broker;
+        let outcomes = wanted.iter().map(|((topic, index), path)| async move {
+            match allowed {
+                true => alter(broker, topic, *index, path).await,
                 false => Err(ErrorCode::ClusterAuthorizationFailed),
-            };
+            }
+        });
+        let outcomes = join_all(outcomes).await;
+        let mut results: Vec<AlterReplicaLogDirTopicResult> = Vec::new();
+        for (((topic_name, index), path), outcome) in wanted.into_iter().zip(outcomes) {
             // That it is not allowed is told once, by the authorizer.
             if let (true, Err(code)) = (allowed, outcome) {
                 tracing::warn!(topic = %topic_name, partition = index, %path, code = code.name(),

@@ -23,6 +23,7 @@ use headwater_storage::partition::Partition;
 
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
+use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::DescribeLogDirs, decides: Decides::Broker(handle) };
 
@@ -37,12 +38,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let wanted = partitions(&broker, message.topics).into_iter();
         let wanted: Arc<Vec<_>> = Arc::new(wanted.map(|partition| Lying::find(&broker, partition)).collect());
-        let mut results = Vec::new();
-        for directory in broker.data.all() {
+        let described = broker.data.all().map(|directory| {
             let (of_job, wanted, broker_of_job) =
                 (Arc::clone(directory), Arc::clone(&wanted), Arc::clone(&broker));
-            results.push(directory.background.run(move || describe(&broker_of_job, &of_job, &wanted)).await);
-        }
+            directory.background.run(move || describe(&broker_of_job, &of_job, &wanted))
+        });
+        let results = join_all(described).await;
         DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
     }))
 }

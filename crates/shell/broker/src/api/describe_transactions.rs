@@ -14,6 +14,7 @@ use headwater_transaction::DescribeTransaction;
 
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
+use crate::concurrent::join_all;
 use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::DescribeTransactions, decides: Decides::Broker(handle) };
@@ -22,10 +23,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeTransactionsRequest = request.decode(body)?;
     let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
     Ok(request.answerer.later(async move {
-        let mut transaction_states = Vec::new();
-        for id in message.transactional_ids {
-            transaction_states.push(describe(&broker, &peer, id).await);
-        }
+        let described = message.transactional_ids.into_iter().map(|id| describe(&broker, &peer, id));
+        let transaction_states = join_all(described).await;
         DescribeTransactionsResponse { transaction_states, ..DescribeTransactionsResponse::default() }
     }))
 }

@@ -19,6 +19,7 @@ use headwater_protocol::messages::find_coordinator_response::{Coordinator, FindC
 
 use super::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
+use crate::concurrent::join_all;
 use crate::coordinator::{InternalTopic, OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 use crate::request::Peer;
 
@@ -39,8 +40,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let (version, broker, peer) = (request.version, Arc::clone(request.broker), Rc::clone(request.peer));
     Ok(request.answerer.later(async move {
         let key_type = message.key_type;
+        let keys = if version < 4 { vec![message.key] } else { message.coordinator_keys };
+        let mut coordinators = find_all(&broker, &peer, version, key_type, &keys).await;
         if version < 4 {
-            let found = find(&broker, &peer, version, key_type, &message.key).await;
+            let found = coordinators.remove(0);
             return FindCoordinatorResponse {
                 error_code: found.error_code,
                 error_message: found.error_message.or(Some(ErrorCode::None.name().to_owned())),
@@ -50,53 +53,52 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 ..FindCoordinatorResponse::default()
             };
         }
-        let mut coordinators = Vec::new();
-        for key in &message.coordinator_keys {
-            let found = find(&broker, &peer, version, key_type, key).await;
-            coordinators
-                .push(Coordinator { error_message: found.error_message.or(Some(String::new())), ..found });
+        for found in &mut coordinators {
+            found.error_message.get_or_insert_default();
         }
         FindCoordinatorResponse { coordinators, ..FindCoordinatorResponse::default() }
     }))
 }
 
-/// The coordinator of one key, without a message if it was found.
-async fn find(broker: &Arc<Broker>, peer: &Peer, version: i16, key_type: i8, key: &str) -> Coordinator {
-    let refused = |(error, why): (ErrorCode, &str)| Coordinator {
-        key: key.to_owned(),
-        node_id: -1,
-        host: String::new(),
-        port: -1,
-        error_code: error.code(),
-        error_message: Some(why.to_owned()),
+/// The coordinator of each key, without a message if it was found.
+async fn find_all(
+    broker: &Arc<Broker>,
+    peer: &Peer,
+    version: i16,
+    key_type: i8,
+    keys: &[String],
+) -> Vec<Coordinator> {
+    let denials: Vec<_> = keys.iter().map(|key| unauthorized(peer, version, key_type, key)).collect();
+    let exists = match key_type {
+        _ if denials.iter().all(Option::is_some) => false,
+        GROUP => has_topic(broker, broker.groups.service.topic()).await,
+        TRANSACTION => has_topic(broker, broker.transactions.service.topic()).await,
+        _ => false,
     };
-    if let Some(refusal) = unauthorized(peer, version, key_type, key) {
-        return refused(refusal);
-    }
-    let unavailable = (ErrorCode::CoordinatorNotAvailable, ErrorCode::CoordinatorNotAvailable.message());
-    let found = match key_type {
-        GROUP if has_topic(broker, broker.groups.service.topic()).await => {
-            broker.groups.settled(key, PATIENCE).await;
-            leader(broker, &peer.listener, OFFSETS_TOPIC, broker.groups.partition_for(key))
-        }
-        TRANSACTION if has_topic(broker, broker.transactions.service.topic()).await => {
-            broker.transactions.settled(key, PATIENCE).await;
-            leader(broker, &peer.listener, TRANSACTIONS_TOPIC, broker.transactions.partition_for(key))
-        }
-        GROUP | TRANSACTION => None,
-        _ => return refused(refusal(version, key_type, key)),
-    };
-    match found {
-        Some((node_id, host, port)) => Coordinator {
-            key: key.to_owned(),
-            node_id,
-            host,
-            port,
-            error_code: ErrorCode::None.code(),
-            error_message: None,
-        },
-        None => refused(unavailable),
-    }
+    let found = keys.iter().zip(denials).map(|(key, denial)| async move {
+        let unavailable = (ErrorCode::CoordinatorNotAvailable, ErrorCode::CoordinatorNotAvailable.message());
+        let found = match (denial, key_type) {
+            (Some(denial), _) => Err(denial),
+            (None, GROUP) if exists => {
+                broker.groups.settled(key, PATIENCE).await;
+                leader(broker, &peer.listener, OFFSETS_TOPIC, broker.groups.partition_for(key))
+                    .ok_or(unavailable)
+            }
+            (None, TRANSACTION) if exists => {
+                broker.transactions.settled(key, PATIENCE).await;
+                let index = broker.transactions.partition_for(key);
+                leader(broker, &peer.listener, TRANSACTIONS_TOPIC, index).ok_or(unavailable)
+            }
+            (None, GROUP | TRANSACTION) => Err(unavailable),
+            (None, _) => Err(refusal(version, key_type, key)),
+        };
+        let ((node_id, host, port), error, error_message) = match found {
+            Ok(found) => (found, ErrorCode::None, None),
+            Err((error, why)) => ((-1, String::new(), -1), error, Some(why.to_owned())),
+        };
+        Coordinator { key: key.clone(), node_id, host, port, error_code: error.code(), error_message }
+    });
+    join_all(found).await
 }
 
 /// Error and words for a client that may not know the coordinator of a key.

@@ -22,6 +22,7 @@ use super::{
     CoordinatorRuntime, CoordinatorService, GroupCoordinators, InternalTopic, OFFSETS_TOPIC, Outcome,
     SharedImage, Subject, Surroundings, TransactionEnd, outcome,
 };
+use crate::concurrent::join_all;
 use crate::inter_broker::{Couriers, Errand, Markers, Neighbor, leader_of};
 use crate::live_config::LiveConfig;
 use crate::tls::links::Links;
@@ -96,9 +97,10 @@ impl TransactionService {
         end: TransactionEnd,
     ) -> impl Future<Output = Result<(), ErrorCode>> + 'static + use<> {
         let written = self.markers.write_here(runtime, partition, end);
-        let (runtime, patience) = (runtime.clone(), self.config.file().request_timeout());
+        let (runtime, deadline) = (runtime.clone(), runtime.now() + self.config.file().request_timeout());
         async move {
-            let outcome = runtime.timeout(patience, written).await.unwrap_or(Err(ErrorCode::RequestTimedOut));
+            let outcome =
+                runtime.timeout_at(deadline, written).await.unwrap_or(Err(ErrorCode::RequestTimedOut));
             outcome.map_err(|error| match error {
                 // The coordinator of the transaction takes these for final.
                 ErrorCode::CoordinatorNotAvailable
@@ -227,15 +229,13 @@ impl MarkerWriter {
             transaction_version: markers.transaction_version,
         };
         let runtime = &surroundings.runtime;
-        // All are begun before the first is waited for: their syncs run together.
-        let mut writing: Vec<_> = markers
+        // All are begun before the first is waited for: their syncs run together, and each is retried by itself.
+        let writing: Vec<_> = markers
             .partitions
             .into_iter()
             .map(|partition| self.begin(runtime, &surroundings.image, partition, end))
             .collect();
-        while let Some(next) = writing.pop() {
-            next.await;
-        }
+        join_all(writing).await;
     }
 
     fn begin(

@@ -10,6 +10,7 @@ mod delegation_tokens;
 mod new_topics;
 pub(crate) mod node;
 pub(crate) mod requests;
+mod transactions;
 
 use std::cell::RefCell;
 use std::sync::Arc;

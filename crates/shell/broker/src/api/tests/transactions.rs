@@ -1,0 +1,74 @@
+//! Requests to the transaction coordinator of a whole node.
+
+use std::sync::Arc;
+
+use headwater_base::ErrorCode;
+use headwater_protocol::messages::add_partitions_to_txn_request::{
+    AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
+};
+use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
+use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
+
+use super::node::{Client, config_with, with_node_of};
+use super::requests::message;
+use super::{Scope, TOPIC, creation};
+use crate::authorizer::Authorizer;
+use crate::broker::Broker;
+
+/// Runs a test on a node that has the topic and one transaction coordinator.
+fn with_coordinator<F>(settings: &[(&str, &str)], test: impl FnOnce(Arc<Broker>, Client) -> F + 'static)
+where
+    F: Future<Output = ()> + 'static,
+{
+    let one = [
+        ("transaction.state.log.num.partitions", "1"),
+        ("transaction.state.log.replication.factor", "1"),
+        ("transaction.state.log.min.isr", "1"),
+    ];
+    with_node_of(config_with(&[&one, settings].concat()), |broker| async move {
+        let client = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
+        assert_eq!(client.ask(7, &creation(TOPIC)).await.topics[0].error_code, 0);
+        let find = message!(FindCoordinatorRequest { key: "any".to_owned(), key_type: 1 });
+        assert_eq!(client.ask(3, &find).await.error_code, 0);
+        test(broker, client).await;
+    });
+}
+
+fn initialization(id: &str) -> InitProducerIdRequest {
+    message!(InitProducerIdRequest { transactional_id: Some(id.to_owned()), transaction_timeout_ms: 60_000 })
+}
+
+/// Initializes a producer, and gives what adds the topic's partition to its transaction.
+async fn producer(client: &Client, id: &str) -> AddPartitionsToTxnTransaction {
+    let initialized = client.ask(4, &initialization(id)).await;
+    assert_eq!(initialized.error_code, 0);
+    AddPartitionsToTxnTransaction {
+        transactional_id: id.to_owned(),
+        producer_id: initialized.producer_id,
+        producer_epoch: initialized.producer_epoch,
+        verify_only: false,
+        topics: vec![AddPartitionsToTxnTopic { name: TOPIC.to_owned(), partitions: vec![0] }],
+    }
+}
+
+async fn add(client: &Client, transactions: Vec<AddPartitionsToTxnTransaction>) -> Vec<ErrorCode> {
+    let results =
+        client.ask(4, &message!(AddPartitionsToTxnRequest { transactions })).await.results_by_transaction;
+    let codes = results.iter().map(|it| it.topic_results[0].results_by_partition[0].partition_error_code);
+    codes.map(ErrorCode::from_code).collect()
+}
+
+#[test]
+fn the_transactions_of_one_request_share_their_commits() {
+    with_coordinator(&[], |broker, client| async move {
+        let (mut transactions, began) = (Vec::new(), broker.runtime.now());
+        for number in 0..200 {
+            transactions.push(producer(&client, &number.to_string()).await);
+        }
+        let one_after_another = broker.runtime.now().since(began);
+        let began = broker.runtime.now();
+        assert_eq!(add(&client, transactions).await, [ErrorCode::None; 200]);
+        let together = broker.runtime.now().since(began);
+        assert!(together * 5 < one_after_another, "{together:?}; 200 commits take {one_after_another:?}");
+    });
+}
