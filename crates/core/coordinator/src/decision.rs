@@ -95,8 +95,11 @@ pub struct TransactionalWrite {
 
 /// What was decided.
 pub struct Decision<M: Machine> {
-    /// Records to append as one batch.
+    /// Records to append: as one batch, except for the `independent` ones.
     pub records: Vec<M::Record>,
+    /// How many of the first records are valid without the ones after them, as tombstones of offsets are. The driver may end a batch
+    /// after any of these, so that their number is not limited by `max.message.bytes`.
+    pub independent: usize,
     /// The transaction that the records are part of, if they are.
     pub transaction: Option<TransactionalWrite>,
     /// Answers, once all is committed. They may be for other requests than the one that was decided on.
@@ -113,6 +116,7 @@ impl<M: Machine> Default for Decision<M> {
     fn default() -> Self {
         Self {
             records: Vec::new(),
+            independent: 0,
             transaction: None,
             replies: Vec::new(),
             soft: Vec::new(),

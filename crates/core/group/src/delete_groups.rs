@@ -23,12 +23,13 @@ impl Shard {
             Some(group) if !group.is_empty() => ErrorCode::NonEmptyGroup,
             Some(_) => ErrorCode::None,
         };
-        let mut records = Vec::new();
+        let (mut records, mut independent) = (Vec::new(), 0);
         if error == ErrorCode::None {
             records.extend(self.offsets.tombstones(&id));
+            independent = records.len();
             records.extend(self.group_tombstones(&id));
         }
         let answer = DeletableGroupResult { group_id: id, error_code: error.code() };
-        Decision { records, ..Decision::answer(ticket, answer) }
+        Decision { records, independent, ..Decision::answer(ticket, answer) }
     }
 }

@@ -48,8 +48,6 @@ impl Shard {
             return Decision { records, soft, ..Decision::default() };
         }
         let mut decision = self.expire_offsets(context);
-        let interval_ms = context.config.offsets_retention_check_interval_ms;
-        decision.soft.push(next(TimerKey::ExpiredOffsets, interval_ms));
         // Some may have stayed because a transaction was open on them.
         decision.soft.push(next(TimerKey::DeletedTopics, 0));
         decision

@@ -24,6 +24,12 @@ impl Tombstones {
         true
     }
 
+    /// Adds the tombstones of a group. They belong together, so they are added even if they exceed the limit.
+    pub(super) fn push_group(&mut self, id: &str, records: Vec<GroupRecord>) {
+        self.bytes += records.iter().map(|record| record.tombstone_bytes().max(id.len())).sum::<usize>();
+        self.records.extend(records);
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.bytes >= MAX_BYTES
     }

@@ -57,7 +57,7 @@ impl Shard {
         let topics = topics.collect();
         let answer = OffsetDeleteResponse { topics, ..OffsetDeleteResponse::default() };
         let events = vec![Event::OffsetsDeleted(records.len())];
-        Decision { records, events, ..Decision::answer(ticket, answer) }
+        Decision { independent: records.len(), records, events, ..Decision::answer(ticket, answer) }
     }
 
     /// Tombstones for what is committed on deleted topics, as many as one batch may hold. New topics may have their names.

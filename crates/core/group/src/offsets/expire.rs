@@ -13,15 +13,17 @@
 use std::sync::Arc;
 
 use crate::classic::ClassicState;
-use crate::decide::{Context, Decision};
+use crate::decide::{Context, Decision, Soft};
 use crate::event::{Event, EventKind, GroupEvent};
 use crate::offsets::CommittedOffset;
 use crate::offsets::budget::Tombstones;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
+use crate::timers::{Deadline, TimerKey};
 
 impl Shard {
-    /// Tombstones for expired offsets, and for groups that need none any more.
+    /// Tombstones for expired offsets, and for groups that need none any more. If they do not fit into one batch, the next pass is due
+    /// at once.
     #[must_use]
     pub fn expire_offsets(&self, context: &Context<'_>) -> Decision {
         let (mut tombstones, mut events) = (Tombstones::default(), Vec::new());
@@ -33,7 +35,11 @@ impl Shard {
         }
         let is_offset = |record: &&GroupRecord| matches!(record, GroupRecord::Offset(..));
         events.push(Event::OffsetsExpired(tombstones.records.iter().filter(is_offset).count()));
-        Decision { records: tombstones.records, events, ..Decision::default() }
+        let pause_ms =
+            if tombstones.is_full() { 0 } else { context.config.offsets_retention_check_interval_ms };
+        let soft =
+            vec![Soft::Timer(TimerKey::ExpiredOffsets, Some(Deadline::after(context.now_ms, pause_ms)))];
+        Decision { records: tombstones.records, events, soft, ..Decision::default() }
     }
 
     /// The event of a group that is forgotten as a whole.
@@ -58,7 +64,7 @@ impl Shard {
         if left || !group.is_empty() || group.is_expected() || self.offsets.has_open_transaction(id) {
             return None;
         }
-        tombstones.records.extend(self.group_tombstones(id));
+        tombstones.push_group(id, self.group_tombstones(id));
         let reason = "it has no members and no offsets, and is forgotten";
         Some(GroupEvent::new(EventKind::Empty, id, group.generation(), reason))
     }

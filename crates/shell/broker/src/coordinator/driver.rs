@@ -1,6 +1,6 @@
 //! One coordinator at work: decides, appends, applies, and releases what is committed.
 //!
-//! One decision is one batch. Its replies and effects are released when everything that was applied about their key before, and
+//! One decision is one batch, unless it has many independent records. Its replies and effects are released when everything that was applied about their key before, and
 //! their own records, are committed ([`super::pending`]): no answer tells and no effect uses what could still be lost. The task
 //! ends with its leadership.
 
@@ -34,6 +34,9 @@ use super::{
 const RETRY_MS: i64 = 1_000;
 /// The same for the outcome of an effect.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
+
+/// A batch of independent records ends at this size: a quarter of the default of `max.message.bytes`.
+const BATCH_BYTES: usize = 256 * 1024;
 
 /// What a coordinator begins with.
 pub(super) struct Start<S: CoordinatorService> {
@@ -280,13 +283,12 @@ impl<S: CoordinatorService> Driver<S> {
         decide: impl FnOnce(&S::Machine, &Context<'_, S::Machine>) -> Decision<S::Machine>,
     ) -> Result<(), Failure> {
         let decided = self.with_context(|machine, context| exempt(|| decide(machine, context)));
-        let Decision { records, transaction, replies, soft, events, effects } =
-            decided.map_err(|panicked| {
+        let Decision { records, independent, transaction, replies, soft, events, effects } = decided
+            .map_err(|panicked| {
                 tracing::error!(why = panicked.message, "a decision of the {} failed", S::NAME);
                 Failure::Refused(ErrorCode::UnknownServerError)
             })?;
-        if !records.is_empty() {
-            let mut batch = self.encode(&records, transaction)?;
+        for (mut batch, records) in self.encode(&records, independent, transaction)? {
             let (partition, runtime) = (&self.start.partition, &self.runtime);
             let append = match transaction {
                 None => {
@@ -298,7 +300,7 @@ impl<S: CoordinatorService> Driver<S> {
             let base_offset = self.appended(key, append).await?;
             let at_once = self.runtime.planted() == PlantedBug::OffsetsAtOnce;
             let producer = transaction.filter(|_| !at_once).map(|transaction| transaction.producer_id);
-            for (offset, record) in (base_offset.0..).map(Offset).zip(&records) {
+            for (offset, record) in (base_offset.0..).map(Offset).zip(records) {
                 self.machine.apply(offset, producer, record);
             }
         }
@@ -334,14 +336,15 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// The records as one batch.
-    fn encode(
+    /// The records as batches.
+    fn encode<'r>(
         &self,
-        records: &[<S::Machine as Machine>::Record],
+        records: &'r [<S::Machine as Machine>::Record],
+        independent: usize,
         transaction: Option<TransactionalWrite>,
-    ) -> Result<Vec<u8>, Failure> {
-        let codec = self.start.service.codec();
-        let batch = encode::<S::Machine>(records, self.runtime.wall_clock_ms(), codec, transaction);
+    ) -> Result<Vec<Batch<'r, S::Machine>>, Failure> {
+        let (codec, wall_ms) = (self.start.service.codec(), self.runtime.wall_clock_ms());
+        let batch = encode::<S::Machine>(records, independent, wall_ms, codec, transaction);
         batch.map_err(|error| {
             tracing::error!(error, "records of the {} cannot be written", S::NAME);
             Failure::Refused(ErrorCode::UnknownServerError)
@@ -383,20 +386,34 @@ async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> 
     .await
 }
 
+/// The bytes of a batch, and the records in it.
+type Batch<'r, M> = (Vec<u8>, &'r [<M as Machine>::Record]);
+
+/// A batch may end after each of the first `independent` records.
 fn encode<M: Machine>(
     records: &[M::Record],
+    independent: usize,
     wall_ms: i64,
     codec: Codec,
     transaction: Option<TransactionalWrite>,
-) -> Result<Vec<u8>, String> {
+) -> Result<Vec<Batch<'_, M>>, String> {
     let mut options = BatchOptions { compression: Compression::of(codec), ..BatchOptions::default() };
     if let Some(TransactionalWrite { producer_id, producer_epoch }) = transaction {
         options = BatchOptions { producer_id, producer_epoch, transactional: true, ..options };
     }
-    let mut builder = BatchBuilder::new(options);
-    for record in records {
-        let (key, value) = M::encode(record).map_err(|error| error.to_string())?;
-        builder.append(wall_ms, Some(&key), value.as_deref(), &[]);
+    let (mut batches, mut start) = (Vec::new(), 0);
+    while start < records.len() {
+        let (mut builder, mut end) = (BatchBuilder::new(options.clone()), start);
+        for record in &records[start..] {
+            let (key, value) = M::encode(record).map_err(|error| error.to_string())?;
+            builder.append(wall_ms, Some(&key), value.as_deref(), &[]);
+            end += 1;
+            if end <= independent && builder.size() >= BATCH_BYTES {
+                break;
+            }
+        }
+        batches.push((builder.build(), &records[start..end]));
+        start = end;
     }
-    Ok(builder.build())
+    Ok(batches)
 }

@@ -7,6 +7,7 @@
 
 mod acls;
 mod delegation_tokens;
+mod large_groups;
 mod new_topics;
 pub(crate) mod node;
 pub(crate) mod requests;

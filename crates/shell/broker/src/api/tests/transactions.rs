@@ -1,6 +1,7 @@
 //! Requests to the transaction coordinator of a whole node.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::add_partitions_to_txn_request::{
@@ -8,6 +9,7 @@ use headwater_protocol::messages::add_partitions_to_txn_request::{
 };
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
+use headwater_protocol::messages::list_transactions_request::ListTransactionsRequest;
 
 use super::node::{Client, config_with, with_node_of};
 use super::requests::message;
@@ -70,5 +72,23 @@ fn the_transactions_of_one_request_share_their_commits() {
         assert_eq!(add(&client, transactions).await, [ErrorCode::None; 200]);
         let together = broker.runtime.now().since(began);
         assert!(together * 5 < one_after_another, "{together:?}; 200 commits take {one_after_another:?}");
+    });
+}
+
+#[test]
+fn idle_ids_expire_even_if_their_names_exceed_one_batch() {
+    let settings = [
+        ("transactional.id.expiration.ms", "1000"),
+        ("transaction.remove.expired.transaction.cleanup.interval.ms", "30000"),
+    ];
+    with_coordinator(&settings, |broker, client| async move {
+        for number in 0..40 {
+            producer(&client, &format!("{number:030000}")).await;
+        }
+        let listed =
+            async || client.ask(0, &ListTransactionsRequest::default()).await.transaction_states.len();
+        assert_eq!(listed().await, 40);
+        broker.runtime.sleep(Duration::from_secs(35)).await;
+        assert_eq!(listed().await, 0);
     });
 }
