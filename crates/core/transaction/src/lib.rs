@@ -48,8 +48,8 @@ pub use config::TransactionConfig;
 pub use event::{Event, EventKind};
 pub use list::{ListTransactions, ListedTransaction};
 pub use operation::{
-    AbortTimedOut, AddPartitions, Context, Decision, DescribeTransaction, Effect, EndTransaction,
-    InitProducerId, MarkersWritten, Outcome, Refusal, Soft, VerifyPartitions, WriteMarkers,
+    AbortTimedOut, AddPartitions, ConfirmLeadership, Context, Decision, DescribeTransaction, Effect,
+    EndTransaction, InitProducerId, MarkersWritten, Outcome, Refusal, Soft, VerifyPartitions, WriteMarkers,
 };
 pub use record::TransactionRecord;
 pub use state::Shard;

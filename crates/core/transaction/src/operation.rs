@@ -9,6 +9,7 @@ use headwater_protocol::messages::describe_transactions_response::TransactionSta
 
 use crate::config::TransactionConfig;
 use crate::list::{ListTransactions, ListedTransaction};
+use crate::record::TransactionRecord;
 use crate::state::Shard;
 use crate::timers::TimerKey;
 use crate::transaction::ProducerIdAndEpoch;
@@ -111,6 +112,13 @@ pub struct MarkersWritten {
     pub producer: ProducerIdAndEpoch,
 }
 
+/// Writes a record that changes nothing. The answer waits for its commit, which proves that the coordinator was not deposed.
+#[derive(Clone, Debug)]
+pub struct ConfirmLeadership {
+    /// Selects the coordinator.
+    pub transactional_id: String,
+}
+
 /// DescribeTransactions, of one transactional id.
 #[derive(Clone, Debug)]
 pub struct DescribeTransaction {
@@ -171,6 +179,8 @@ headwater_coordinator::operations! { Shard,
         |shard, context, ticket, it| shard.abort_timed_out(context, ticket, &it);
     MarkersWritten => (), |it| Some(&it.transactional_id),
         |shard, context, ticket, it| shard.complete(context, ticket, &it);
+    ConfirmLeadership => (), |it| Some(&it.transactional_id),
+        |_shard, _context, ticket, _it| Decision { records: vec![TransactionRecord::no_op()], ..Decision::answer(ticket, ()) };
     DescribeTransaction => DescribedTransaction, |it| Some(&it.transactional_id),
         |shard, _context, ticket, it| Decision::answer(ticket, shard.describe(it.transactional_id));
     ListTransactions => Vec<ListedTransaction>, |_it| None,

@@ -46,6 +46,11 @@ impl TransactionRecord {
         Self { id: id.to_owned(), value: None }
     }
 
+    /// The tombstone of the empty id, which no producer can have. Apache Kafka replays it without effect too, and compaction removes it.
+    pub(crate) fn no_op() -> Self {
+        Self::tombstone("")
+    }
+
     pub(crate) fn encode(&self) -> Result<(Vec<u8>, Option<Vec<u8>>), EncodeError> {
         let key: RecordKey = TransactionLogKey { transactional_id: self.id.clone() }.into();
         let value = self.value.as_ref();

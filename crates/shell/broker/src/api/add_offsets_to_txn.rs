@@ -62,7 +62,7 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
         // Clients of the second protocol have their offsets added with the offsets themselves.
         client_version: 0,
     };
-    broker.transactions.ask(question).await
+    broker.transactions.ask_confirmed(question).await
 }
 
 fn response(error: ErrorCode) -> AddOffsetsToTxnResponse {

@@ -130,7 +130,7 @@ async fn ask(broker: &Broker, transaction: AddPartitionsToTxnTransaction, versio
     }
     if transaction.verify_only {
         let question = VerifyPartitions { transactional_id, producer, partitions: partitions.clone() };
-        return match broker.transactions.ask(question).await {
+        return match broker.transactions.ask_confirmed(question).await {
             Ok(verdicts) => verdicts.into_iter().collect(),
             Err(error) => all(error),
         };
@@ -138,7 +138,7 @@ async fn ask(broker: &Broker, transaction: AddPartitionsToTxnTransaction, versio
     let client_version = if version >= FROM_BROKERS { BROKERS_VERSION } else { 0 };
     let question =
         AddPartitions { transactional_id, producer, partitions: partitions.clone(), client_version };
-    let error = broker.transactions.ask(question).await.unwrap_or_else(|error| error);
+    let error = broker.transactions.ask_confirmed(question).await.unwrap_or_else(|error| error);
     all(fenced_in(version, FENCED_FROM, error))
 }
 

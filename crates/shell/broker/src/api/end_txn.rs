@@ -4,9 +4,8 @@
 //!
 //! Answered when the decision is committed. The markers follow, and requests of the next transaction wait for them.
 //!
-//! Unlike the reference, a coordinator that may have been deposed says NOT_COORDINATOR in the place of INVALID_TXN_STATE and
-//! PRODUCER_FENCED, which are fatal. In the second protocol the leaders begin a transaction at the new coordinator while the client
-//! still knows the old one.
+//! Unlike in the reference, a deposed coordinator returns NOT_COORDINATOR instead of a fatal error (`coordinator/fatal_errors.rs`). In
+//! the second protocol the leaders begin a transaction at the new coordinator while the client still knows the old one.
 
 use std::sync::Arc;
 
@@ -19,8 +18,6 @@ use headwater_transaction::{EndTransaction, ProducerIdAndEpoch};
 
 use super::add_partitions_to_txn::fenced_in;
 use super::{Close, Decides, Reply, Request, Row};
-use crate::broker::Broker;
-use crate::coordinator::TRANSACTIONS_TOPIC;
 
 pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: Decides::Broker(handle) };
 
@@ -55,26 +52,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
         let with_id = |new_producer_id| EndTransaction { new_producer_id, ..question.clone() };
-        let outcome = match broker.ask_transactions(with_id).await {
-            Err(ErrorCode::InvalidTxnState | ErrorCode::ProducerFenced)
-                if may_be_deposed(&broker, &question.transactional_id) =>
-            {
-                Err(ErrorCode::NotCoordinator)
-            }
-            outcome => outcome,
-        };
+        let outcome = broker.ask_transactions(with_id).await;
         last_heard.set(broker.runtime.wall_clock_ms());
         response(outcome.map_err(|error| fenced_in(version, FENCED_FROM, error)))
     }))
-}
-
-/// Whether the coordinator of a transactional id misses a follower for twice as long as a fetch waits.
-fn may_be_deposed(broker: &Broker, transactional_id: &str) -> bool {
-    let silence_ms = 2 * i64::from(broker.config.current().replica_fetch().max_wait_ms);
-    let since_ms = broker.runtime.now().as_millis() as i64 - silence_ms;
-    let found =
-        broker.transactions.partition_for(transactional_id).zip(broker.partitions.topic(TRANSACTIONS_TOPIC));
-    found.is_some_and(|(index, topic)| topic.partition(index).is_ok_and(|it| it.may_be_deposed(since_ms)))
 }
 
 fn response(outcome: Result<ProducerIdAndEpoch, ErrorCode>) -> EndTxnResponse {

@@ -179,10 +179,10 @@ impl Question {
         let partitions = [self.partition.clone()].into();
         if self.adds {
             let question = AddPartitions { transactional_id, producer, partitions, client_version: 2 };
-            return broker.transactions.ask(question).await.unwrap_or_else(|error| error);
+            return broker.transactions.ask_confirmed(question).await.unwrap_or_else(|error| error);
         }
         let question = VerifyPartitions { transactional_id, producer, partitions };
-        match broker.transactions.ask(question).await {
+        match broker.transactions.ask_confirmed(question).await {
             Ok(verdicts) => verdicts.first().map_or(ErrorCode::UnknownServerError, |(_, verdict)| *verdict),
             Err(error) => error,
         }

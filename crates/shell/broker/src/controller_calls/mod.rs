@@ -25,11 +25,11 @@ impl Broker {
         operation: impl Fn(Option<ProducerId>) -> O,
     ) -> Result<ProducerIdAndEpoch, ErrorCode>
     where
-        O: Operation<Shard, Answer = Outcome<ProducerIdAndEpoch>>,
+        O: Operation<Shard, Answer = Outcome<ProducerIdAndEpoch>> + Clone,
     {
         let mut new_producer_id = None;
         loop {
-            match self.transactions.ask(operation(new_producer_id)).await? {
+            match self.transactions.ask_confirmed(operation(new_producer_id)).await? {
                 Ok(producer) => return Ok(producer),
                 Err(Refusal::Error(error)) => return Err(error),
                 Err(Refusal::NeedsProducerId) => new_producer_id = Some(self.new_producer_id().await?),

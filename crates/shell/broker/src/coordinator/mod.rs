@@ -8,6 +8,7 @@
 //! A new kind of coordinator is a machine and a [`CoordinatorService`], as [`GroupService`] is for groups.
 
 mod driver;
+mod fatal_errors;
 mod group_metrics;
 mod groups;
 mod internal_topic;

@@ -65,7 +65,7 @@ impl SharedImage {
 }
 
 pub struct CoordinatorRuntime<S: CoordinatorService> {
-    runtime: Runtime,
+    pub(super) runtime: Runtime,
     table: Arc<PartitionTable>,
     image: SharedImage,
     shards: Mutex<BTreeMap<i32, Shard<S::Machine>>>,
@@ -101,6 +101,12 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         };
         let count = i32::try_from(count).ok()?;
         (count > 0).then(|| place(key, count))
+    }
+
+    /// Whether this node leads the partition of a key and no other broker has a replica that could take over.
+    pub(super) fn has_only_replica(&self, key: &str) -> bool {
+        let found = self.partition_for(key).zip(self.table.topic(S::TOPIC));
+        found.is_some_and(|(index, topic)| topic.partition(index).is_ok_and(|it| it.leads() && it.is_alone()))
     }
 
     /// Asks the coordinator of the operation's key. The request has its place in the queue when this returns; the future is

@@ -3,19 +3,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::ErrorCode;
+use headwater_base::{ErrorCode, NodeId};
+use headwater_protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use headwater_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
+use headwater_protocol::messages::end_txn_request::EndTxnRequest;
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
 use headwater_protocol::messages::list_transactions_request::ListTransactionsRequest;
+use headwater_storage::partition::{Partition, sample};
 
 use super::node::{Client, config_with, with_node_of};
 use super::requests::message;
-use super::{Scope, TOPIC, creation};
+use super::{GROUP, Scope, TOPIC, creation};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
+use crate::coordinator::TRANSACTIONS_TOPIC;
 
 /// Runs a test on a node that has the topic and one transaction coordinator.
 fn with_coordinator<F>(settings: &[(&str, &str)], test: impl FnOnce(Arc<Broker>, Client) -> F + 'static)
@@ -90,5 +95,83 @@ fn idle_ids_expire_even_if_their_names_exceed_one_batch() {
         assert_eq!(listed().await, 40);
         broker.runtime.sleep(Duration::from_secs(35)).await;
         assert_eq!(listed().await, 0);
+    });
+}
+
+const FOLLOWER: NodeId = NodeId(2);
+
+/// A fetch of a follower that has the whole log.
+async fn fetch_as_follower(client: &Client, partition: &Partition) {
+    let partitions = vec![message!(FetchPartition { fetch_offset: partition.extent().1.0 })];
+    let topics = vec![message!(FetchTopic { topic: TRANSACTIONS_TOPIC.to_owned(), partitions })];
+    let fetched = client.ask(12, &message!(FetchRequest { replica_id: FOLLOWER.0, topics })).await;
+    assert_eq!(fetched.responses[0].partitions[0].error_code, 0);
+}
+
+/// The errors that a producer gets from each API. `before_each` runs before every request.
+async fn errors(
+    client: &Client,
+    producer: &AddPartitionsToTxnTransaction,
+    before_each: impl AsyncFn(),
+) -> Vec<ErrorCode> {
+    let AddPartitionsToTxnTransaction { transactional_id: id, producer_id, producer_epoch, .. } =
+        producer.clone();
+    before_each().await;
+    let end = EndTxnRequest { transactional_id: id.clone(), producer_id, producer_epoch, committed: true };
+    let mut codes = vec![client.ask(5, &end).await.error_code];
+    before_each().await;
+    codes.push(
+        client
+            .ask(4, &InitProducerIdRequest { producer_id, producer_epoch, ..initialization(&id) })
+            .await
+            .error_code,
+    );
+    before_each().await;
+    let offsets = AddOffsetsToTxnRequest {
+        transactional_id: id,
+        producer_id,
+        producer_epoch,
+        group_id: GROUP.to_owned(),
+    };
+    codes.push(client.ask(3, &offsets).await.error_code);
+    for verify_only in [false, true] {
+        before_each().await;
+        codes.push(
+            add(client, vec![AddPartitionsToTxnTransaction { verify_only, ..producer.clone() }]).await[0]
+                .code(),
+        );
+    }
+    codes.into_iter().map(ErrorCode::from_code).collect()
+}
+
+#[test]
+fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
+    with_coordinator(&[], |broker, client| async move {
+        // As if a newer coordinator had given the producer further epochs.
+        let ahead = AddPartitionsToTxnTransaction { producer_epoch: 5, ..producer(&client, "id").await };
+        let partition = broker.partition(TRANSACTIONS_TOPIC, 0).expect("led");
+        let end = partition.extent().1;
+        assert_eq!(errors(&client, &ahead, async || {}).await, [ErrorCode::ProducerFenced; 5]);
+        assert_eq!(partition.extent().1, end, "the only replica needs no proof");
+
+        let mut registration = sample::registration(broker.node_id, partition.leader_epoch().0);
+        registration.replicas = [broker.node_id, FOLLOWER].into();
+        registration.isr = [broker.node_id, FOLLOWER].into();
+        registration.partition_epoch = 100;
+        partition.follow_registration(broker.node_id, &registration).wake();
+        // Fetches that waited in the sockets of a frozen leader look recent, but none follows them.
+        let stale_fetch = async || fetch_as_follower(&client, &partition).await;
+        assert_eq!(errors(&client, &ahead, stale_fetch).await, [ErrorCode::NotCoordinator; 5]);
+
+        let (follower, runtime) =
+            (Client::new(&broker, Scope::Broker, Authorizer::AllowAll), broker.runtime.clone());
+        let following = broker.runtime.spawn_local("follower", async move {
+            loop {
+                fetch_as_follower(&follower, &partition).await;
+                runtime.sleep(Duration::from_millis(100)).await;
+            }
+        });
+        assert_eq!(errors(&client, &ahead, async || {}).await, [ErrorCode::ProducerFenced; 5]);
+        following.abort();
     });
 }
