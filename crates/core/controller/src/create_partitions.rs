@@ -1,7 +1,8 @@
 //! CreatePartitions, key 37 (`ControllerApis.createPartitions`, `ReplicationControlManager.createPartitions`).
 //!
 //! Differs from Kafka: a request for more than 10,000 new partitions is refused as a whole for the topic that goes beyond
-//! them. The reference answers UNKNOWN_SERVER_ERROR there and creates those that fit all the same.
+//! them. The reference answers UNKNOWN_SERVER_ERROR there and creates those that fit all the same. The topics of
+//! coordinators cannot grow: the partition of a group or a transactional id is its hash modulo the partition count.
 
 use std::collections::BTreeSet;
 
@@ -15,12 +16,14 @@ use headwater_protocol::messages::create_partitions_response::{
 };
 use headwater_protocol::metadata::MetadataRecord;
 
+use crate::create_topics::too_many_partitions;
 use crate::decide::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;
 use crate::random::Random;
 use crate::state::Controller;
+use crate::topic_name;
 
 fn result(name: &str, outcome: Result<(), ApiError>) -> CreatePartitionsTopicResult {
     let error = outcome.err().unwrap_or(ApiError::of(ErrorCode::None));
@@ -71,9 +74,16 @@ impl Controller {
             return Err(ApiError::of(ErrorCode::UnknownTopicOrPartition));
         };
         let additional = additional(request, topic)?;
+        if topic_name::is_internal(&request.name) {
+            let message = format!(
+                "Cannot add partitions to {}: its partition count determines the coordinator of every group or transactional id, \
+                 so their committed offsets and transactions would no longer be found.",
+                request.name
+            );
+            return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
+        }
         if additional > MAX_RECORDS_PER_USER_OP - records.len() {
-            let message = "Excessively large number of partitions per request.";
-            return Err(ApiError::new(ErrorCode::PolicyViolation, message));
+            return Err(too_many_partitions());
         }
         quota.take(additional)?;
         let (first, factor) = match topic.partitions().next() {

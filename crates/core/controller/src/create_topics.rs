@@ -4,7 +4,8 @@
 //! order of the request, then names that were given twice, then the name that nobody may create.
 //!
 //! Differs from Kafka: partitions are counted in 64 bits (there the sum can overflow and pass the limit); ids are
-//! never those of existing topics.
+//! never those of existing topics; partitions do not count against the limit on records, so all 10,000 can be created (there 9,999);
+//! the messages name the limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,6 +30,14 @@ use crate::topic_name;
 
 /// The most partitions of one request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
+
+/// Kafka's sentence, and the limit.
+pub(crate) fn too_many_partitions() -> ApiError {
+    let message = format!(
+        "Excessively large number of partitions per request. The limit is {MAX_PARTITIONS_PER_REQUEST}."
+    );
+    invalid(ErrorCode::PolicyViolation, message)
+}
 
 /// In a request: the default.
 const DEFAULT: i32 = -1;
@@ -96,18 +105,22 @@ impl Controller {
     ) -> Result<(Vec<CreatableTopicResult>, Vec<MetadataRecord>), ApiError> {
         let partitions: i64 = topics.iter().map(|topic| self.requested_partitions(topic)).sum();
         if partitions > MAX_PARTITIONS_PER_REQUEST {
-            let message = "Excessively large number of partitions per request.";
-            return Err(invalid(ErrorCode::PolicyViolation, message));
+            return Err(too_many_partitions());
         }
         let mut records = Vec::new();
-        let mut results = Vec::with_capacity(topics.len());
+        let (mut results, mut other_records) = (Vec::with_capacity(topics.len()), 0);
         for topic in topics {
+            let before = records.len();
             match self.create(topic, random, quota, &mut records) {
                 Ok(result) => results.push(result),
                 Err(error) => results.push(failed(&topic.name, &error)),
             }
-            if records.len() > MAX_RECORDS_PER_USER_OP {
-                let message = "Unable to perform excessively large batch operation.";
+            other_records +=
+                records[before..].iter().filter(|it| !matches!(it, MetadataRecord::Partition(_))).count();
+            if other_records > MAX_RECORDS_PER_USER_OP {
+                let message = format!(
+                    "Unable to perform excessively large batch operation. The limit is {MAX_RECORDS_PER_USER_OP} topics and topic settings."
+                );
                 return Err(invalid(ErrorCode::PolicyViolation, message));
             }
         }

@@ -3,6 +3,15 @@
 /// The log of the quorum; no client can create it.
 pub const CLUSTER_METADATA: &str = "__cluster_metadata";
 
+/// Topics that coordinators write (`org.apache.kafka.common.internals.Topic`).
+const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+
+/// True for a topic that coordinators write and clients only read.
+#[must_use]
+pub fn is_internal(topic: &str) -> bool {
+    INTERNAL.contains(&topic)
+}
+
 /// The longest name, so that it fits a folder's name with index and suffix.
 pub const MAX_NAME_LENGTH: usize = 249;
 

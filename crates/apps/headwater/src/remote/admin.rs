@@ -18,8 +18,8 @@ pub fn about_topic(name: &str, error: &headwater_client::Error) -> Failure {
             Failure(format!("There is no topic {name}. `headwater topics` lists them."))
         }
         Some(ErrorCode::PolicyViolation) if error.message().contains("xcessively large") => Failure(format!(
-            "topic {name}: {error} One request creates at most 10,000 topics and partitions together, so 9,999 partitions \
-             of one topic. `kafka-topics --alter --partitions` adds more."
+            "topic {name}: {error} One request creates at most 10,000 partitions (9,999 in Apache Kafka). \
+             `kafka-topics --alter --partitions` adds more."
         )),
         _ => Failure(format!("topic {name}: {error}")),
     }

@@ -56,7 +56,7 @@ fn the_usual_options_of_other_tools_work() {
     let run = |line: &str, input: &str| run(&server, line, input);
     assert_eq!(run("topics create wide t:1 -p 3", "").0, 0);
     assert_eq!(run("topics describe wide", "").1.lines().count(), 4);
-    fails(run("topics create huge:10000", ""), "9,999 partitions");
+    fails(run("topics create huge:10001", ""), "at most 10,000 partitions");
     run("produce t", "a\nb\nc\n");
     assert_eq!(run("consume t -n 1 --from-beginning --group g", ""), (0, "a\n".to_owned()));
     let json = r#"[{"group":"g","state":"Empty","lag":2,"partitions":[{"topic":"t","partition":0,"committed":1,"end":3,"lag":2}]}]"#;

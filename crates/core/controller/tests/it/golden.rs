@@ -26,7 +26,9 @@ fn check(name: &str) {
         }
         if command[0][0] == "create" {
             let response = world.run(requests::create_request(command)).answer;
-            requests::create_answer(command, &response, &mut world.ids)
+            let lines = requests::create_answer(command, &response, &mut world.ids);
+            // Kafka does not name the limit. `limits.rs` checks that we do.
+            lines.into_iter().map(|line| line.replace(" The limit is 10000.", "")).collect()
         } else {
             let response = world.run(requests::delete_request(command, &world.ids)).answer;
             requests::delete_answer(command, &response, &world.ids)

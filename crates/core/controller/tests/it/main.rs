@@ -6,6 +6,7 @@ mod administration;
 mod golden;
 mod in_sync;
 mod laws;
+mod limits;
 mod quotas;
 mod random;
 mod requests;
