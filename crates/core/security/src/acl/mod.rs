@@ -8,7 +8,8 @@
 //! | there are ACLs for the resource, and none is about this | denied |
 //! | there is no ACL for the resource | as `allow.everyone.if.no.acl.found` says |
 //!
-//! An ACL is for a resource that has its name, whose name begins with it (`PREFIXED`), or that has any name (`*`).
+//! An ACL is for a resource that has its name, whose name begins with it (`PREFIXED`), or that has any name (`*`). Kafka's search
+//! misses the ACL for `*` if the resource's own name begins with `*`; here it applies.
 
 pub mod advice;
 mod by_resource_type;
@@ -118,9 +119,7 @@ fn literal<'a>(
     name: &str,
 ) -> impl Iterator<Item = &'a AclBinding> {
     let own = acls.literal_or_prefixed(kind, PatternType::Literal, name);
-    // Kafka's search does not find the ACL for every resource when the name itself begins with a star.
-    let for_all =
-        (!name.starts_with(WILDCARD)).then(|| acls.literal_or_prefixed(kind, PatternType::Literal, WILDCARD));
+    let for_all = (name != WILDCARD).then(|| acls.literal_or_prefixed(kind, PatternType::Literal, WILDCARD));
     own.chain(for_all.into_iter().flatten())
 }
 
