@@ -18,11 +18,13 @@ pub struct ListenOptions {
     pub send_buffer: Option<u32>,
     /// `SO_RCVBUF` of accepted connections in bytes; `None` leaves it to the system.
     pub receive_buffer: Option<u32>,
+    /// `IPV6_V6ONLY`: a socket on `::` leaves IPv4 to another socket with the same port.
+    pub only_ipv6: bool,
 }
 
 impl Default for ListenOptions {
     fn default() -> ListenOptions {
-        ListenOptions { backlog: 1024, send_buffer: None, receive_buffer: None }
+        ListenOptions { backlog: 1024, send_buffer: None, receive_buffer: None, only_ipv6: false }
     }
 }
 

@@ -32,7 +32,7 @@ use crate::tls::Tls;
 
 pub use error::NodeError;
 pub use start::controller_port::FILE as CONTROLLER_PORT_FILE;
-pub use start::start;
+pub use start::{StartOptions, start, start_with};
 
 /// A listener that is bound.
 #[derive(Clone, Debug)]

@@ -45,6 +45,9 @@ fn bind(address: SocketAddr, options: ListenOptions) -> io::Result<RealListener>
         Some(socket2::Protocol::TCP),
     )?;
     socket.set_reuse_address(true)?;
+    if address.is_ipv6() {
+        socket.set_only_v6(options.only_ipv6)?;
+    }
     // Accepted sockets inherit both sizes; set before `listen` the receive size also sets the window scale.
     if let Some(size) = options.receive_buffer {
         socket.set_recv_buffer_size(size as usize)?;
@@ -67,7 +70,7 @@ impl RealListener {
     pub(crate) async fn accept(&self) -> io::Result<RealIncoming> {
         loop {
             match self.socket.async_io(Interest::READABLE, |listener| listener.accept()).await {
-                Ok((socket, peer)) => return Ok(RealIncoming { socket, peer }),
+                Ok((socket, peer)) => return Ok(RealIncoming { socket, peer: unmapped(peer) }),
                 // The peer gave up while it waited: its affair, and no reason for the caller to rest.
                 Err(error) if is_peers_fault(&error) => {}
                 Err(error) => return Err(context("accept on", self.local, error)),
@@ -87,13 +90,19 @@ impl RealIncoming {
 
     pub(crate) fn open(self) -> io::Result<RealStream> {
         self.socket.set_nonblocking(true)?;
-        let local = self.socket.local_addr()?;
+        let local = unmapped(self.socket.local_addr()?);
         let socket = TcpStream::from_std(self.socket)?;
         socket.set_nodelay(true)?;
         // As Apache Kafka does: a peer whose machine vanished is noticed in the end.
         sockopt::set_socket_keepalive(&socket, true)?;
         Ok(RealStream { socket, peer: self.peer, local })
     }
+}
+
+/// A socket on `::` shows IPv4 addresses as `::ffff:a.b.c.d`. ACLs, quotas and connection limits know them as `a.b.c.d`.
+fn unmapped(mut address: SocketAddr) -> SocketAddr {
+    address.set_ip(address.ip().to_canonical());
+    address
 }
 
 /// Errors of one pending connection that Linux reports from `accept`, as its manual lists them.

@@ -38,6 +38,9 @@ fn add_waker(wakers: &mut Vec<Waker>, waker: &Waker) {
 }
 
 pub(crate) fn listen(node: &SimNode, address: SocketAddr, options: ListenOptions) -> io::Result<SimListener> {
+    if options.only_ipv6 {
+        return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, "the simulated network has no IPv6"));
+    }
     let mut world = node.alive().ok_or_else(gone)?;
     let local = world.listen(node.node, address, options.backlog as usize)?;
     let id = world.network.listeners.get(&(node.node, local.port())).map_or(0, |listener| listener.id);

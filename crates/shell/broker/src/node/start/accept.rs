@@ -25,7 +25,7 @@ impl Acceptors {
     pub(super) fn accept(
         &self,
         server: &Server,
-        listeners: impl IntoIterator<Item = (Bound, Listener)>,
+        listeners: impl IntoIterator<Item = (Bound, Vec<Listener>)>,
     ) -> Vec<TaskHandle<()>> {
         let runtime = &server.shared().runtime;
         let accept = |(bound, listener): (Bound, Listener)| {
@@ -34,7 +34,9 @@ impl Acceptors {
                 listener::accept(server.clone(), listener, bound.name, bound.tls, quotas, balancer);
             runtime.spawn_local("accept", accepting)
         };
-        listeners.into_iter().map(accept).collect()
+        let sockets =
+            |(bound, sockets): (Bound, Vec<Listener>)| sockets.into_iter().map(move |it| (bound.clone(), it));
+        listeners.into_iter().flat_map(sockets).map(accept).collect()
     }
 }
 

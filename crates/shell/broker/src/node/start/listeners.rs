@@ -1,5 +1,10 @@
 //! Binding the listeners. They are bound before anything accepts on them, since the quorum and the registration name their ports.
+//!
+//! An empty host and `0.0.0.0` mean both address families, as in Java. IPv4 is bound first and has to succeed; IPv6 gets a second socket
+//! with the same port where the machine has it.
 
+use std::io::ErrorKind;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
@@ -7,7 +12,7 @@ use headwater_base::config::node::NodeConfig;
 use headwater_runtime::{ListenOptions, Listener, Runtime};
 use headwater_storage::data::DataDirectories;
 
-use super::controller_port;
+use super::{StartOptions, controller_port};
 use crate::api::Scope;
 use crate::node::{Bound, NodeError};
 use crate::tls;
@@ -16,7 +21,8 @@ pub(super) async fn bind(
     runtime: &Runtime,
     config: &NodeConfig,
     data: &DataDirectories,
-) -> Result<Vec<(Bound, Listener)>, NodeError> {
+    start: StartOptions,
+) -> Result<Vec<(Bound, Vec<Listener>)>, NodeError> {
     let mut listeners = Vec::new();
     for wanted in &config.listeners.bound {
         let host = if wanted.address.host.is_empty() { "0.0.0.0" } else { &wanted.address.host };
@@ -32,6 +38,7 @@ pub(super) async fn bind(
                 .socket_receive_buffer_bytes
                 .and_then(|bytes| u32::try_from(bytes).ok()),
             backlog: u32::try_from(config.network.socket_listen_backlog_size).unwrap_or(50),
+            only_ipv6: false,
         };
         let scope =
             if config.listeners.is_controller(&wanted.name) { Scope::Controller } else { Scope::Broker };
@@ -46,9 +53,37 @@ pub(super) async fn bind(
         let tls = tls.map(|tls| Arc::new(ArcSwap::from_pointee(tls)));
         let address = listener.local_addr();
         let bound = Bound { name: wanted.name.as_str().into(), scope, address, tls };
-        listeners.push((bound, listener));
+        let ipv6 = bind_ipv6(runtime, &bound, start, options).await;
+        listeners.push((bound, [listener].into_iter().chain(ipv6).collect()));
     }
     Ok(listeners)
+}
+
+/// The IPv6 socket of a listener that is bound to an IPv4 address, if it is to have one and can.
+async fn bind_ipv6(
+    runtime: &Runtime,
+    bound: &Bound,
+    start: StartOptions,
+    options: ListenOptions,
+) -> Option<Listener> {
+    let ip = match bound.address.ip() {
+        IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv6Addr::UNSPECIFIED,
+        IpAddr::V4(Ipv4Addr::LOCALHOST) if start.ipv6_loopback && bound.scope == Scope::Broker => {
+            Ipv6Addr::LOCALHOST
+        }
+        _ => return None,
+    };
+    let address = SocketAddr::new(ip.into(), bound.address.port());
+    let listener = runtime.listen(address, ListenOptions { only_ipv6: true, ..options }).await;
+    match &listener {
+        Ok(_) => {}
+        Err(error) if matches!(error.kind(), ErrorKind::AddrInUse | ErrorKind::PermissionDenied) => {
+            tracing::warn!(listener = %bound.name, %error, "listening on IPv4 only; clients that use IPv6 do not reach this node");
+        }
+        // No client can use IPv6 either, so there is nothing to warn of.
+        Err(error) => tracing::debug!(listener = %bound.name, %error, "this machine has no IPv6"),
+    }
+    listener.ok()
 }
 
 /// The port that a listener really has; configured may be 0.

@@ -35,14 +35,33 @@ const COLD_READ_THREADS: usize = 4;
 /// Cold reads that may wait for such a thread.
 const COLD_READ_QUEUE: usize = 4_096;
 
+/// What the program that runs a node chooses, beside the node's configuration.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StartOptions {
+    /// A broker's listener on `127.0.0.1` also binds `::1`, so that `localhost` works whichever of the two a client picks.
+    pub ipv6_loopback: bool,
+}
+
 /// Starts a node on formatted directories and returns once it serves. Must be called on the control core.
 ///
 /// # Errors
 /// See [`NodeError`].
 pub async fn start(runtime: &Runtime, config: NodeConfig) -> Result<Node, NodeError> {
+    start_with(runtime, config, StartOptions::default()).await
+}
+
+/// As [`start`], with options.
+///
+/// # Errors
+/// See [`NodeError`].
+pub async fn start_with(
+    runtime: &Runtime,
+    config: NodeConfig,
+    options: StartOptions,
+) -> Result<Node, NodeError> {
     let metrics = metrics::serve(runtime, &config).await?;
     let data = Arc::new(directories::open(runtime, &config).await?);
-    let listeners = listeners::bind(runtime, &config, &data).await?;
+    let listeners = listeners::bind(runtime, &config, &data, options).await?;
     let bound: Vec<Bound> = listeners.iter().map(|(bound, _)| bound.clone()).collect();
     let live = LiveConfig::new(config.clone());
     let storage = Storage::new(runtime.clone(), live.shared(), Arc::clone(&data));
