@@ -14,9 +14,30 @@ pub(crate) fn told_server(error: &Error) -> String {
             | AlertDescription::BadCertificate
             | AlertDescription::CertificateExpired,
         ) => "the client does not accept the certificate of this listener",
+        Error::InvalidCertificate(why) => {
+            return format!("the client's certificate is rejected: {}", reason(why));
+        }
         _ => return error.to_string(),
     };
     format!("{advice} ({error})")
+}
+
+/// Why a peer's certificate is rejected. rustls prints most of these reasons as Rust's debug text.
+fn reason(error: &CertificateError) -> String {
+    match error {
+        CertificateError::UnknownIssuer => {
+            "its CA is not in the trust store, or the peer did not send the certificate of an intermediate CA"
+                .to_owned()
+        }
+        CertificateError::Expired => {
+            "it has expired, or the certificate of an intermediate CA has".to_owned()
+        }
+        CertificateError::NotValidYet => "it is not valid yet; are both clocks right?".to_owned(),
+        CertificateError::BadEncoding => "it is not valid X.509".to_owned(),
+        CertificateError::BadSignature => "the peer did not sign the handshake with its key".to_owned(),
+        CertificateError::Other(rejection) => rejection.0.to_string(),
+        other => other.to_string(),
+    }
 }
 
 /// One sentence for who uses a client.
@@ -37,7 +58,7 @@ pub(crate) fn told_client(error: &Error) -> String {
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
                 "the server's certificate has expired"
             }
-            _ => return error.to_string(),
+            why => return format!("the server's certificate is rejected: {}", reason(why)),
         },
         Error::AlertReceived(
             AlertDescription::UnknownCA

@@ -6,17 +6,16 @@ use std::sync::Arc;
 
 use headwater_link::{Encrypted, Encryption};
 use headwater_runtime::{Runtime, Stream};
+use rustls::client::ClientConnection;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{ClientConnection, verify_server_cert_signed_by_trust_anchor};
-use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
 use rustls::time_provider::{DefaultTimeProvider, TimeProvider};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme, StreamOwned};
 
+use crate::signatures::ALGORITHMS;
 use crate::stream::TlsStream;
 use crate::trust::{Role, check_name, tls13_signature, verify_signature};
-use crate::{Authorities, Clock, Identity, Protocols, cause, provider};
+use crate::{Authorities, Clock, Identity, Protocols, cause};
 
 /// What a client asks of servers and shows of itself. All of it is known to be usable.
 #[derive(Clone, Debug)]
@@ -79,7 +78,7 @@ impl Connector {
         Ok(StreamOwned::new(connection, socket))
     }
 
-    fn begin(&self, host: &str) -> io::Result<ClientConnection> {
+    pub(crate) fn begin(&self, host: &str) -> io::Result<ClientConnection> {
         let name = ServerName::try_from(host.to_owned()).map_err(|_| {
             io::Error::new(io::ErrorKind::InvalidInput, format!("{host} is no name of a host"))
         })?;
@@ -87,11 +86,7 @@ impl Connector {
     }
 
     fn with_clock(clock: Arc<dyn TimeProvider>, terms: &ClientTerms) -> Self {
-        let verifier = Servers {
-            authorities: terms.authorities.clone(),
-            checks_names: terms.checks_names,
-            algorithms: provider().signature_verification_algorithms,
-        };
+        let verifier = Servers { authorities: terms.authorities.clone(), checks_names: terms.checks_names };
         let protocols = &terms.protocols;
         let config = ClientConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
             .with_protocol_versions(&protocols.versions)
@@ -119,7 +114,6 @@ impl Encryption for Connector {
 pub(crate) struct Servers {
     pub(crate) authorities: Authorities,
     pub(crate) checks_names: bool,
-    pub(crate) algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl ServerCertVerifier for Servers {
@@ -131,12 +125,7 @@ impl ServerCertVerifier for Servers {
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let follow = || {
-            let certificate = ParsedCertificate::try_from(shown)?;
-            let (roots, algorithms) = (&self.authorities.roots, self.algorithms.all);
-            verify_server_cert_signed_by_trust_anchor(&certificate, roots, intermediates, now, algorithms)
-        };
-        self.authorities.verify(shown, now, Role::Server, &self.algorithms, follow)?;
+        self.authorities.verify(shown, intermediates, now, Role::Server)?;
         if self.checks_names {
             check_name(shown, server_name)?;
         }
@@ -149,7 +138,7 @@ impl ServerCertVerifier for Servers {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_signature(message, certificate, signed, &self.algorithms)
+        verify_signature(message, certificate, signed)
     }
 
     fn verify_tls13_signature(
@@ -158,11 +147,11 @@ impl ServerCertVerifier for Servers {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        tls13_signature(message, certificate, signed, &self.algorithms)
+        tls13_signature(message, certificate, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
+        ALGORITHMS.supported_schemes()
     }
 }
 

@@ -11,6 +11,8 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
+use x509_parser::certificate::X509Certificate;
+use x509_parser::prelude::FromDer as _;
 
 use crate::certificate::Certificate;
 use crate::der::{BIT_STRING, Element, INTEGER, OCTET_STRING, SEQUENCE, element};
@@ -91,7 +93,32 @@ pub struct Names {
     pub alternative: BTreeSet<String>,
 }
 
+/// When a certificate is valid, in milliseconds since 1970.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Validity {
+    /// The certificate's subject.
+    pub subject: String,
+    /// `notBefore`.
+    pub from_ms: i64,
+    /// `notAfter`.
+    pub until_ms: i64,
+}
+
 impl Identity {
+    /// The validity of the certificate that expires first, among the own ones and those of their CAs that are sent along.
+    #[must_use]
+    pub fn first_to_expire(&self) -> Option<Validity> {
+        let of = |der: &CertificateDer<'_>| {
+            let (_, parsed) = X509Certificate::from_der(der).ok()?;
+            Some(Validity {
+                subject: Certificate::read(der)?.name()?,
+                from_ms: parsed.validity().not_before.timestamp().saturating_mul(1_000),
+                until_ms: parsed.validity().not_after.timestamp().saturating_mul(1_000),
+            })
+        };
+        self.0.0.iter().flat_map(|pair| &pair.cert).filter_map(of).min_by_key(|validity| validity.until_ms)
+    }
+
     /// The names in each of the own certificates.
     #[must_use]
     pub fn names(&self) -> Vec<Names> {

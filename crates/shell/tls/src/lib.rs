@@ -16,8 +16,10 @@ mod cause;
 mod certificate;
 mod client;
 mod der;
+mod handshake;
 mod identity;
 mod protocols;
+mod signatures;
 mod store;
 mod stream;
 mod trust;
@@ -41,7 +43,8 @@ use stream::TlsStream;
 use trust::ClientVerifier;
 
 pub use client::{ClientTerms, Connector};
-pub use identity::{Identity, Names};
+pub use handshake::try_handshake;
+pub use identity::{Identity, Names, Validity};
 pub use protocols::Protocols;
 pub use trust::Authorities;
 

@@ -1,11 +1,15 @@
-//! Which certificates of peers are believed: those that Java believes (`sun.security.validator.PKIXValidator`).
+//! Which certificates of peers are accepted: those that Java accepts (`sun.security.validator.PKIXValidator`).
 //!
-//! One that is trusted itself needs nobody else. Another one needs an authority, and not every trusted certificate is that of one:
-//! with that of a client in a trust store nobody may make certificates for others.
+//! A certificate that is itself in the trust store needs no CA. Any other needs a path to a trusted CA, and not every trusted
+//! certificate is that of a CA: a client's certificate in a trust store does not let that client issue others.
 //!
-//! `webpki` follows the signatures. It reads no certificates of X.509 v1, takes none of an authority for that of a peer, and knows a
-//! server only by its subjectAltName. Tutorials make such certificates, so they are looked at here: they have to be signed by a trusted
-//! certificate, without others between them.
+//! Paths are validated here and not by `webpki`, which implements the profile of the public web: it rejects X.509 v1, certificate
+//! policies and constraints on directory names, and it ignores the key usage of intermediate CAs. `testdata/trust` and
+//! `testdata/chains` hold Java's verdicts, and the tests list where ours differ.
+
+mod names;
+mod path;
+mod policies;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,23 +17,20 @@ use std::sync::Arc;
 
 use headwater_base::config::stores::Store;
 use rustls::client::danger::HandshakeSignatureValid;
-use rustls::client::verify_server_name;
-use rustls::crypto::WebPkiSupportedAlgorithms;
-use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, TrustAnchor, UnixTime};
+use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
-    CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerMisbehaved, RootCertStore,
-    SignatureScheme,
+    CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerMisbehaved, SignatureScheme,
 };
 use webpki::RawPublicKeyEntity;
 use x509_parser::certificate::X509Certificate;
-use x509_parser::extensions::{GeneralName, ParsedExtension};
-use x509_parser::prelude::FromDer as _;
 use x509_parser::x509::X509Version;
 
 use crate::certificate::Certificate;
-use crate::{ReadFile, Unusable, certificates, contents, provider, store, unusable};
+use crate::signatures::ALGORITHMS;
+use crate::{ReadFile, Unusable, certificates, contents, store, unusable};
+use names::CanonicalName;
+use path::Parsed;
 
 /// Where systems keep the certificates that they trust: Debian and Alpine, Fedora, openSUSE, macOS.
 const OF_SYSTEM: [&str; 4] = [
@@ -42,10 +43,17 @@ const OF_SYSTEM: [&str; 4] = [
 /// Who vouches for peers.
 #[derive(Clone, Debug)]
 pub struct Authorities {
-    /// Those who may vouch for others.
-    pub(crate) roots: Arc<RootCertStore>,
+    /// The trusted CAs.
+    anchors: Arc<[Anchor]>,
     /// All certificates that are trusted.
     pub(crate) known: Arc<[CertificateDer<'static>]>,
+}
+
+/// A trusted certificate that may issue others.
+#[derive(Debug)]
+struct Anchor {
+    subject: CanonicalName,
+    certificate: CertificateDer<'static>,
 }
 
 /// What a certificate is used for.
@@ -80,7 +88,9 @@ impl Authorities {
     /// What cannot be used, and why.
     pub fn pem(pem: &[u8]) -> Result<Self, Unusable> {
         let known = certificates(pem)?;
-        known.iter().try_for_each(|it| anchor(it).map(drop))?;
+        if known.iter().any(|it| Parsed::read(it).is_err()) {
+            return Err(Unusable("a trusted certificate in it is not valid X.509".to_owned()));
+        }
         Ok(Self::of(known))
     }
 
@@ -104,159 +114,48 @@ impl Authorities {
 
     /// What can be read of some certificates.
     fn of(certificates: Vec<CertificateDer<'static>>) -> Self {
-        let (mut roots, mut known) = (RootCertStore::empty(), Vec::new());
+        let (mut anchors, mut known) = (Vec::new(), Vec::new());
         for certificate in certificates {
-            if let Ok(anchor) = anchor(&certificate) {
-                roots.extend(anchor);
-                known.push(certificate);
+            let Ok(parsed) = Parsed::read(&certificate) else { continue };
+            if is_ca(&parsed.x509) {
+                anchors.push(Anchor { subject: parsed.subject.clone(), certificate: certificate.clone() });
             }
+            known.push(certificate);
         }
-        Self { roots: Arc::new(roots), known: known.into() }
+        Self { anchors: anchors.into(), known: known.into() }
     }
 
-    /// Whether a certificate is believed. `follow` has `webpki` follow its signatures.
+    /// Checks a peer's certificate. `intermediates` are the others that the peer has sent.
     pub(crate) fn verify(
         &self,
         shown: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
         now: UnixTime,
         role: Role,
-        algorithms: &WebPkiSupportedAlgorithms,
-        follow: impl FnOnce() -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let (_, parsed) = X509Certificate::from_der(shown).map_err(|_| CertificateError::BadEncoding)?;
+        let peer = Parsed::read(shown)?;
         if self.known.contains(shown) {
-            return check_time(&parsed, now);
+            return peer.check_time(now);
         }
-        let Err(refused) = follow() else { return check_key_usage(&parsed) };
-        if !is_of_another_kind(&refused) {
-            return Err(refused);
-        }
-        check_time(&parsed, now)?;
-        let certificate = Certificate::read(shown).ok_or(CertificateError::BadEncoding)?;
-        if !self.known.iter().any(|it| has_signed(it, &certificate, algorithms)) {
-            return Err(CertificateError::UnknownIssuer.into());
-        }
-        check_key_usage(&parsed)?;
-        parsed.extensions().iter().try_for_each(|it| permits(it.critical, it.parsed_extension(), role))
+        path::verify(&peer, intermediates, &self.anchors, now, role)
     }
 }
 
-/// What a trusted certificate says of an authority; nothing where it is not that of one (`PKIXValidator.verifyTrustAnchor`).
-fn anchor(certificate: &CertificateDer<'_>) -> Result<Option<TrustAnchor<'static>>, Unusable> {
-    let refused = |why: &dyn std::fmt::Display| unusable("trusted certificate", why);
-    let (_, parsed) = X509Certificate::from_der(certificate).map_err(|error| refused(&error))?;
-    let mut read = RootCertStore::empty();
-    read.add(certificate.clone()).map_err(|error| refused(&error))?;
-    Ok(read.roots.pop().filter(|_| is_authority(&parsed)))
-}
-
-fn is_authority(certificate: &X509Certificate<'_>) -> bool {
+/// Whether a trusted certificate may issue others (`PKIXValidator.verifyTrustAnchor`).
+fn is_ca(certificate: &X509Certificate<'_>) -> bool {
     let signs = || certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|it| it.value.key_cert_sign()));
     certificate.version() != X509Version::V3 || (certificate.is_ca() && signs())
 }
 
-fn check_time(certificate: &X509Certificate<'_>, now: UnixTime) -> Result<(), Error> {
-    let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-    if now < certificate.validity().not_before.timestamp() {
-        return Err(CertificateError::NotValidYet.into());
-    }
-    if now > certificate.validity().not_after.timestamp() {
-        return Err(CertificateError::Expired.into());
-    }
-    Ok(())
-}
-
-/// Both sides sign with their keys, whatever the cipher suite.
-fn check_key_usage(certificate: &X509Certificate<'_>) -> Result<(), Error> {
-    let usage = certificate.key_usage().map_err(|_| CertificateError::BadEncoding)?;
-    match usage {
-        Some(usage) if !usage.value.digital_signature() => Err(CertificateError::InvalidPurpose.into()),
-        _ => Ok(()),
-    }
-}
-
-/// Whether `webpki` says only that a certificate is not of its kind.
-fn is_of_another_kind(error: &Error) -> bool {
-    let Error::InvalidCertificate(CertificateError::Other(other)) = error else { return false };
-    matches!(
-        other.0.downcast_ref(),
-        Some(webpki::Error::UnsupportedCertVersion | webpki::Error::CaUsedAsEndEntity)
-    )
-}
-
-/// Whether a trusted certificate vouches for another one. One that may do so for some names only is left to `webpki`.
-fn has_signed(
-    trusted: &CertificateDer<'_>,
-    certificate: &Certificate<'_>,
-    algorithms: &WebPkiSupportedAlgorithms,
-) -> bool {
-    let Some(issuer) = Certificate::read(trusted).filter(|it| it.subject == certificate.issuer) else {
-        return false;
-    };
-    let vouches = X509Certificate::from_der(trusted).is_ok_and(|(_, parsed)| {
-        is_authority(&parsed) && parsed.name_constraints().is_ok_and(|constraints| constraints.is_none())
-    });
-    let key = SubjectPublicKeyInfoDer::from(issuer.public_key);
-    let Ok(key) = RawPublicKeyEntity::try_from(&key) else { return false };
-    let mut fitting = algorithms.all.iter().filter(|it| *it.signature_alg_id() == *certificate.algorithm);
-    vouches && fitting.any(|it| key.verify_signature(*it, certificate.signed, certificate.signature).is_ok())
-}
-
-/// Whether an extension lets a certificate be used so.
-fn permits(is_critical: bool, extension: &ParsedExtension<'_>, role: Role) -> Result<(), Error> {
-    let is_permitted = match extension {
-        ParsedExtension::ExtendedKeyUsage(usage) => {
-            usage.any || if role == Role::Server { usage.server_auth } else { usage.client_auth }
-        }
-        ParsedExtension::KeyUsage(_)
-        | ParsedExtension::BasicConstraints(_)
-        | ParsedExtension::SubjectAlternativeName(_) => true,
-        ParsedExtension::ParseError { .. } => false,
-        _ if is_critical => return Err(CertificateError::UnhandledCriticalExtension.into()),
-        _ => true,
-    };
-    if is_permitted { Ok(()) } else { Err(CertificateError::InvalidPurpose.into()) }
-}
-
-/// Whether a server's certificate has this name: in its subjectAltName or, where that has no name of a host, as its CN
-/// (`sun.security.util.HostnameChecker`).
+/// Whether a server's certificate has this name: in its subjectAltName or, where that has no host name, as its CN.
 pub(crate) fn check_name(shown: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Error> {
-    let checked = ParsedCertificate::try_from(shown).and_then(|it| verify_server_name(&it, name));
-    let Err(refused) = checked else { return Ok(()) };
-    let ServerName::DnsName(host) = name else { return Err(named_otherwise(refused)) };
-    match X509Certificate::from_der(shown) {
-        Ok((_, parsed)) if common_name(&parsed).is_some_and(|it| is_called(host.as_ref(), it)) => Ok(()),
-        _ => Err(named_otherwise(refused)),
-    }
-}
-
-fn named_otherwise(refused: Error) -> Error {
-    if is_of_another_kind(&refused) { CertificateError::NotValidForName.into() } else { refused }
+    names::check_server_name(&Parsed::read(shown)?, name)
 }
 
 /// The alternative names in a certificate.
 pub(crate) fn alternative_names(certificate: &CertificateDer<'_>) -> BTreeSet<String> {
-    let parsed = X509Certificate::from_der(certificate);
-    let names = parsed.as_ref().ok().and_then(|(_, it)| it.subject_alternative_name().ok().flatten());
-    names.map_or_else(BTreeSet::new, |names| {
-        names.value.general_names.iter().map(ToString::to_string).collect()
-    })
-}
-
-/// The CN, where it counts.
-fn common_name<'a>(certificate: &'a X509Certificate<'_>) -> Option<&'a str> {
-    let names = certificate.subject_alternative_name().ok()?;
-    let has_host = names.is_some_and(|names| {
-        names.value.general_names.iter().any(|name| matches!(name, GeneralName::DNSName(_)))
-    });
-    certificate.subject().iter_common_name().last().filter(|_| !has_host)?.as_str().ok()
-}
-
-/// Whether a host has a name, whose first part may be a star.
-fn is_called(host: &str, name: &str) -> bool {
-    let domain = |name: &str| name.split_once('.').map(|(_, domain)| domain.to_ascii_lowercase());
-    host.eq_ignore_ascii_case(name)
-        || name.strip_prefix("*.").is_some_and(|rest| rest.contains('.') && domain(host) == domain(name))
+    let parsed = Parsed::read(certificate);
+    parsed.iter().flat_map(Parsed::alternative_names).map(ToString::to_string).collect()
 }
 
 /// Whether a peer has the key of its certificate, of which `webpki` may not read the rest.
@@ -264,12 +163,11 @@ pub(crate) fn verify_signature(
     message: &[u8],
     shown: &CertificateDer<'_>,
     signed: &DigitallySignedStruct,
-    algorithms: &WebPkiSupportedAlgorithms,
 ) -> Result<HandshakeSignatureValid, Error> {
     let certificate = Certificate::read(shown).ok_or(CertificateError::BadEncoding)?;
     let key = SubjectPublicKeyInfoDer::from(certificate.public_key);
     let key = RawPublicKeyEntity::try_from(&key).map_err(|_| CertificateError::BadEncoding)?;
-    let possible = algorithms.mapping.iter().find(|(scheme, _)| *scheme == signed.scheme);
+    let possible = ALGORITHMS.mapping.iter().find(|(scheme, _)| *scheme == signed.scheme);
     let (_, possible) = possible.ok_or(PeerMisbehaved::SignedHandshakeWithUnadvertisedSigScheme)?;
     if possible.iter().any(|it| key.verify_signature(*it, message, signed.signature()).is_ok()) {
         return Ok(HandshakeSignatureValid::assertion());
@@ -284,9 +182,6 @@ pub(crate) struct ClientVerifier {
     are_required: bool,
     /// The names of all that is trusted: by them clients choose what they show.
     hints: Vec<DistinguishedName>,
-    /// Follows signatures to those who vouch for others, where there is one.
-    follower: Option<Arc<dyn ClientCertVerifier>>,
-    algorithms: WebPkiSupportedAlgorithms,
 }
 
 impl ClientVerifier {
@@ -294,13 +189,10 @@ impl ClientVerifier {
         let subject = |it: &CertificateDer<'_>| {
             Certificate::read(it).map(|it| DistinguishedName::in_sequence(it.subject))
         };
-        let roots = Arc::clone(&authorities.roots);
         Self {
             authorities: authorities.clone(),
             are_required,
             hints: authorities.known.iter().filter_map(subject).collect(),
-            follower: WebPkiClientVerifier::builder_with_provider(roots, provider()).build().ok(),
-            algorithms: provider().signature_verification_algorithms,
         }
     }
 }
@@ -320,11 +212,7 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
-        let follow = || match &self.follower {
-            Some(follower) => follower.verify_client_cert(shown, intermediates, now).map(drop),
-            None => Err(CertificateError::UnknownIssuer.into()),
-        };
-        self.authorities.verify(shown, now, Role::Client, &self.algorithms, follow)?;
+        self.authorities.verify(shown, intermediates, now, Role::Client)?;
         Ok(ClientCertVerified::assertion())
     }
 
@@ -334,7 +222,7 @@ impl ClientCertVerifier for ClientVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        verify_signature(message, certificate, signed, &self.algorithms)
+        verify_signature(message, certificate, signed)
     }
 
     fn verify_tls13_signature(
@@ -343,11 +231,11 @@ impl ClientCertVerifier for ClientVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        tls13_signature(message, certificate, signed, &self.algorithms)
+        tls13_signature(message, certificate, signed)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
+        ALGORITHMS.supported_schemes()
     }
 }
 
@@ -356,11 +244,10 @@ pub(crate) fn tls13_signature(
     message: &[u8],
     shown: &CertificateDer<'_>,
     signed: &DigitallySignedStruct,
-    algorithms: &WebPkiSupportedAlgorithms,
 ) -> Result<HandshakeSignatureValid, Error> {
     let certificate = Certificate::read(shown).ok_or(CertificateError::BadEncoding)?;
     let key = SubjectPublicKeyInfoDer::from(certificate.public_key);
-    rustls::crypto::verify_tls13_signature_with_raw_key(message, &key, signed, algorithms)
+    rustls::crypto::verify_tls13_signature_with_raw_key(message, &key, signed, &ALGORITHMS)
 }
 
 #[cfg(test)]

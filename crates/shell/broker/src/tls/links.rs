@@ -51,6 +51,7 @@ pub struct LinkSecurity {
 #[derive(Debug)]
 struct Encrypting {
     connector: Connector,
+    terms: ClientTerms,
     /// What it was made of.
     made_of: LinkEncryption,
     /// What the files had in them.
@@ -68,7 +69,7 @@ impl Encryption for Current {
 }
 
 impl LinkSecurity {
-    fn new(runtime: &Runtime, wanted: &NodeLink) -> Result<Self, String> {
+    pub(super) fn new(runtime: &Runtime, wanted: &NodeLink) -> Result<Self, String> {
         let encryption = wanted.encryption.as_ref().map(|it| Encrypting::new(runtime, it)).transpose()?;
         let login = wanted.login.clone().map(headwater_oauth::credential_source);
         Ok(Self { encryption: encryption.map(|it| Arc::new(ArcSwap::from_pointee(it))), login })
@@ -82,15 +83,23 @@ impl LinkSecurity {
         Security { encryption, login: self.login.clone() }
     }
 
-    /// Puts new certificates in force. True if there were some.
-    pub(super) fn renew(&self, runtime: &Runtime, wanted: &NodeLink) -> Result<bool, String> {
-        let (Some(current), Some(wanted)) = (&self.encryption, &wanted.encryption) else { return Ok(false) };
+    /// What is in force, where connections are encrypted.
+    pub(super) fn terms(&self) -> Option<ClientTerms> {
+        self.encryption.as_ref().map(|current| current.load().terms.clone())
+    }
+
+    /// Whether the configuration or its files differ from what is in force.
+    pub(super) fn is_outdated(&self, runtime: &Runtime, wanted: &NodeLink) -> bool {
+        let (Some(current), Some(wanted)) = (&self.encryption, &wanted.encryption) else { return false };
         let encrypting = current.load();
-        if encrypting.made_of == *wanted && encrypting.files == files(runtime, wanted) {
-            return Ok(false);
+        encrypting.made_of != *wanted || encrypting.files != files(runtime, wanted)
+    }
+
+    /// Puts the certificates of `next` in force.
+    pub(super) fn replace(&self, next: &Self) {
+        if let (Some(current), Some(next)) = (&self.encryption, &next.encryption) {
+            current.store(next.load_full());
         }
-        current.store(Arc::new(Encrypting::new(runtime, wanted)?));
-        Ok(true)
     }
 }
 
@@ -109,7 +118,7 @@ impl Encrypting {
                 .map_err(|why| refused(&why))?,
             checks_names: wanted.checks_names,
         };
-        Ok(Self { connector: Connector::new(runtime, &terms), made_of: wanted.clone(), files })
+        Ok(Self { connector: Connector::new(runtime, &terms), terms, made_of: wanted.clone(), files })
     }
 }
 

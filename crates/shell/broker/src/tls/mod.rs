@@ -1,6 +1,8 @@
 //! What encrypts connections: those of listeners with TLS, and those to other nodes. Certificates are read before anything accepts.
 
+mod expiry;
 pub mod links;
+mod peers;
 pub(crate) mod renewal;
 
 use std::fmt::Display;
@@ -13,7 +15,7 @@ use headwater_base::config::node::{ClientCertificates, ListenerEncryption, NodeC
 use headwater_base::config::stores::Store;
 use headwater_runtime::Runtime;
 use headwater_security::PrincipalRules;
-use headwater_tls::{Acceptor, Authorities, Clients, Identity, MAX_STORE_BYTES, Names, Protocols};
+use headwater_tls::{Acceptor, Authorities, Clients, Identity, MAX_STORE_BYTES, Names, Protocols, Validity};
 
 /// What a listener with TLS needs for a connection.
 #[derive(Clone, Debug)]
@@ -23,6 +25,8 @@ pub(crate) struct Tls {
     rules: PrincipalRules,
     /// The names in the node's certificates.
     names: Vec<Names>,
+    /// Of the certificate that expires first.
+    validity: Option<Validity>,
     /// What it was made of.
     made_of: Arc<ListenerEncryption>,
     /// What the files had in them.
@@ -102,7 +106,7 @@ pub(crate) fn of_listener(
     let clients = encryption.clients.as_ref().map(clients).transpose().map_err(|why| refused(&why))?;
     let acceptor = Acceptor::new(runtime, &identity, &protocols, clients);
     let (names, made_of) = (identity.names(), Arc::clone(encryption));
-    Ok(Some(Tls { acceptor, rules, names, made_of, files }))
+    Ok(Some(Tls { acceptor, rules, names, validity: identity.first_to_expire(), made_of, files }))
 }
 
 fn files(runtime: &Runtime, encryption: &ListenerEncryption) -> u64 {

@@ -1,17 +1,20 @@
 //! Certificates that are renewed while the node runs: because a file has changed, or the configuration of a listener.
 //!
-//! What is new holds for connections from then on. What cannot be used is told in the log, and what was there stays.
+//! What is new holds for connections from then on. What cannot be used is logged, and what was there stays. A listener that nodes use
+//! among each other is renewed together with this node's link to it, and only if that does not cut the node off ([`peers`]).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use headwater_base::config::node::NodeConfig;
+use headwater_base::config::node::{NodeConfig, NodeLink};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::select2;
 
-use super::links::Links;
+use super::expiry::ExpiryWarnings;
+use super::links::{LinkSecurity, Links};
+use super::peers::{self, Ends};
 use super::{Tls, files, of_listener};
 use crate::live_config::LiveConfig;
 
@@ -21,20 +24,46 @@ pub(crate) const LOOK_EVERY: Duration = Duration::from_secs(10);
 /// What a listener shows, by its name.
 pub(crate) type Shown = Vec<(Arc<str>, Arc<ArcSwap<Tls>>)>;
 
-/// Follows the configuration and the files.
-pub(crate) async fn follow(runtime: Runtime, live: Arc<LiveConfig>, listeners: Shown, links: Links) {
+/// What is in force for the listeners of one name: this node's own, and its link to those of other nodes.
+#[derive(Default)]
+struct InForce {
+    listener: Option<Arc<ArcSwap<Tls>>>,
+    link: Option<LinkSecurity>,
+}
+
+/// The link that a configuration has to other nodes' listeners of this name.
+fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
+    if config.listeners.controller_names.first().is_some_and(|first| first == name) {
+        Some(&config.links.controllers)
+    } else {
+        (config.listeners.inter_broker == name).then_some(&config.links.brokers)
+    }
+}
+
+/// Follows the configuration and the files. `has_peers` tells whether the cluster has other nodes.
+pub(crate) async fn follow(
+    runtime: Runtime,
+    live: Arc<LiveConfig>,
+    listeners: Shown,
+    links: Links,
+    has_peers: impl Fn() -> bool,
+) {
+    let mut all: BTreeMap<String, InForce> = BTreeMap::new();
+    for (name, tls) in listeners {
+        all.entry(name.to_string()).or_default().listener = Some(tls);
+    }
+    let names = &live.file().listeners;
+    all.entry(names.inter_broker.clone()).or_default().link = Some(links.brokers);
+    if let Some(name) = names.controller_names.first() {
+        all.entry(name.clone()).or_default().link = Some(links.controllers);
+    }
     let mut changes = live.subscribe();
-    // What was refused, so that it is told once.
-    let mut refused = BTreeMap::new();
+    // What was refused, so that it is logged once.
+    let (mut refused, mut warnings) = (BTreeMap::new(), ExpiryWarnings::default());
     loop {
         let config = live.current();
-        let of_listeners = listeners.iter().map(|(name, tls)| (&**name, renew(&runtime, &config, name, tls)));
-        let of_links = [
-            ("to brokers", links.brokers.renew(&runtime, &config.links.brokers)),
-            ("to controllers", links.controllers.renew(&runtime, &config.links.controllers)),
-        ];
-        for (connections, renewed) in of_listeners.chain(of_links) {
-            match renewed {
+        for (connections, in_force) in &all {
+            match in_force.renew(&runtime, &config, connections, has_peers()) {
                 Ok(is_new) => {
                     if is_new {
                         tracing::info!(connections, "certificates renewed");
@@ -44,26 +73,70 @@ pub(crate) async fn follow(runtime: Runtime, live: Arc<LiveConfig>, listeners: S
                 Err(why) => {
                     if refused.get(connections) != Some(&why) {
                         tracing::warn!(%why, "new certificates cannot be used; the previous ones stay");
-                        refused.insert(connections.to_owned(), why);
+                        refused.insert(connections.clone(), why);
                     }
                 }
+            }
+            let of_listener = in_force.listener.as_ref().and_then(|tls| tls.load().validity.clone());
+            let validity =
+                of_listener.or_else(|| in_force.link.as_ref()?.terms()?.identity?.first_to_expire());
+            if let Some(warning) =
+                validity.and_then(|it| warnings.due(connections, &it, runtime.wall_clock_ms()))
+            {
+                tracing::warn!(listener = connections, "{warning}");
             }
         }
         select2(changes.changed(), runtime.sleep(LOOK_EVERY)).await;
     }
 }
 
-/// Puts what is new in force. True if there was something.
-fn renew(runtime: &Runtime, config: &NodeConfig, name: &str, tls: &ArcSwap<Tls>) -> Result<bool, String> {
-    let Some(wanted) = config.encryption(name) else { return Ok(false) };
-    let current = tls.load();
-    if current.is_made_of(wanted, files(runtime, wanted)) {
-        return Ok(false);
+impl InForce {
+    /// Reads what a configuration names for a listener of this node.
+    fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, String> {
+        Ok(Self {
+            listener: of_listener(runtime, config, name)?.map(|tls| Arc::new(ArcSwap::from_pointee(tls))),
+            link: link_to(config, name).map(|wanted| LinkSecurity::new(runtime, wanted)).transpose()?,
+        })
     }
-    let Some(next) = of_listener(runtime, config, name)? else { return Ok(false) };
-    current.check_next(&next).map_err(|why| format!("listener {name}: {why}"))?;
-    tls.store(Arc::new(next));
-    Ok(true)
+
+    /// Whether `next` may take the place of this.
+    fn check_next(&self, runtime: &Runtime, next: &Self, has_peers: bool) -> Result<(), String> {
+        let (Some(before), Some(after)) = (&self.listener, &next.listener) else { return Ok(()) };
+        let (before, after) = (before.load_full(), after.load_full());
+        before.check_next(&after)?;
+        let terms = |of: &Self| of.link.as_ref()?.terms().filter(|_| has_peers);
+        let (Some(link), Some(next_link)) = (terms(self), terms(next)) else { return Ok(()) };
+        peers::check(runtime, &Ends { listener: &before, link }, &Ends { listener: &after, link: next_link })
+    }
+
+    /// Puts what is new in force. True if there was something.
+    fn renew(
+        &self,
+        runtime: &Runtime,
+        config: &NodeConfig,
+        name: &str,
+        has_peers: bool,
+    ) -> Result<bool, String> {
+        let (listener, link) = (
+            self.listener.as_ref().zip(config.encryption(name)),
+            self.link.as_ref().zip(link_to(config, name)),
+        );
+        let is_outdated = listener
+            .is_some_and(|(tls, wanted)| !tls.load().is_made_of(wanted, files(runtime, wanted)))
+            || link.is_some_and(|(link, wanted)| link.is_outdated(runtime, wanted));
+        if !is_outdated {
+            return Ok(false);
+        }
+        let next = Self::load(runtime, config, name)?;
+        self.check_next(runtime, &next, has_peers).map_err(|why| format!("listener {name}: {why}"))?;
+        if let (Some(current), Some(next)) = (&self.listener, &next.listener) {
+            current.store(next.load_full());
+        }
+        if let (Some(current), Some(next)) = (&self.link, &next.link) {
+            current.replace(next);
+        }
+        Ok(true)
+    }
 }
 
 /// Whether the certificates that another configuration names could take the place of those of the present one.
@@ -73,15 +146,14 @@ fn renew(runtime: &Runtime, config: &NodeConfig, name: &str, tls: &ArcSwap<Tls>)
 pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) -> Result<(), String> {
     for listener in &next.listeners.bound {
         let name = &listener.name;
-        if current.encryption(name) == next.encryption(name) {
+        let link = |config| link_to(config, name).map(|link| &link.encryption);
+        if current.encryption(name) == next.encryption(name) && link(current) == link(next) {
             continue;
         }
-        let checked = of_listener(runtime, next, name).and_then(|next| {
+        let checked = InForce::load(runtime, next, name).and_then(|next| {
             // Files that are not there any more are nothing to compare with.
-            match (of_listener(runtime, current, name), next) {
-                (Ok(Some(current)), Some(next)) => current.check_next(&next),
-                _ => Ok(()),
-            }
+            InForce::load(runtime, current, name)
+                .map_or(Ok(()), |current| current.check_next(runtime, &next, true))
         });
         checked.map_err(|why| format!("Validation of dynamic config update of SSLFactory failed: {why}"))?;
     }

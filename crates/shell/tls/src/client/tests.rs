@@ -12,11 +12,8 @@ const V1: &str = include_str!("../../testdata/v1.pem");
 
 /// What is said of a server that shows `shown` to a client that trusts `trusted`.
 fn told(trusted: &str, shown: &str, host: &str, checks_names: bool) -> Result<(), String> {
-    let servers = Servers {
-        authorities: Authorities::pem(trusted.as_bytes()).expect("usable"),
-        checks_names,
-        algorithms: provider().signature_verification_algorithms,
-    };
+    let servers =
+        Servers { authorities: Authorities::pem(trusted.as_bytes()).expect("usable"), checks_names };
     let shown = certificates(shown.as_bytes()).expect("a certificate");
     let name = ServerName::try_from(host).expect("a name");
     let verified = servers.verify_server_cert(&shown[0], &shown[1..], &name, &[], UnixTime::now());

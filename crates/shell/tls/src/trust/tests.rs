@@ -19,8 +19,7 @@ fn all() -> BTreeMap<&'static str, CertificateDer<'static>> {
 fn said(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) -> String {
     let authorities = Authorities::of(vec![trusted.clone()]);
     let clients = ClientVerifier::new(&authorities, true);
-    let algorithms = provider().signature_verification_algorithms;
-    let servers = Servers { authorities, checks_names: false, algorithms };
+    let servers = Servers { authorities, checks_names: false };
     let (now, name) = (UnixTime::now(), ServerName::try_from("localhost").expect("a name"));
     let (own, others) = shown.split_first().expect("a certificate");
     let is_server = servers.verify_server_cert(own, others, &name, &[], now).is_ok();
@@ -28,16 +27,14 @@ fn said(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) ->
     format!("{} {}", if is_server { "server" } else { "-" }, if is_client { "client" } else { "-" })
 }
 
-/// Where we believe less than Java: an authority for certain names is held to them, and what `webpki` does not read has to be
-/// signed by what is trusted.
-const STRICTER: [&str; 7] = [
-    "constrained\tconstrained/v3",
-    "constrained\tconstrained/v3 constrained",
-    "constrained\tconstrained/v1",
-    "constrained\tconstrained/v1 constrained",
-    "constrained\tconstrained/ca",
-    "constrained\tconstrained/ca constrained",
-    "authority\tmiddle/ca middle",
+/// Our verdicts where they differ from Java's, which ignores the name constraints of a trusted CA.
+const STRICTER: [(&str, &str); 6] = [
+    ("constrained\tconstrained/v3", "- -"),
+    ("constrained\tconstrained/v3 constrained", "- -"),
+    ("constrained\tconstrained/v1", "- client"),
+    ("constrained\tconstrained/v1 constrained", "- client"),
+    ("constrained\tconstrained/ca", "- -"),
+    ("constrained\tconstrained/ca constrained", "- -"),
 ];
 
 #[test]
@@ -55,7 +52,7 @@ fn who_is_believed_is_believed_by_java() {
                 let case = format!("{trusted}\t{shown}");
                 let of_java = expected.get(&*case).copied().unwrap_or("- -");
                 let is_twice = shown == format!("{issuer} {issuer}");
-                let of_java = if STRICTER.contains(&&*case) { "- -" } else { of_java };
+                let of_java = STRICTER.iter().find(|(it, _)| *it == case).map_or(of_java, |(_, ours)| ours);
                 if !is_twice {
                     assert_eq!(said(trusted_certificate, certificates), of_java, "{case}");
                     believed += usize::from(of_java != "- -");
@@ -70,6 +67,123 @@ fn who_is_believed_is_believed_by_java() {
 fn clients_are_told_all_that_is_trusted() {
     let all = all();
     let authorities = Authorities::of(vec![all["leaf"].clone(), all["authority"].clone()]);
-    assert_eq!((authorities.roots.len(), authorities.known.len()), (1, 2));
+    assert_eq!((authorities.anchors.len(), authorities.known.len()), (1, 2));
     assert_eq!(ClientVerifier::new(&authorities, false).root_hint_subjects().len(), 2);
+}
+
+const CHAINS: &str = include_str!("../../testdata/chains/chains.pem");
+const CHAINS_IN_JAVA: &str = include_str!("../../testdata/chains/expected.txt");
+
+/// Each case of `testdata/chains`: the peer's certificate first, the trusted one last.
+fn chains() -> BTreeMap<&'static str, Vec<CertificateDer<'static>>> {
+    let named = CHAINS.split("case: ").skip(1).map(|part| part.split_once('\n').expect("a line"));
+    named.map(|(name, pem)| (name, certificates(pem.as_bytes()).expect("PEM"))).collect()
+}
+
+/// Our verdicts where they differ from Java's. `docs/security.md` lists them.
+const DIFFERENT_CHAINS: [(&str, &str); 14] = [
+    // Too weak.
+    ("signature P-256 -sha1", "- -"),
+    ("signature P-384 -sha1", "- -"),
+    ("signature P-521 -sha1", "- -"),
+    ("signature RSA-2048 -sha1", "- -"),
+    ("signature RSA-1024 -sha256", "- -"),
+    // `ring` lacks them.
+    ("signature RSA-2048 -sha224", "- -"),
+    ("signature RSA-2048 -sha3-256", "- -"),
+    ("signature RSA-2048 -sigopt rsa_padding_mode:pss", "- -"),
+    ("signature ED448", "- -"),
+    // Server Gated Cryptography is no substitute for serverAuth.
+    ("leaf extendedKeyUsage=msSGC", "- -"),
+    // The wildcard would match the excluded host.
+    (
+        "intermediate nameConstraints=critical,excluded;DNS:kafka.example.com, leaf subjectAltName=DNS:*.example.com",
+        "- -",
+    ),
+    // RFC 5280, 6.1.3 (d) (2) rejects it.
+    (
+        "intermediate that requires 1.2.3.1 and inhibits anyPolicy, leaf certificatePolicies=2.5.29.32.0",
+        "- -",
+    ),
+    // Java rejects these only because they are critical, although it knows them.
+    ("leaf nsCertType=critical,client,server", "server client"),
+    ("leaf certificatePolicies=critical,@qualified", "server client"),
+];
+
+#[test]
+fn signature_algorithms_and_extensions_are_judged_as_in_java() {
+    let chains = chains();
+    let mut wrong = Vec::new();
+    for line in CHAINS_IN_JAVA.lines() {
+        let (case, of_java) = line.split_once('\t').expect("two columns");
+        let different = DIFFERENT_CHAINS.iter().find(|(it, _)| *it == case).map(|(_, ours)| *ours);
+        assert_ne!(different, Some(of_java), "{case} is no difference");
+        let (trusted, shown) = chains[case].split_last().expect("certificates");
+        let ours = said(trusted, shown);
+        if ours != different.unwrap_or(of_java) {
+            wrong.push(format!("{case}: {ours}; Java: {of_java}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(chains.len() > 100 && chains.len() == CHAINS_IN_JAVA.lines().count());
+}
+
+fn rejection(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) -> Option<String> {
+    let verdict =
+        Authorities::of(vec![trusted.clone()]).verify(&shown[0], &shown[1..], UnixTime::now(), Role::Client);
+    verdict.err().map(|error| crate::cause::told_server(&error))
+}
+
+#[test]
+fn a_rejection_names_the_certificate_and_the_reason() {
+    let chains = chains();
+    for (case, reason) in [
+        (
+            "signature RSA-2048 -sha1",
+            "\"CN=leaf,O=Example\" is signed with RSA with SHA-1, which is not accepted",
+        ),
+        ("leaf nsCertType=server", "\"CN=leaf,O=Example\" has an nsCertType that lacks client"),
+        ("leaf 1.2.3.4=critical,DER:0500", "has the unsupported critical extension 1.2.3.4"),
+        (
+            "intermediate keyUsage=digitalSignature, leaf subjectAltName=DNS:kafka.example.com",
+            "\"CN=intermediate,O=Example\" has signed another one, but its keyUsage lacks keyCertSign",
+        ),
+        ("two intermediates, one missing", "did not send the certificate of an intermediate CA"),
+    ] {
+        let (trusted, shown) = chains[case].split_last().expect("certificates");
+        let told = rejection(trusted, shown).expect(case);
+        assert!(told.contains(reason), "{told}");
+    }
+}
+
+/// Every byte of a certificate is covered by its signature, is part of it, or is structure.
+#[test]
+fn a_chain_with_any_changed_byte_is_rejected() {
+    let chains = chains();
+    let case = "intermediate for O=Example and example.com addresses, leaf /O=Example/CN=leaf/emailAddress=a@example.com";
+    let (trusted, shown) = chains[case].split_last().expect("certificates");
+    assert_eq!(rejection(trusted, shown), None);
+    for (index, certificate) in shown.iter().enumerate() {
+        for at in 0..certificate.len() {
+            let (mut changed, mut bytes) = (shown.to_vec(), certificate.to_vec());
+            bytes[at] ^= 1 << (at % 8);
+            changed[index] = bytes.into();
+            assert!(rejection(trusted, &changed).is_some(), "certificate {index}, byte {at}");
+        }
+    }
+}
+
+#[test]
+fn the_search_for_a_path_is_bounded() {
+    let chains = chains();
+    let self_signed = chains.values().filter_map(|chain| chain.last()).filter(|root| {
+        Certificate::read(root).and_then(|it| it.name()).is_some_and(|name| name == "CN=root,O=Example")
+    });
+    let mut shown: Vec<_> = self_signed.cloned().collect();
+    shown.sort_by(|one, other| one.as_ref().cmp(other.as_ref()));
+    shown.dedup();
+    // Each of them could have issued each other one.
+    assert!(shown.len() > 10);
+    let told = rejection(&all()["authority"], &shown).expect("no path");
+    assert!(told.contains("not in the trust store"), "{told}");
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
 
+use arc_swap::ArcSwap;
 use headwater_log::disk::replace_whole;
 use headwater_protocol::messages::incremental_alter_configs_request::{
     AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest,
@@ -19,7 +20,8 @@ use crate::api::tests::node::{
 };
 use crate::connection::authentication::LOGIN_TIME;
 use crate::request::Piece;
-use crate::tls::renewal::LOOK_EVERY;
+use crate::tls::links::Links;
+use crate::tls::renewal::{LOOK_EVERY, follow};
 
 const NODE: &str = include_str!("../../../testdata/tls/node.pem");
 const AUTHORITY: &str = include_str!("../../../testdata/tls/authority.pem");
@@ -173,7 +175,11 @@ async fn shown(broker: &Broker) -> CertificateDer<'static> {
 
 /// Has the configuration name another store, and says what the answer is.
 async fn use_store(broker: &Arc<Broker>, path: &str) -> Option<String> {
-    let name = "listener.name.tls.ssl.keystore.location".to_owned();
+    set_location(broker, "keystore", path).await
+}
+
+async fn set_location(broker: &Arc<Broker>, store: &str, path: &str) -> Option<String> {
+    let name = format!("listener.name.tls.ssl.{store}.location");
     let config = AlterableConfig { name, config_operation: 0, value: Some(path.to_owned()) };
     let resource =
         AlterConfigsResource { resource_type: 4, resource_name: "1".to_owned(), configs: vec![config] };
@@ -221,6 +227,77 @@ fn s7_new_certificates_are_shown_without_a_restart() {
     });
 }
 
+/// Runs a test on a node whose inter-broker listener has this certificate.
+fn with_inter_broker_listener<F>(certificate: &str, test: impl FnOnce(Arc<Broker>) -> F + 'static)
+where
+    F: Future<Output = ()> + 'static,
+{
+    let config = config_with(&[
+        ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,TLS://node:9094"),
+        ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,TLS:SSL"),
+        ("inter.broker.listener.name", "TLS"),
+        ("ssl.keystore.type", "PEM"),
+        ("ssl.keystore.location", "/stores/now.pem"),
+        ("ssl.truststore.type", "PEM"),
+        ("ssl.truststore.location", "/stores/ca.pem"),
+        ("ssl.allow.dn.changes", "true"),
+        ("ssl.allow.san.changes", "true"),
+    ]);
+    let both = format!("{AUTHORITY}{MALLORY}");
+    let files = [
+        ("now.pem", certificate),
+        ("node.pem", NODE),
+        ("ca.pem", AUTHORITY),
+        ("other.pem", MALLORY),
+        ("both.pem", &both),
+    ];
+    with_node_and_files(config, &files, test);
+}
+
+#[test]
+fn a_store_that_would_cut_the_broker_off_from_its_peers_is_refused() {
+    with_inter_broker_listener(NODE, |broker| async move {
+        let refused = set_location(&broker, "keystore", "/stores/other.pem").await.expect("refused");
+        assert!(refused.contains("nodes with the current stores could not connect to this one"), "{refused}");
+        let refused = set_location(&broker, "truststore", "/stores/other.pem").await.expect("refused");
+        assert!(
+            refused.contains("this node could not connect to nodes with the current stores"),
+            "{refused}"
+        );
+        // A change of the CA in its three steps.
+        assert_eq!(set_location(&broker, "truststore", "/stores/both.pem").await, None);
+        assert_eq!(set_location(&broker, "keystore", "/stores/other.pem").await, None);
+        assert_eq!(set_location(&broker, "truststore", "/stores/other.pem").await, None);
+    });
+}
+
+#[test]
+fn an_expired_certificate_of_the_inter_broker_listener_can_be_replaced() {
+    with_inter_broker_listener(EXPIRED, |broker| async move {
+        assert_eq!(use_store(&broker, "/stores/node.pem").await, None);
+    });
+}
+
+#[test]
+fn a_changed_file_that_would_cut_the_broker_off_is_not_used_while_it_has_peers() {
+    with_inter_broker_listener(NODE, |broker| async move {
+        let (runtime, config) = (&broker.runtime, broker.config.current());
+        for has_peers in [true, false] {
+            let disk = runtime.disk(STORES.as_ref()).expect("a folder");
+            replace_whole(&*disk, "now.pem", NODE.as_bytes()).expect("written");
+            let before = Arc::new(of_listener(runtime, &config, "TLS").expect("usable").expect("encrypted"));
+            let in_force = Arc::new(ArcSwap::new(Arc::clone(&before)));
+            let links = Links::new(runtime, &config.links).expect("usable");
+            replace_whole(&*disk, "now.pem", MALLORY.as_bytes()).expect("written");
+            let listeners = vec![("TLS".into(), Arc::clone(&in_force))];
+            let following =
+                follow(runtime.clone(), Arc::clone(&broker.config), listeners, links, move || has_peers);
+            assert!(runtime.timeout(Duration::from_secs(1), following).await.is_err());
+            assert_eq!(Arc::ptr_eq(&in_force.load_full(), &before), has_peers);
+        }
+    });
+}
+
 #[test]
 fn another_name_is_not_shown_without_leave() {
     with_client("none", None, |broker, _| async move {
@@ -254,9 +331,17 @@ fn rules_make_users_of_names() {
 fn who_has_no_good_certificate_is_sent_away() {
     for (client_auth, shown, why) in [
         ("required", None, "TLS: peer sent no certificates"),
-        ("required", Some(MALLORY), "TLS: invalid peer certificate: UnknownIssuer"),
-        ("requested", Some(MALLORY), "TLS: invalid peer certificate: UnknownIssuer"),
-        ("required", Some(EXPIRED), "TLS: invalid peer certificate: certificate expired"),
+        (
+            "required",
+            Some(MALLORY),
+            "TLS: the client's certificate is rejected: its CA is not in the trust store",
+        ),
+        (
+            "requested",
+            Some(MALLORY),
+            "TLS: the client's certificate is rejected: its CA is not in the trust store",
+        ),
+        ("required", Some(EXPIRED), "TLS: the client's certificate is rejected: it has expired"),
     ] {
         with_client(client_auth, shown, move |_, mut client| async move {
             let said = client.refused().await;

@@ -92,6 +92,8 @@ pub async fn start_with(
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
     let mut tasks =
         Tasks(shared.logins.start(runtime, &config, &shared.quorum).await.map_err(NodeError::Certificate)?);
+    // Before the quorum is reached, since an expired certificate may be what keeps the node from it.
+    tasks.0.extend(renew_certificates(&shared, &bound, &metrics.endpoint));
     let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
     if config.roles.controller {
         tasks.0.push(runtime.spawn_local("dead brokers", dead_brokers::run(Arc::clone(&shared))));
@@ -115,7 +117,6 @@ pub async fn start_with(
     broker.take_operations();
     tasks.0.extend(background::spawn(&broker, &config));
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
-    tasks.0.extend(renew_certificates(&broker, &bound, &metrics.endpoint));
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
     metrics.endpoint.enter(NodePhase::Serving(observed));
     let (tasks, quotas) = (std::mem::take(&mut tasks.0), acceptors.quotas);
@@ -124,12 +125,18 @@ pub async fn start_with(
 }
 
 /// The task that puts new certificates in force, where anything is encrypted.
-fn renew_certificates(broker: &Broker, bound: &[Bound], metrics: &Endpoint) -> Option<TaskHandle<()>> {
+fn renew_certificates(server: &SharedServer, bound: &[Bound], metrics: &Endpoint) -> Option<TaskHandle<()>> {
     let of_listeners = bound.iter().filter_map(|it| Some((Arc::clone(&it.name), it.tls.clone()?)));
     let of_metrics = metrics.tls.clone().map(|it| (METRICS_LISTENER.into(), it));
     let shown: Shown = of_listeners.chain(of_metrics).collect();
-    (!shown.is_empty() || broker.links.are_encrypted()).then(|| {
-        let (runtime, live, links) = (&broker.runtime, Arc::clone(&broker.config), broker.links.clone());
-        runtime.spawn_local("certificates", renewal::follow(runtime.clone(), live, shown, links))
+    (!shown.is_empty() || server.links.are_encrypted()).then(|| {
+        let (runtime, live, links) = (&server.runtime, Arc::clone(&server.config), server.links.clone());
+        let (quorum, node_id) = (server.quorum.clone(), server.node_id);
+        let has_peers = move || {
+            let image = quorum.image();
+            image.cluster.brokers().any(|it| it.id != node_id)
+                || image.cluster.controllers().any(|it| it.id != node_id)
+        };
+        runtime.spawn_local("certificates", renewal::follow(runtime.clone(), live, shown, links, has_peers))
     })
 }

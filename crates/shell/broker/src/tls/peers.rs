@@ -1,0 +1,39 @@
+//! Whether new stores still let this node talk to nodes that have not changed theirs (`SslFactory.SslEngineValidator`).
+//!
+//! The other nodes are assumed to be configured as this one was. So the current and the next configuration must be able to connect to
+//! each other in both directions, and the next one to itself.
+
+use headwater_runtime::Runtime;
+use headwater_tls::{ClientTerms, Connector, try_handshake};
+
+use super::Tls;
+
+/// Both ends of the connections among nodes on one listener, as one configuration has them.
+pub(super) struct Ends<'a> {
+    pub(super) listener: &'a Tls,
+    pub(super) link: ClientTerms,
+}
+
+/// # Errors
+/// Which handshake fails, and why.
+pub(super) fn check(runtime: &Runtime, current: &Ends<'_>, next: &Ends<'_>) -> Result<(), String> {
+    let connect = |client: &Ends<'_>, server: &Ends<'_>| {
+        // Each node has its own host name.
+        let connector = Connector::new(runtime, &ClientTerms { checks_names: false, ..client.link.clone() });
+        try_handshake(&connector, "localhost", &server.listener.acceptor)
+    };
+    // Nothing follows from a configuration that does not work with itself, and an expired certificate must be replaceable.
+    if connect(current, current).is_err() {
+        return Ok(());
+    }
+    for (client, server, what) in [
+        (current, next, "nodes with the current stores could not connect to this one"),
+        (next, current, "this node could not connect to nodes with the current stores"),
+        (next, next, "nodes with the new stores could not connect to each other"),
+    ] {
+        connect(client, server).map_err(|why| {
+            format!("{what}: {why}. To change the CA, first add the new one to the trust stores of all nodes")
+        })?;
+    }
+    Ok(())
+}

@@ -1,0 +1,106 @@
+//! Certificate policies (RFC 5280, 6.1.3 d to f, 6.1.4 a, b and h to j, 6.1.5).
+//!
+//! No particular policy is asked for, so only one question matters: if a CA requires an explicit policy, is any policy valid for the
+//! whole path? The deepest level of the RFC's policy tree answers that, as the set of policies that it expects of the next certificate.
+
+use std::collections::BTreeSet;
+
+use rustls::Error;
+use x509_parser::extensions::{ParsedExtension, PolicyMapping};
+
+use super::path::Parsed;
+
+/// `anyPolicy`, 2.5.29.32.0.
+const ANY_POLICY: &[u8] = &[0x55, 0x1d, 0x20, 0x00];
+
+type Policies<'a> = BTreeSet<&'a [u8]>;
+
+/// How many more certificates may follow before each restriction applies.
+struct Countdowns {
+    explicit_policy: u32,
+    policy_mapping: u32,
+    any_policy: u32,
+}
+
+/// `path` starts with the peer's certificate.
+pub(super) fn check_policies(path: &[&Parsed<'_>]) -> Result<(), Error> {
+    let mut expected = Policies::from([ANY_POLICY]);
+    let mut left = Countdowns { explicit_policy: u32::MAX, policy_mapping: u32::MAX, any_policy: u32::MAX };
+    for (index, certificate) in path.iter().enumerate().rev() {
+        let is_counted = index == 0 || !certificate.is_self_issued();
+        expected = valid(&expected, certificate, left.any_policy > 0 || !is_counted);
+        if index > 0 {
+            for extension in certificate.extensions() {
+                if let ParsedExtension::PolicyMappings(mappings) = extension {
+                    expected = mapped(&expected, &mappings.mappings, left.policy_mapping > 0)
+                        .ok_or_else(|| certificate.rejected("maps anyPolicy in its policyMappings"))?;
+                }
+            }
+        }
+        left.advance(certificate, is_counted);
+    }
+    // An empty set stays empty and a countdown stays at zero, so one check at the end covers every certificate.
+    if left.explicit_policy == 0 && expected.is_empty() {
+        return Err(path[0]
+            .rejected("has none of the certificatePolicies that the policyConstraints of its CA require"));
+    }
+    Ok(())
+}
+
+/// The policies that are valid down to and including `certificate`.
+fn valid<'a>(expected: &Policies<'a>, certificate: &'a Parsed<'_>, any_counts: bool) -> Policies<'a> {
+    let mut valid = Policies::new();
+    for extension in certificate.extensions() {
+        let ParsedExtension::CertificatePolicies(policies) = extension else { continue };
+        for policy in policies.iter().map(|policy| policy.policy_id.as_bytes()) {
+            if policy == ANY_POLICY {
+                valid.extend(expected.iter().filter(|_| any_counts));
+            } else if expected.contains(policy) || expected.contains(ANY_POLICY) {
+                valid.insert(policy);
+            }
+        }
+    }
+    valid
+}
+
+/// What is expected of the next certificate; `None` if a mapping is illegal.
+fn mapped<'a>(
+    valid: &Policies<'a>,
+    mappings: &'a [PolicyMapping<'_>],
+    is_allowed: bool,
+) -> Option<Policies<'a>> {
+    let (mut kept, mut added) = (valid.clone(), Policies::new());
+    for mapping in mappings {
+        let (from, to) = (mapping.issuer_domain_policy.as_bytes(), mapping.subject_domain_policy.as_bytes());
+        if from == ANY_POLICY || to == ANY_POLICY {
+            return None;
+        }
+        kept.remove(from);
+        if is_allowed && (valid.contains(from) || valid.contains(ANY_POLICY)) {
+            added.insert(to);
+        }
+    }
+    kept.extend(added);
+    Some(kept)
+}
+
+impl Countdowns {
+    fn advance(&mut self, certificate: &Parsed<'_>, is_counted: bool) {
+        for left in [&mut self.explicit_policy, &mut self.policy_mapping, &mut self.any_policy] {
+            *left = left.saturating_sub(u32::from(is_counted));
+        }
+        let lower = |left: &mut u32, most: Option<u32>| *left = most.map_or(*left, |most| most.min(*left));
+        for extension in certificate.extensions() {
+            match extension {
+                ParsedExtension::PolicyConstraints(constraints) => {
+                    lower(&mut self.explicit_policy, constraints.require_explicit_policy);
+                    lower(&mut self.policy_mapping, constraints.inhibit_policy_mapping);
+                }
+                ParsedExtension::InhibitAnyPolicy(inhibit) => {
+                    lower(&mut self.any_policy, Some(inhibit.skip_certs))
+                }
+                _ => {}
+            }
+        }
+    }
+}
