@@ -53,10 +53,10 @@ class Bench:
         yield
         self.figures[figure].append((time.monotonic() - begun) * 1000)
 
-    def create(self, partitions: int, *options: str) -> str:
-        """A topic whose partitions the brokers lead in turn."""
+    def create(self, partitions: int, *options: str, leaders: int = 3) -> str:
+        """A topic whose partitions the first `leaders` brokers lead in turn."""
         topic = next(self.topics)
-        assignment = ",".join(":".join(str(self.brokers[(first + it) % 3].id) for it in range(3)) for first in range(partitions))
+        assignment = ",".join(":".join(str(self.brokers[(first % leaders + it) % 3].id) for it in range(3)) for first in range(partitions))
         self.cluster.ours("kafka-topics", "--create", "--topic", topic, "--replica-assignment", assignment,
                           "--config", "min.insync.replicas=2", *options)
         return topic
@@ -92,6 +92,19 @@ class Bench:
             for _ in range(ROUNDS):
                 for (figure, value), mode in itertools.product(self.load(topic, name).items(), modes):
                     self.figures[f"{name} {mode} {figure}"].append(value)
+        self.cluster.ours("kafka-topics", "--delete", "--topic", topic)
+        self.transactions(modes)
+
+    def transactions(self, modes: list[str]) -> None:
+        """One broker leads all partitions, so two thirds of the producers have their coordinator on another one."""
+        topic = self.create(6, leaders=1)
+        self.touch(topic, 6)
+        requests = max(100, int(3000 * self.subject.scale * (1 if self.subject.quick else 4)))
+        rounds = [lean("transactions", self.brokers[0].address, topic, "--partitions", 6, "--connections", 100, "--requests", requests,
+                       "--pid", ",".join(str(broker.pid) for broker in self.brokers)) for _ in range(1 + ROUNDS)]
+        # The first round warms up.
+        for found, mode in itertools.product(rounds[1:], modes):
+            self.figures[f"transactions {mode} requests_s"].append(found["requests_s"])
         self.cluster.ours("kafka-topics", "--delete", "--topic", topic)
 
     def failure(self, name: str, topic: str, node: Node, number: signal.Signals) -> None:

@@ -52,6 +52,8 @@ LOADS = [
     Row("… p99, µs", "paced synced p99_us"),
     Row("The same in memory: p50, µs", "paced memory p50_us", most_ratio=1 / 2),
     Row("… p99, µs", "paced memory p99_us", most_ratio=1 / 3),
+    Row("Transactions of one record, 100 producers, coordinators on all brokers, synced: commits/s", "transactions synced requests_s"),
+    Row("The same in memory: commits/s", "transactions memory requests_s"),
 ]
 FAILURES = [
     Row("Three freshly formatted nodes: from their start until each lists all three, ms", "fresh", 500),

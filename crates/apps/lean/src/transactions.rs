@@ -1,7 +1,8 @@
 //! Small transactions in a closed loop: one record and a commit, by producers with a transactional id each.
 //!
 //! They speak the second protocol (KIP-890), as the Java client does: Produce 12 begins the transaction, EndTxn 5 gives the epoch of the
-//! next one. So each transaction is two requests.
+//! next one. So each transaction is two requests. The given broker has to lead the partitions; a coordinator on another broker gets a
+//! connection of its own.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -28,6 +29,8 @@ const TIMEOUT_MS: i32 = 60_000;
 
 struct Producer {
     connection: Connection,
+    /// Where the coordinator is another broker.
+    to_coordinator: Option<Connection>,
     transactional_id: String,
     id: i64,
     epoch: i16,
@@ -73,18 +76,28 @@ impl Producer {
     /// Initialized; the first of all makes the topic of transactions.
     fn new(connection: Connection, transactional_id: String) -> Result<Self, String> {
         let batch = batch::build(&Shape::ONE, now_ms());
-        let mut producer = Self { connection, transactional_id, id: -1, epoch: -1, batch };
+        let mut producer =
+            Self { connection, to_coordinator: None, transactional_id, id: -1, epoch: -1, batch };
+        let mut coordinator = String::new();
         patiently("FindCoordinator", || {
             let mut request = Request::new(FIND_COORDINATOR, 2, 0);
             request.string(&producer.transactional_id).i8(1);
             let mut answer = Answer(producer.connection.ask(request)?);
             answer.i32()?;
-            answer.i16()
+            let code = answer.i16()?;
+            answer.string()?;
+            answer.i32()?;
+            coordinator = format!("{}:{}", String::from_utf8_lossy(answer.string()?), answer.i32()?);
+            Ok(code)
         })?;
+        if !producer.connection.is_to(&coordinator) {
+            producer.to_coordinator = Connection::open_all(&coordinator, 1)?.pop();
+        }
         patiently("InitProducerId", || {
             let mut request = Request::compact(INIT_PRODUCER_ID, 5);
             request.word(&producer.transactional_id).i32(TIMEOUT_MS).i64(-1).i16(-1).tags();
-            let mut answer = Answer(producer.connection.ask(request)?);
+            let mut answer =
+                Answer(producer.to_coordinator.as_mut().unwrap_or(&mut producer.connection).ask(request)?);
             answer.tags()?;
             answer.i32()?;
             let code = answer.i16()?;
@@ -117,7 +130,8 @@ impl Producer {
         patiently("EndTxn", || {
             let mut request = Request::compact(END_TXN, 5);
             request.word(&self.transactional_id).i64(self.id).i16(self.epoch).i8(1).tags();
-            let mut answer = Answer(self.connection.ask(request)?);
+            let mut answer =
+                Answer(self.to_coordinator.as_mut().unwrap_or(&mut self.connection).ask(request)?);
             answer.tags()?;
             answer.i32()?;
             let code = answer.i16()?;

@@ -258,6 +258,12 @@ impl Connection {
         addresses.split(',').cycle().take(count).map(open).collect()
     }
 
+    /// Whether `address` names the other end.
+    pub fn is_to(&self, address: &str) -> bool {
+        let mut named = std::net::ToSocketAddrs::to_socket_addrs(address).into_iter().flatten();
+        self.stream.peer_addr().is_ok_and(|peer| named.any(|it| it == peer))
+    }
+
     /// A second handle, so that one thread can send and another receive.
     pub fn split(&self) -> Result<Self, String> {
         let stream = self.stream.try_clone().map_err(|error| error.to_string())?;
