@@ -17,7 +17,8 @@
 //!
 //! Differs from Kafka: whether a broker is in controlled shutdown is read from its registration, not remembered beside
 //! it, so that a new controller goes on where the old one was; who may go has no session any more; a broker whose last
-//! directory failed leads to no record about its registration (there to one without effect, at each heartbeat).
+//! directory failed leads to no record about its registration (there to one without effect, at each heartbeat); a replica in a
+//! failed directory is not an eligible leader replica.
 
 use headwater_base::{ErrorCode, NodeId, Offset, Uuid};
 use headwater_metadata::BrokerRegistration;
@@ -90,6 +91,10 @@ impl Controller {
             || (next == ControlState::ControlledShutdown && self.has_leaderships(broker.id))
         {
             self.enter(broker, next, &mut records);
+        } else if next == ControlState::Unfenced && !self.sessions.was_heard(broker.id) {
+            // Fenced brokers stayed in these ISRs only until a member was known to be alive.
+            let places = self.in_sync_with_inactive(broker.id);
+            self.leader_and_isr_updates(&places, Movement::Comes(broker.id), &mut records);
         }
         self.directories_offline(broker, &request.offline_log_dirs, &mut records);
         self.directories_cordoned(broker, request.cordoned_log_dirs.as_deref(), &mut records);
@@ -112,6 +117,9 @@ impl Controller {
                 metadata_offset: request.current_metadata_offset,
                 now_ms: context.now_ms,
             });
+        }
+        if next == ControlState::Unfenced && self.sessions.is_presumed_dead(broker.id) {
+            decision.soft.push(Soft::PresumptionEnded { broker: broker.id });
         }
         if next == ControlState::ControlledShutdown {
             decision.soft.push(Soft::ControlledShutdown { broker: broker.id });
@@ -156,8 +164,10 @@ impl Controller {
             ControlState::Fenced | ControlState::ShutdownNow => self.fence(broker, records),
             ControlState::Unfenced => {
                 records.push(change(broker, |record| record.fenced = -1));
-                let movement = Movement::Comes(broker.id);
-                self.leader_and_isr_updates(&self.led_by(NodeId::NONE), movement, records);
+                let mut places = [self.led_by(NodeId::NONE), self.in_sync_with_inactive(broker.id)].concat();
+                places.sort_unstable();
+                places.dedup();
+                self.leader_and_isr_updates(&places, Movement::Comes(broker.id), records);
             }
             ControlState::ControlledShutdown => {
                 if !broker.in_controlled_shutdown {
@@ -170,11 +180,11 @@ impl Controller {
     }
 
     /// Takes a broker out of leaderships and ISRs, and fences it.
-    pub(crate) fn fence(&self, broker: &BrokerRegistration, records: &mut Vec<MetadataRecord>) {
+    fn fence(&self, broker: &BrokerRegistration, records: &mut Vec<MetadataRecord>) {
         let movement = Movement::Goes(broker.id);
         self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
         if !broker.fenced {
-            records.push(change(broker, |record| record.fenced = 1));
+            records.push(fencing(broker));
         }
     }
 
@@ -189,14 +199,14 @@ impl Controller {
         if gone.is_empty() {
             return;
         }
-        let mut places = self.in_sync_on(broker.id);
+        let mut places = [self.in_sync_on(broker.id), self.eligible_on(broker.id)].concat();
+        places.sort_unstable();
         places.retain(|(topic, index)| {
             let partition = self.state.image.topics.partition(*topic, *index);
             let directory = partition.and_then(|partition| partition.directory(broker.id));
             directory.is_some_and(|directory| gone.contains(&directory))
         });
-        let movement = Movement::Goes(broker.id);
-        self.leader_and_isr_updates(&places, movement, records);
+        self.leader_and_isr_updates(&places, Movement::Crashed(broker.id), records);
         let online: Vec<Uuid> =
             broker.directories.iter().copied().filter(|directory| !gone.contains(directory)).collect();
         // A record cannot say that no directory is left: an empty list means no change. Such a broker stops by itself.
@@ -225,6 +235,11 @@ impl Controller {
             records.push(change(broker, |record| record.cordoned_log_dirs = Some(cordoned.to_vec())));
         }
     }
+}
+
+/// The record that fences a broker.
+pub(crate) fn fencing(broker: &BrokerRegistration) -> MetadataRecord {
+    change(broker, |record| record.fenced = 1)
 }
 
 /// A record that changes a registration.

@@ -10,6 +10,7 @@ use headwater_protocol::messages::elect_leaders_response::{
 use headwater_protocol::metadata::MetadataRecord;
 
 use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::election::empty_replicas;
 use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
@@ -140,6 +141,9 @@ impl Controller {
         let change =
             PartitionChange::new(partition, self.rules_of(topic), PartitionIndex(index), &acceptable)
                 .election(election)
+                .empty_replicas(empty_replicas(partition, |replica| {
+                    self.state.image.cluster.is_active(replica)
+                }))
                 .build(&|replica| self.state.image.cluster.default_directory(replica));
         let record = change.ok_or_else(|| ApiError::with_default_message(in_vain))?;
         records.push(record.into());

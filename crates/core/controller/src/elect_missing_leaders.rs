@@ -9,7 +9,7 @@ use headwater_base::NodeId;
 use headwater_protocol::metadata::MetadataRecord;
 
 use crate::decide::Decision;
-use crate::election::MAX_PERIODIC_ELECTIONS;
+use crate::election::{MAX_PERIODIC_ELECTIONS, empty_replicas};
 use crate::partition_change::PartitionChange;
 use crate::state::Controller;
 
@@ -24,7 +24,10 @@ impl Controller {
         let changes = self.with_rules(&places).filter_map(|(rules, index, partition)| {
             let acceptable = |replica| self.can_lead(partition, replica);
             PartitionChange::new(partition, rules, index, &acceptable)
-                .election(rules.election)
+                .election(self.allowed_election(rules, partition, None))
+                .empty_replicas(empty_replicas(partition, |replica| {
+                    self.state.image.cluster.is_active(replica)
+                }))
                 .build(&|replica| self.state.image.cluster.default_directory(replica))
                 .filter(|record| record.leader >= 0)
         });

@@ -1,8 +1,14 @@
 //! Leaders and ISRs of many partitions after a broker came or went
 //! (`ReplicationControlManager.generateLeaderAndIsrUpdates`).
+//!
+//! Differs from Kafka in two ways:
+//! - A new controller assumes that every unfenced broker is alive, which is wrong after all nodes went down. Removing the brokers
+//!   that return first from the ISR would leave only those that may never return. So a broker that has all its records stays in
+//!   the ISR, although it is fenced, until this controller has had a heartbeat from a member that can lead.
+//! - No unclean election is held while a replica that could be elected cleanly is presumed dead and its session has not expired.
 
 use headwater_base::{NodeId, PartitionIndex, PlantedBug, Uuid};
-use headwater_metadata::{Partition, TopicImage};
+use headwater_metadata::{Partition, TopicImage, directory};
 use headwater_protocol::metadata::MetadataRecord;
 
 use crate::partition_change::{Election, PartitionChange, TopicRules};
@@ -18,21 +24,50 @@ pub(crate) enum Movement {
     Comes(NodeId),
     /// It leaves every ISR and leads nothing.
     Goes(NodeId),
+    /// It leads nothing, and has all its records. It stays in an ISR of which no other member is known to be alive.
+    Unavailable(NodeId),
     /// It goes, and may have lost records: it is not eligible either.
     Crashed(NodeId),
+}
+
+impl Movement {
+    const fn broker(self) -> NodeId {
+        let (Self::Comes(broker) | Self::Goes(broker) | Self::Unavailable(broker) | Self::Crashed(broker)) =
+            self;
+        broker
+    }
 }
 
 impl Controller {
     /// What the configuration of a topic means for changes of its partitions.
     pub(crate) fn rules_of(&self, topic: &TopicImage) -> TopicRules {
-        let unclean =
-            self.unclean_election_enabled(&topic.name) || self.planted == PlantedBug::ElectsOutOfSync;
         TopicRules {
             topic_id: topic.id,
-            election: if unclean { Election::Unclean } else { Election::Online },
+            election: self.election_of(topic),
             min_isr: self.has_eligible_leaders().then(|| self.min_isr(topic)),
             planted: self.planted,
         }
+    }
+
+    fn election_of(&self, topic: &TopicImage) -> Election {
+        if self.planted == PlantedBug::ElectsOutOfSync {
+            return Election::Unclean;
+        }
+        if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online }
+    }
+
+    /// How far an election may go now that the controller holds by itself. `except` is a broker that is no longer presumed dead.
+    pub(crate) fn allowed_election(
+        &self,
+        rules: TopicRules,
+        partition: &Partition,
+        except: Option<NodeId>,
+    ) -> Election {
+        let mut candidates =
+            partition.isr.iter().chain(&partition.eligible_leader_replicas).chain(&partition.last_known_elr);
+        let may_return =
+            candidates.any(|replica| Some(*replica) != except && self.sessions.is_presumed_dead(*replica));
+        if may_return { Election::Online } else { rules.election }
     }
 
     /// The given partitions (sorted by topic), each with the rules of its topic.
@@ -56,25 +91,83 @@ impl Controller {
         movement: Movement,
         records: &mut Vec<MetadataRecord>,
     ) {
-        let (comes, goes, crashed) = match movement {
-            Movement::Comes(broker) => (Some(broker), None, None),
-            Movement::Goes(broker) => (None, Some(broker), None),
-            Movement::Crashed(broker) => (None, Some(broker), Some(broker)),
-        };
-        for (rules, index, partition) in self.with_rules(places) {
-            let acceptable = |broker: NodeId| {
-                let alive = Some(broker) != goes
-                    && (Some(broker) == comes || self.state.image.cluster.is_active(broker));
-                alive && self.has_directory_online(partition, broker)
-            };
-            let isr = partition.isr.iter().copied().filter(|member| Some(*member) != goes);
-            let change = PartitionChange::new(partition, rules, index, &acceptable)
-                .election(rules.election)
-                .crashed(crashed)
-                .target_isr(isr.collect());
-            let record = change.build(&|broker| self.state.image.cluster.default_directory(broker));
-            records.extend(record.map(MetadataRecord::from));
+        records.extend(self.with_rules(places).filter_map(|(rules, index, partition)| {
+            let election = self.allowed_election(rules, partition, Some(movement.broker()));
+            self.update(TopicRules { election, ..rules }, index, partition, movement)
+        }));
+    }
+
+    /// The same without unclean elections, for a broker that may be back before its session expires.
+    pub(crate) fn clean_leader_and_isr_updates(
+        &self,
+        places: &[(Uuid, PartitionIndex)],
+        movement: Movement,
+        records: &mut Vec<MetadataRecord>,
+    ) {
+        records.extend(self.with_rules(places).filter_map(|(rules, index, partition)| {
+            self.update(TopicRules { election: Election::Online, ..rules }, index, partition, movement)
+        }));
+    }
+
+    fn update(
+        &self,
+        rules: TopicRules,
+        index: PartitionIndex,
+        partition: &Partition,
+        movement: Movement,
+    ) -> Option<MetadataRecord> {
+        let is_alive = |broker| self.is_alive_after(movement, broker);
+        let acceptable = |broker| is_alive(broker) && self.has_directory_online(partition, broker);
+        let crashed = matches!(movement, Movement::Crashed(_)).then_some(movement.broker());
+        PartitionChange::new(partition, rules, index, &acceptable)
+            .election(rules.election)
+            .empty_replicas(empty_replicas(partition, is_alive))
+            .crashed(crashed)
+            .target_isr(self.isr_after(movement, rules, partition))
+            .build(&|broker| self.state.image.cluster.default_directory(broker))
+            .map(MetadataRecord::from)
+    }
+
+    fn is_alive_after(&self, movement: Movement, broker: NodeId) -> bool {
+        if broker == movement.broker() {
+            movement == Movement::Comes(broker)
+        } else {
+            self.state.image.cluster.is_active(broker)
         }
+    }
+
+    fn isr_after(&self, movement: Movement, rules: TopicRules, partition: &Partition) -> Vec<NodeId> {
+        let has_live_member = partition.isr.iter().any(|member| {
+            let was_heard = *member == movement.broker() || self.sessions.was_heard(*member);
+            was_heard
+                && self.is_alive_after(movement, *member)
+                && self.has_directory_online(partition, *member)
+        });
+        // A broker that leaves so small an ISR remains electable, as an eligible leader replica or as the last member.
+        let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
+        let leaves = |member: NodeId| match movement {
+            Movement::Goes(broker) | Movement::Crashed(broker) if broker == member => true,
+            Movement::Unavailable(broker) if broker == member => has_live_member || remains_electable,
+            _ => has_live_member && !self.is_alive_after(movement, member),
+        };
+        let isr: Vec<NodeId> = partition.isr.iter().copied().filter(|member| !leaves(*member)).collect();
+        // Eligible leader replicas can lead only if the ISR is empty, so fenced members become eligible too.
+        let is_under_min_isr = rules.min_isr.is_some_and(|min_isr| isr.len() < min_isr);
+        if is_under_min_isr && !isr.iter().any(|member| self.is_alive_after(movement, *member)) {
+            return Vec::new();
+        }
+        isr
+    }
+
+    /// Partitions whose ISR has this broker and another that is not active.
+    pub(crate) fn in_sync_with_inactive(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
+        let image = &self.state.image;
+        let is_inactive = |member: &NodeId| *member != broker && !image.cluster.is_active(*member);
+        let mut places = self.in_sync_on(broker);
+        places.retain(|(topic, index)| {
+            image.topics.partition(*topic, *index).is_some_and(|it| it.isr.iter().any(is_inactive))
+        });
+        places
     }
 
     /// Whether a replica is on an active broker and in a directory that is online.
@@ -87,4 +180,13 @@ impl Controller {
         let directory = partition.directory(broker);
         registration.zip(directory).is_some_and(|(broker, directory)| broker.has_online_directory(directory))
     }
+}
+
+/// The replicas on live brokers that have reported the loss of their logs.
+pub(crate) fn empty_replicas(partition: &Partition, is_alive: impl Fn(NodeId) -> bool) -> Vec<NodeId> {
+    let replicas = partition.replicas.iter().zip(&partition.directories);
+    replicas
+        .filter(|(replica, id)| **id == directory::LOST && is_alive(**replica))
+        .map(|(replica, _)| *replica)
+        .collect()
 }

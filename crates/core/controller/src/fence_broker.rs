@@ -2,11 +2,15 @@
 //! (`ReplicationControlManager.maybeFenceOneStaleBroker`). One at a time: what the second one's partitions become
 //! depends on the first one's being gone.
 //!
-//! Differs from Kafka: a broker whose process is known to have ended is fenced at once.
+//! Differs from Kafka: a broker whose process is known to have ended is fenced at once. That verdict can be wrong, so unclean
+//! elections of its partitions still wait until its session would have expired.
 
 use headwater_base::NodeId;
+use headwater_metadata::BrokerRegistration;
 
+use crate::broker_heartbeat::fencing;
 use crate::decide::{Context, Decision};
+use crate::election::Movement;
 use crate::sessions::Soft;
 use crate::state::Controller;
 
@@ -26,9 +30,31 @@ pub struct FenceDeadBroker {
 impl Controller {
     /// Answers whether to ask again.
     pub(crate) fn fence_stale_broker(&self, context: &Context) -> Decision<bool> {
-        let expired = self.sessions.first_expired(context.now_ms, self.config.session_timeout_ms());
-        let Some((broker, epoch)) = expired else { return Decision::answer(false) };
-        self.fence_dead_broker(FenceDeadBroker { broker, epoch }).map(|_| true)
+        let (now_ms, timeout_ms) = (context.now_ms, self.config.session_timeout_ms());
+        let mut records = Vec::new();
+        let soft = if let Some((broker, epoch)) = self.sessions.first_expired(now_ms, timeout_ms) {
+            if let Some(registration) = self.unfenced(broker, epoch) {
+                self.leader_and_isr_updates(
+                    &self.in_sync_on(broker),
+                    Movement::Unavailable(broker),
+                    &mut records,
+                );
+                records.push(fencing(registration));
+            }
+            Soft::Gone { broker, epoch }
+        } else if let Some(broker) = self.sessions.first_expired_presumption(now_ms, timeout_ms) {
+            self.leader_and_isr_updates(
+                &self.led_by(NodeId::NONE),
+                Movement::Unavailable(broker),
+                &mut records,
+            );
+            Soft::PresumptionEnded { broker }
+        } else {
+            return Decision::answer(false);
+        };
+        let mut decision = Decision::records(records, true);
+        decision.soft.push(soft);
+        decision
     }
 
     /// Answers whether it was not fenced before.
@@ -37,13 +63,27 @@ impl Controller {
         FenceDeadBroker { broker, epoch }: FenceDeadBroker,
     ) -> Decision<bool> {
         let mut records = Vec::new();
-        // The end of an earlier incarnation means nothing.
-        let unfenced = self.state.image.cluster.broker(broker).filter(|it| it.epoch == epoch && !it.fenced);
+        let unfenced = self.unfenced(broker, epoch);
         if let Some(registration) = unfenced {
-            self.fence(registration, &mut records);
+            self.clean_leader_and_isr_updates(
+                &self.in_sync_on(broker),
+                Movement::Unavailable(broker),
+                &mut records,
+            );
+            records.push(fencing(registration));
         }
         let mut decision = Decision::records(records, unfenced.is_some());
-        decision.soft.push(Soft::Gone { broker, epoch });
+        decision.soft.push(if unfenced.is_some() {
+            Soft::PresumedDead { broker, epoch }
+        } else {
+            Soft::Gone { broker, epoch }
+        });
         decision
+    }
+
+    /// The registration of this incarnation, unless it is fenced. The end of an earlier incarnation means nothing.
+    fn unfenced(&self, broker: NodeId, epoch: i64) -> Option<&BrokerRegistration> {
+        let registration = self.state.image.cluster.broker(broker)?;
+        (registration.epoch == epoch && !registration.fenced).then_some(registration)
     }
 }

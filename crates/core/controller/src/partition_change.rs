@@ -8,9 +8,11 @@
 //! | a member of the ISR | | no |
 //! | an eligible leader replica (`eligible_leaders.rs`) | the ISR is empty | no |
 //! | the last known leader | nobody is in the ISR or eligible | yes |
-//! | any replica | [`Election::Unclean`] | yes |
+//! | any replica that has its log | [`Election::Unclean`] | yes |
+//! | a replica that has lost its log | [`Election::Unclean`] | all |
 //!
-//! Differs from Kafka: a replica that a reassignment takes away is not eligible. It deletes its log, and could come back without one.
+//! Differs from Kafka: a replica that has lost its log is none of the first three, even if that leaves the ISR empty. A replica that
+//! a reassignment takes away is not eligible: it deletes its log, and could come back without one.
 
 use std::collections::BTreeMap;
 
@@ -53,6 +55,10 @@ pub(crate) struct PartitionChange<'a> {
     election: Election,
     /// A broker that may have lost records.
     crashed: Option<NodeId>,
+    /// A broker that is known to have lost committed records.
+    lost: Option<NodeId>,
+    /// Replicas on live brokers that have reported the loss of their logs.
+    empty_replicas: Vec<NodeId>,
     target_isr: Vec<NodeId>,
     target_eligible: Vec<NodeId>,
     target_replicas: Vec<NodeId>,
@@ -81,6 +87,8 @@ impl<'a> PartitionChange<'a> {
             acceptable,
             election: Election::Online,
             crashed: None,
+            lost: None,
+            empty_replicas: Vec::new(),
             target_isr: partition.isr.to_vec(),
             target_eligible: Vec::new(),
             target_replicas: partition.replicas.to_vec(),
@@ -98,6 +106,18 @@ impl<'a> PartitionChange<'a> {
 
     pub(crate) fn crashed(mut self, broker: Option<NodeId>) -> Self {
         self.crashed = broker;
+        self
+    }
+
+    /// Removes a replica that has lost committed records from the ISR, the eligible replicas and the last known leader.
+    pub(crate) fn lost(mut self, broker: NodeId) -> Self {
+        self.target_isr.retain(|member| *member != broker);
+        (self.crashed, self.lost) = (Some(broker), Some(broker));
+        self
+    }
+
+    pub(crate) fn empty_replicas(mut self, replicas: Vec<NodeId>) -> Self {
+        self.empty_replicas = replicas;
         self
     }
 
@@ -139,23 +159,28 @@ impl<'a> PartitionChange<'a> {
     /// Who has all committed records outside of the target ISR.
     fn eligible(&self) -> Vec<NodeId> {
         let TopicRules { min_isr: Some(min_isr), planted, .. } = self.rules else { return Vec::new() };
-        if self.target_isr.len() >= min_isr && planted != PlantedBug::EligibleWhileCommitting {
-            return Vec::new();
-        }
-        let keeps_log = |replica: &NodeId| {
-            Some(*replica) != self.crashed
-                && (self.target_replicas.contains(replica) || planted == PlantedBug::EligibleWithoutLog)
-        };
         let before = self.partition.eligible_leader_replicas.iter().chain(&self.partition.isr).copied();
-        let eligible = before.filter(|replica| !self.target_isr.contains(replica)).filter(keeps_log);
-        java_hash_map::order_by_hash(eligible.collect(), 16, |replica| replica.0.unsigned_abs())
+        let left = before.filter(|replica| !self.target_isr.contains(replica));
+        let eligible = left.filter(|replica| self.keeps_log(*replica)).collect();
+        let eligible = java_hash_map::order_by_hash(eligible, 16, |replica| replica.0.unsigned_abs());
+        if planted == PlantedBug::EligibleWhileCommitting {
+            return eligible;
+        }
+        if self.target_isr.len() < min_isr { eligible } else { Vec::new() }
+    }
+
+    fn keeps_log(&self, replica: NodeId) -> bool {
+        if self.rules.planted == PlantedBug::EligibleWithoutLog {
+            return Some(replica) != self.crashed;
+        }
+        Some(replica) != self.crashed && self.target_replicas.contains(&replica)
     }
 
     /// Who led last, if nobody is known to have all committed records.
     fn last_known_leader(&self) -> Option<NodeId> {
         let [last] = *self.partition.last_known_elr else { return None };
         let is_last_resort = self.target_isr.is_empty() && self.target_eligible.is_empty();
-        (self.rules.min_isr.is_some() && is_last_resort).then_some(last)
+        (self.rules.min_isr.is_some() && is_last_resort && Some(last) != self.lost).then_some(last)
     }
 
     /// The leader, and whether the election was unclean.
@@ -174,10 +199,11 @@ impl<'a> PartitionChange<'a> {
         if let Some(last) = self.last_known_leader().filter(|last| (self.acceptable)(*last)) {
             return (last, true);
         }
-        if self.election == Election::Unclean
-            && let Some(replica) = self.target_replicas.iter().find(|replica| (self.acceptable)(**replica))
-        {
-            return (*replica, true);
+        if self.election == Election::Unclean {
+            let with_log = self.target_replicas.iter().filter(|replica| (self.acceptable)(**replica));
+            if let Some(replica) = with_log.chain(&self.empty_replicas).next() {
+                return (*replica, true);
+            }
         }
         (NodeId::NONE, false)
     }
@@ -225,7 +251,7 @@ impl<'a> PartitionChange<'a> {
             record.eligible_leader_replicas = Some(ids(&self.target_eligible));
         }
         // Without eligible replicas the last member of an ISR stays in it: nobody else has the records.
-        let keeps_last = self.target_isr.is_empty() && self.rules.min_isr.is_none();
+        let keeps_last = self.target_isr.is_empty() && self.rules.min_isr.is_none() && self.lost.is_none();
         if record.isr.is_none() && !keeps_last && *self.target_isr != *self.partition.isr {
             record.isr = Some(ids(&self.target_isr));
         }
@@ -253,6 +279,10 @@ impl<'a> PartitionChange<'a> {
         if unclean {
             record.isr = Some(vec![leader.0]);
             self.target_eligible.clear();
+            if self.empty_replicas.contains(&leader) {
+                // It gets the default directory: a leader's has to be online.
+                self.target_directories.remove(&leader);
+            }
             if self.partition.leader_recovery_state != LeaderRecoveryState::Recovering {
                 record.leader_recovery_state = LeaderRecoveryState::Recovering.code();
             }
@@ -262,13 +292,26 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// The last leader is remembered for as long as there is none.
+    /// The last leader is remembered for as long as there is none. If it has lost its log, or was never recorded, another replica
+    /// that had all committed records takes its place.
     fn set_last_known_leader(&self, record: &mut PartitionChangeRecord) {
-        let is_known = !self.partition.last_known_elr.is_empty();
-        if record.leader == NodeId::NONE.0 && !is_known {
-            record.last_known_elr = Some(vec![self.partition.leader.0]);
-        } else if record.leader >= 0 && is_known {
-            record.last_known_elr = Some(Vec::new());
+        let known = &self.partition.last_known_elr;
+        let leader =
+            if record.leader == NO_LEADER_CHANGE { self.partition.leader } else { NodeId(record.leader) };
+        let mut target = if leader != NodeId::NONE {
+            Vec::new()
+        } else if known.is_empty() && self.partition.has_leader() {
+            vec![self.partition.leader]
+        } else {
+            known.to_vec()
+        };
+        target.retain(|replica| Some(*replica) != self.lost);
+        if leader == NodeId::NONE && target.is_empty() && self.crashed.is_some() {
+            let complete = self.partition.isr.iter().chain(&self.partition.eligible_leader_replicas);
+            target.extend(complete.filter(|replica| Some(**replica) != self.lost).take(1));
+        }
+        if *target != **known {
+            record.last_known_elr = Some(ids(&target));
         }
     }
 

@@ -1,9 +1,9 @@
 //! BrokerRegistration, key 62 (`ClusterControlManager.registerBroker`, `ReplicationControlManager.handleBrokerShutdown`).
 //!
 //! A new incarnation is registered fenced, under a new epoch: the offset at which its records begin. Before that, in
-//! the same decision, the old incarnation leaves every ISR that has another member, and every leadership. So each start
+//! the same decision, the old incarnation leaves every leadership, and every ISR that has another live member (`election.rs`). So each start
 //! of a process leads to a new leader epoch wherever the broker led, whether it had been fenced or not.
-//! It stays an eligible leader replica only if it names the epoch of the old incarnation, as it does after a clean stop.
+//! It stays an eligible leader replica only if it names the epoch of the old incarnation, which says that it has all its records.
 //!
 //! Differs from Kafka: a broker need not wait for the session of its old incarnation if that was allowed to shut down, if it runs in
 //! this very process, or if it has the listeners and a directory of the old one, whose connections are closed.
@@ -23,6 +23,7 @@ use crate::decide::{Context, Decision};
 use crate::election::Movement;
 use crate::error::ApiError;
 use crate::features;
+use crate::sessions::Soft;
 use crate::state::Controller;
 
 fn invalid(message: impl Into<String>) -> ApiError {
@@ -81,7 +82,14 @@ impl Controller {
         let response = BrokerRegistrationResponse::default();
         match self.registration(context, request, is_restart) {
             Ok((records, broker_epoch)) => {
-                Decision::records(records, (BrokerRegistrationResponse { broker_epoch, ..response }, None))
+                let response = BrokerRegistrationResponse { broker_epoch, ..response };
+                let mut decision = Decision::records(records, (response, None));
+                let old = self.state.image.cluster.broker(NodeId(request.broker_id));
+                let replaced = old.filter(|old| old.epoch != broker_epoch && !old.fenced);
+                decision
+                    .soft
+                    .extend(replaced.map(|old| Soft::PresumedDead { broker: old.id, epoch: old.epoch }));
+                decision
             }
             Err(error) => Decision::answer((
                 BrokerRegistrationResponse { error_code: error.code.code(), ..response },
@@ -141,21 +149,25 @@ impl Controller {
             record.broker_epoch = existing.epoch;
         } else {
             record.broker_epoch = context.next_offset.0;
-            let was_clean = existing.is_some_and(|existing| existing.epoch == request.previous_broker_epoch);
-            self.end_incarnation(broker, was_clean, &mut records);
+            let is_intact = existing.is_some_and(|existing| existing.epoch == request.previous_broker_epoch);
+            self.end_incarnation(broker, is_intact, &mut records);
         }
         let epoch = record.broker_epoch;
         records.push(record.into());
         Ok((records, epoch))
     }
 
-    /// Without eligible leader replicas a clean stop and a crash are treated alike.
-    fn end_incarnation(&self, broker: NodeId, was_clean: bool, records: &mut Vec<MetadataRecord>) {
-        if was_clean || !self.has_eligible_leaders() || self.planted == PlantedBug::EligibleAfterCrash {
-            return self.leader_and_isr_updates(&self.in_sync_on(broker), Movement::Goes(broker), records);
+    /// `is_intact`: the broker has all records that its old incarnation has acknowledged.
+    fn end_incarnation(&self, broker: NodeId, is_intact: bool, records: &mut Vec<MetadataRecord>) {
+        let in_sync = self.in_sync_on(broker);
+        if self.planted == PlantedBug::EligibleAfterCrash {
+            return self.clean_leader_and_isr_updates(&in_sync, Movement::Goes(broker), records);
         }
-        for places in [self.in_sync_on(broker), self.eligible_on(broker)] {
-            self.leader_and_isr_updates(&places, Movement::Crashed(broker), records);
+        if is_intact {
+            return self.clean_leader_and_isr_updates(&in_sync, Movement::Unavailable(broker), records);
+        }
+        for places in [in_sync, self.eligible_on(broker)] {
+            self.clean_leader_and_isr_updates(&places, Movement::Crashed(broker), records);
         }
     }
 

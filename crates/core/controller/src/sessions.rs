@@ -1,5 +1,5 @@
 //! Which brokers are alive (`BrokerHeartbeatManager`, `BrokerHeartbeatTracker`). Not replicated: a new controller gives
-//! every unfenced broker a full session.
+//! every unfenced broker a full session, and presumes every fenced one dead for as long.
 
 use std::collections::BTreeMap;
 
@@ -34,6 +34,18 @@ pub enum Soft {
         /// Its epoch.
         epoch: i64,
     },
+    /// A broker's process seems to have ended. Its session is over, but unclean elections wait until it would have expired.
+    PresumedDead {
+        /// The broker.
+        broker: NodeId,
+        /// Its epoch.
+        epoch: i64,
+    },
+    /// A broker that was presumed dead is back, or its session would have expired by now.
+    PresumptionEnded {
+        /// The broker.
+        broker: NodeId,
+    },
     /// Partitions were created or deleted by clients with a quota.
     PartitionsCounted {
         /// The user and the client id that share it; empty where one does not matter.
@@ -48,17 +60,22 @@ pub enum Soft {
 /// What is known about a broker beside its registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Liveness {
+    /// This controller has had a heartbeat from the current incarnation.
+    was_heard: bool,
     metadata_offset: i64,
     controlled_shutdown_offset: Option<Offset>,
 }
 
-const UNHEARD: Liveness = Liveness { metadata_offset: -1, controlled_shutdown_offset: None };
+const UNHEARD: Liveness =
+    Liveness { was_heard: false, metadata_offset: -1, controlled_shutdown_offset: None };
 
 /// Contacts by broker and epoch, and progress by broker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions {
     contacts: BTreeMap<(NodeId, i64), i64>,
     brokers: BTreeMap<NodeId, Liveness>,
+    /// The last contacts of brokers that were fenced before their sessions expired.
+    presumed_dead: BTreeMap<NodeId, i64>,
 }
 
 impl Sessions {
@@ -74,22 +91,36 @@ impl Sessions {
         match soft {
             Soft::Contact { broker, epoch, metadata_offset, now_ms } => {
                 self.heard(*broker, *epoch, *now_ms);
-                self.brokers.entry(*broker).or_insert(UNHEARD).metadata_offset = *metadata_offset;
+                let liveness = self.brokers.entry(*broker).or_insert(UNHEARD);
+                (liveness.was_heard, liveness.metadata_offset) = (true, *metadata_offset);
             }
             Soft::ControlledShutdown { broker } => {
                 let liveness = self.brokers.entry(*broker).or_insert(UNHEARD);
                 liveness.controlled_shutdown_offset.get_or_insert(last_applied);
             }
             Soft::Gone { broker, epoch } => {
-                self.contacts.remove(&(*broker, *epoch));
-                // What is known may be of a later incarnation.
-                if self.contacts.keys().all(|(other, _)| other != broker) {
-                    self.brokers.insert(*broker, UNHEARD);
-                }
+                self.end(*broker, *epoch);
+            }
+            Soft::PresumedDead { broker, epoch } => {
+                let heard_ms = self.end(*broker, *epoch);
+                self.presumed_dead.extend(heard_ms.map(|heard_ms| (*broker, heard_ms)));
+            }
+            Soft::PresumptionEnded { broker } => {
+                self.presumed_dead.remove(broker);
             }
             // Not a matter of sessions.
             Soft::PartitionsCounted { .. } => {}
         }
+    }
+
+    /// Ends a session. Returns its last contact.
+    fn end(&mut self, broker: NodeId, epoch: i64) -> Option<i64> {
+        let heard_ms = self.contacts.remove(&(broker, epoch));
+        // What is known may be of a later incarnation.
+        if self.contacts.keys().all(|(other, _)| *other != broker) {
+            self.brokers.insert(broker, UNHEARD);
+        }
+        heard_ms
     }
 
     pub(crate) fn is_valid(&self, broker: NodeId, epoch: i64, now_ms: i64, timeout_ms: i64) -> bool {
@@ -102,8 +133,22 @@ impl Sessions {
     }
 
     pub(crate) fn next_expiry_ms(&self, timeout_ms: i64) -> Option<i64> {
-        // The first moment at which `first_expired` finds it.
-        self.contacts.values().min().map(|heard| heard.saturating_add(timeout_ms).saturating_add(1))
+        let oldest = self.contacts.values().chain(self.presumed_dead.values()).min();
+        // The first moment at which it counts as expired.
+        oldest.map(|heard| heard.saturating_add(timeout_ms).saturating_add(1))
+    }
+
+    pub(crate) fn first_expired_presumption(&self, now_ms: i64, timeout_ms: i64) -> Option<NodeId> {
+        let expired = self.presumed_dead.iter().find(|(_, heard)| heard.saturating_add(timeout_ms) < now_ms);
+        expired.map(|(broker, _)| *broker)
+    }
+
+    pub(crate) fn is_presumed_dead(&self, broker: NodeId) -> bool {
+        self.presumed_dead.contains_key(&broker)
+    }
+
+    pub(crate) fn was_heard(&self, broker: NodeId) -> bool {
+        self.brokers.get(&broker).is_some_and(|liveness| liveness.was_heard)
     }
 
     pub(crate) fn metadata_offset(&self, broker: NodeId) -> i64 {
@@ -122,7 +167,12 @@ impl crate::Controller {
         self.mutations = MutationQuotas::default();
         for broker in self.state.image.cluster.brokers() {
             self.sessions.registered(broker.id);
-            if !broker.fenced && self.planted != PlantedBug::FailoverWithoutSessions {
+            if self.planted == PlantedBug::FailoverWithoutSessions {
+                continue;
+            }
+            if broker.fenced {
+                self.sessions.presumed_dead.insert(broker.id, now_ms);
+            } else {
                 self.sessions.heard(broker.id, broker.epoch, now_ms);
             }
         }

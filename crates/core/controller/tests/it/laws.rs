@@ -11,16 +11,15 @@ use headwater_protocol::metadata::MetadataRecord;
 use crate::world::World;
 
 /// After every decision: leaders are active members of the ISR, or nobody; the ISR and the eligible replicas are
-/// different ones of the replicas; only with the latter can an ISR be empty; every replica has a directory.
+/// different ones of the replicas; only with the latter can the ISR of a single replica be empty; every replica has a directory.
 pub fn invariants(controller: &Controller) {
     let image = controller.image();
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
             let what = format!("{}-{index}: {partition:?}", topic.name);
-            assert!(
-                !partition.isr.is_empty() || image.features.level(ELIGIBLE_LEADER_REPLICAS) > 0,
-                "{what}"
-            );
+            let may_be_empty =
+                partition.replicas.len() > 1 || image.features.level(ELIGIBLE_LEADER_REPLICAS) > 0;
+            assert!(!partition.isr.is_empty() || may_be_empty, "{what}");
             for eligible in &partition.eligible_leader_replicas {
                 assert!(partition.replicas.contains(eligible) && !partition.isr.contains(eligible), "{what}");
             }

@@ -87,8 +87,12 @@ fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
 }
 
 /// The incarnation before has a connection, unless the command says `closed`. `here` is in the process of the controller.
+/// `intact` names the epoch of the incarnation before.
 fn register(world: &mut World, words: &[String]) -> Decision<Vec<String>> {
-    let request = registration_of(words);
+    let mut request = registration_of(words);
+    if flag(words, "intact") {
+        request.previous_broker_epoch = epoch(world, words, request.broker_id);
+    }
     let connected_epoch = (!flag(words, "closed")).then(|| epoch(world, words, request.broker_id));
     let decision = match flag(words, "here") {
         true => world.run(request).map(|response| (response, None)),
@@ -306,12 +310,16 @@ fn alter_mode(words: &[String]) -> AlterMode {
     AlterMode { validate_only: flag(words, "validate"), direct: flag(words, "direct") }
 }
 
-/// Lines: directory, topic, partitions.
+/// Lines: directory or `lost`, topic, partitions.
 fn assignments(world: &World, command: &[Vec<String>]) -> AssignReplicasToDirsRequest {
     let broker_id = number(&command[0][1]);
     let epoch = world.controller.broker_epochs().get(&headwater_base::NodeId(broker_id)).copied();
     let line = |words: &Vec<String>| DirectoryData {
-        id: directory(number(&words[0])),
+        id: if words[0] == "lost" {
+            headwater_metadata::directory::LOST
+        } else {
+            directory(number(&words[0]))
+        },
         topics: vec![TopicData {
             topic_id: world.ids.get(&words[1]).copied().unwrap_or(headwater_base::Uuid(9)),
             partitions: words[2..].iter().map(|n| PartitionData { partition_index: number(n) }).collect(),
@@ -455,4 +463,14 @@ fn eligible_leader_replicas() {
 #[test]
 fn killed_brokers() {
     check("killed_brokers.txt");
+}
+
+#[test]
+fn d14_replicas_that_lost_their_logs() {
+    check("lost_replicas.txt");
+}
+
+#[test]
+fn restarts_of_all_nodes() {
+    check("full_restart.txt");
 }
