@@ -11,6 +11,7 @@ const IN_ROOT: &[&str] = &[
     "log-start-offset-checkpoint",
     "replication-offset-checkpoint",
     ".headwater_boot",
+    ".headwater_incarnation",
     ".headwater_controller_port",
 ];
 /// The metadata log keeps its own counsel.

@@ -107,6 +107,37 @@ impl Checkpoints {
         put(Checkpoint::HighWatermark, disk, &mut written.high_watermarks, wanted)
     }
 
+    /// Adds the partitions that the file of high watermarks does not list yet, once their folders are durable. A start can then tell
+    /// a folder that has been lost from one that was never created.
+    ///
+    /// # Errors
+    /// What the disk says.
+    pub fn list<L: CheckpointedLog>(&self, disk: &dyn Disk, partitions: &[Arc<L>]) -> Result<(), LogError> {
+        let mut written = self.written();
+        let unlisted =
+            partitions.iter().filter(|it| it.is_in(self) && !written.high_watermarks.contains_key(it.name()));
+        // On a full disk a partition may be without a folder.
+        let has_folder =
+            |it: &&Arc<L>| it.standing().is_some() && disk.exists(&it.name().to_string()).unwrap_or(false);
+        let mut wanted: OffsetsByPartition =
+            unlisted.filter(has_folder).map(|it| (it.name().clone(), Offset::ZERO)).collect();
+        if wanted.is_empty() && written.has_list(disk) {
+            return Ok(());
+        }
+        disk.sync_dir("").map_err(|source| LogError::Io { path: String::new(), source })?;
+        wanted.extend(written.high_watermarks.clone());
+        Checkpoint::HighWatermark.write(disk, &wanted)?;
+        written.high_watermarks = wanted;
+        Ok(())
+    }
+
+    /// Whether the files show that a partition had no folder here: there is a [list](Self::list), and it is not on it.
+    #[must_use]
+    pub fn rules_out(&self, disk: &dyn Disk, partition: &TopicPartition) -> bool {
+        let mut written = self.written();
+        written.has_list(disk) && written.files().iter().all(|(_, offsets)| !offsets.contains_key(partition))
+    }
+
     /// Writes down where these logs stopped.
     ///
     /// # Errors
@@ -232,6 +263,13 @@ impl Checkpoints {
 }
 
 impl Written {
+    /// Whether the file of high watermarks exists and can be read.
+    fn has_list(&self, disk: &dyn Disk) -> bool {
+        let file = Checkpoint::HighWatermark;
+        !self.high_watermarks.is_empty()
+            || (disk.exists(file.file_name()).unwrap_or(false) && matches!(file.read(disk), Ok((_, None))))
+    }
+
     fn files(&mut self) -> [(Checkpoint, &mut OffsetsByPartition); 4] {
         let Written { recovery_points, log_starts, high_watermarks, cleaner_offsets } = self;
         [

@@ -14,6 +14,8 @@ use crate::{Storage, own_logs};
 
 /// The rest between two rounds of closing files: those of logs in use stay open, and closing them over and over costs time.
 const FILES_REST: Duration = Duration::from_millis(100);
+/// The least time between two rounds of listing new partitions: each rewrites a file that names all of them.
+const LIST_REST: Duration = Duration::from_millis(100);
 /// Fewer files than these are worth a warning at the start.
 const FEW_FILES: u64 = 10_000;
 
@@ -36,6 +38,7 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     tasks.push(runtime.spawn_local("checkpoints", checkpoints));
     let interval = Duration::from_millis(config.log_flush_scheduler_interval_ms());
     tasks.push(runtime.spawn_local("flush old records", flush_old(Arc::clone(storage), interval)));
+    tasks.push(runtime.spawn_local("list partitions", list_partitions(Arc::clone(storage))));
     tasks.push(runtime.spawn_local("close files", close_files(Arc::clone(storage))));
     let interval = Duration::from_millis(config.log_flush_start_offset_checkpoint_interval_ms().max(1));
     let starts = start_checkpoints(Arc::clone(storage), interval);
@@ -136,6 +139,24 @@ pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
             };
             directory.background.run(write).await;
         }
+    }
+}
+
+/// Lists partitions in the checkpoints as soon as they are created.
+async fn list_partitions(storage: Arc<Storage>) {
+    loop {
+        for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
+            let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+            let write = move || {
+                if let Err(error) = shared.checkpoints.list(&*shared.disk, &partitions_in(&storage, &shared))
+                {
+                    shared.checkpoint_failed(&error, "a checkpoint of new partitions");
+                }
+            };
+            directory.background.run(write).await;
+        }
+        storage.runtime.sleep(LIST_REST).await;
+        storage.replicas_opened.notified().await;
     }
 }
 

@@ -23,6 +23,7 @@ pub mod committer;
 pub mod data;
 mod folders;
 pub mod housekeeping;
+mod incarnation_mark;
 pub mod log_directory;
 pub mod machine;
 pub mod moves;
@@ -34,17 +35,20 @@ mod stop;
 pub mod strays;
 mod throttle;
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
 use headwater_base::config::node::NodeConfig;
+use headwater_runtime::sync::Notify;
 use headwater_runtime::{Runtime, TaskHandle};
 
 use cleaner::Cleaner;
 use data::DataDirectories;
+use incarnation_mark::IncarnationMarks;
 use moves::Moves;
 use partition::table::PartitionTable;
+use replicas::Losses;
 pub use stop::StoppedLogs;
 
 /// What a node stores, and what works on it.
@@ -62,6 +66,10 @@ pub struct Storage {
     /// What compaction is at.
     pub cleaner: Cleaner,
     broker_epoch: AtomicI64,
+    marks: IncarnationMarks,
+    losses: Mutex<Losses>,
+    /// Notified when logs were opened.
+    replicas_opened: Notify,
 }
 
 impl Storage {
@@ -77,6 +85,9 @@ impl Storage {
             moves: Moves::new(moves_at_once),
             cleaner: Cleaner::default(),
             broker_epoch: AtomicI64::new(-1),
+            marks: IncarnationMarks::default(),
+            losses: Mutex::default(),
+            replicas_opened: Notify::new(),
         })
     }
 
@@ -84,6 +95,9 @@ impl Storage {
     #[must_use]
     pub fn spawn_tasks(self: &Arc<Self>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
         let mut tasks = housekeeping::spawn(self, config);
+        tasks.push(
+            self.runtime.spawn_local("incarnation marks", incarnation_mark::maintain(Arc::clone(self))),
+        );
         if config.cleaner().enable {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));
         }

@@ -144,6 +144,7 @@ impl LogDirectory {
         if self.failure.set(why.to_owned()).is_ok() {
             // What the system calls written may be lost after this, although it goes on running.
             boot::forget(&*self.disk);
+            crate::incarnation_mark::discard(&*self.disk);
             tracing::error!(dir = %self.path, %why, "log directory goes offline");
             self.failed.notify_one();
         }

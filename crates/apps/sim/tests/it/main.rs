@@ -11,6 +11,7 @@ mod gaps;
 mod isolation;
 mod late_requests;
 mod limits;
+mod lost_logs;
 mod moves;
 mod named_cases;
 mod native;

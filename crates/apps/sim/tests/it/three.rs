@@ -50,19 +50,25 @@ impl Three {
     }
 
     pub fn with_voters(seed: u64, of_third: &[(&str, &str)], planted: PlantedBug, voters: Vec<i32>) -> Self {
-        let sim = Sim::with_config(seed, SimConfig { slow_job_delay: LOOK, planted, ..SimConfig::default() });
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);
         let roles = Roles { voters, brokers: vec![1, 2, 3], static_voters: false, features };
-        let node = |id| {
+        Self::with_roles(seed, planted, &roles, |id| {
             let overrides = of_third
                 .iter()
                 .filter(|_| id == 3)
                 .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
-            let shape =
-                Shape { cores: 1, directories: 1, overrides: overrides.collect(), transaction_version: 0 };
-            Server::member(&sim, &shape, &roles, id)
-        };
-        let nodes: Vec<Server> = (1..=3).map(node).collect();
+            Shape { cores: 1, directories: 1, overrides: overrides.collect(), transaction_version: 0 }
+        })
+    }
+
+    pub fn with_roles(
+        seed: u64,
+        planted: PlantedBug,
+        roles: &Roles,
+        shape_of: impl Fn(i32) -> Shape,
+    ) -> Self {
+        let sim = Sim::with_config(seed, SimConfig { slow_job_delay: LOOK, planted, ..SimConfig::default() });
+        let nodes: Vec<Server> = (1..=3).map(|id| Server::member(&sim, &shape_of(id), roles, id)).collect();
         nodes.iter().for_each(start);
         let clients = sim.start(sim.add_node("clients", 1), |_| async {});
         Self { sim, nodes, clients, written: Rc::default(), longest_ms: Rc::default() }

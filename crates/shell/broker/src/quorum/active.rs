@@ -45,6 +45,7 @@ impl ActiveController {
         waivers: Waivers,
         replica: &mut Replica,
     ) -> Result<Self, QuorumError> {
+        controller.plant(replica.runtime.planted());
         controller.begin_sessions(monotonic_ms(replica));
         controller.set_kraft_version(replica.raft.membership().kraft_version.level());
         let (epoch, activated_at) = (replica.raft.election().epoch, replica.end_offset());

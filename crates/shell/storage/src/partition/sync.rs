@@ -5,9 +5,10 @@ use std::sync::Arc;
 use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_log::{LogError, SyncKind, SyncPlan};
+use headwater_runtime::sync::oneshot;
 
 use super::leader::Leading;
-use super::{Partition, State, Wakes};
+use super::{Committed, Partition, State, Wakes};
 use crate::committer::{Committer, SyncState, SyncedLog, Urgency};
 
 impl SyncedLog for Partition {
@@ -151,6 +152,17 @@ impl Partition {
         {
             tracing::warn!(partition = %self.name, %error, "cannot close the files of an idle log");
         }
+    }
+
+    /// Starts a sync and returns a ticket for it, unless the records below `end` are on disk or the log is closed.
+    pub(crate) fn wait_for_sync(self: &Arc<Self>, end: Offset) -> Option<oneshot::Receiver<Committed>> {
+        let mut state = self.state();
+        let log_end = state.log.log_end_offset();
+        if state.check_open(self).is_err() || state.log.durable_offset() >= end.min(log_end) {
+            return None;
+        }
+        state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Bulk);
+        Some(state.waiters.wait_for_flush(log_end))
     }
 
     /// Asks for a sync at once, because somebody waits for what is appended already.

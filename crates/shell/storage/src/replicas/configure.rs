@@ -21,6 +21,9 @@ impl Replicas {
             let Some(topic) = self.storage.partitions.topic(&name) else { continue };
             let settings = self.settings(&name, image);
             let partitions = topic.partitions.iter().flatten();
+            if !settings.acks_on_disk() && partitions.clone().next().is_some() {
+                self.storage.enter_memory_mode().await;
+            }
             reshaped.extend(partitions.filter(|it| it.configure(settings.clone())).cloned());
         }
         if !reshaped.is_empty() {

@@ -3,6 +3,7 @@
 //! ```text
 //! remove.rs     topics that were deleted, and replicas that were taken away
 //! open.rs       logs of replicas that are new here
+//! lost.rs       which replicas have lost records since the previous process
 //! roles.rs      who leads, and since when
 //! configure.rs  settings
 //! ```
@@ -11,6 +12,7 @@
 //! renamed) and its files after `file.delete.delay.ms`.
 
 mod configure;
+mod lost;
 mod open;
 mod remove;
 mod roles;
@@ -22,6 +24,8 @@ use headwater_base::{NodeId, Uuid};
 use headwater_metadata::{Loaded, LocalChanges};
 
 use crate::Storage;
+pub use lost::LogEvidence;
+pub(crate) use lost::Losses;
 
 pub struct Replicas {
     storage: Arc<Storage>,
@@ -57,7 +61,18 @@ impl Replicas {
                 self.follow(topic, &opened, is_registered);
             }
         }
+        if !opened.is_empty() {
+            self.storage.replicas_opened.notify_one();
+        }
         self.configure_topics(image, changes, configured).await;
+        let Storage { marks, partitions, .. } = &*self.storage;
+        let may_have_left = configured || !changes.configs.is_empty() || !removed.is_empty();
+        if marks.in_memory_mode()
+            && may_have_left
+            && partitions.all().iter().all(|it| it.settings().acks_on_disk())
+        {
+            marks.leave_memory_mode();
+        }
     }
 
     fn node_id(&self) -> NodeId {

@@ -9,6 +9,8 @@ use headwater_metadata::directory::{self, is_reserved};
 use headwater_metadata::{Image, Partition as Registration};
 
 use super::Replicas;
+use super::lost::Loss;
+use crate::Storage;
 use crate::data::{Placed, RecoveryHints};
 use crate::folders;
 use crate::log_directory::LogDirectory;
@@ -27,6 +29,16 @@ struct Opening {
     is_replicated: bool,
     /// Another replica leads, and none that is elected in order can be this one before it has caught up.
     is_replaceable: bool,
+    /// The log is compared with its checkpoints (`lost.rs`).
+    is_checked: bool,
+}
+
+impl Opening {
+    /// The offset up to which the checkpoints say that the log was on disk.
+    fn checkpoint(&self) -> Offset {
+        let RecoveryHints { recovery_point, high_watermark, .. } = self.known;
+        if self.settings.acks_on_disk() { recovery_point.max(high_watermark) } else { recovery_point }
+    }
 }
 
 impl Replicas {
@@ -36,8 +48,17 @@ impl Replicas {
         image: &Image,
         topics: &BTreeSet<Uuid>,
     ) -> BTreeMap<TopicIdPartition, Arc<Partition>> {
+        let openings = self.openings(image, topics);
+        if openings.iter().any(|opening| !opening.settings.acks_on_disk()) {
+            self.storage.enter_memory_mode().await;
+        }
+        self.open_all(openings).await
+    }
+
+    fn openings(&self, image: &Image, topics: &BTreeSet<Uuid>) -> Vec<Opening> {
         let config = self.storage.config();
         let (node, is_registered) = (self.node_id(), self.is_registered(image));
+        let checks_for_losses = self.storage.checks_for_losses();
         let mut openings = Vec::new();
         for topic in topics.iter().filter_map(|id| image.topics.by_id(*id)) {
             let known = self.storage.partitions.topic_by_id(topic.id);
@@ -50,15 +71,27 @@ impl Replicas {
                 let name = TopicPartition { topic: topic.name.to_string(), partition: index };
                 let id = TopicIdPartition { topic_id: topic.id, partition: index };
                 let assigned = state.directory(node).unwrap_or(directory::UNASSIGNED);
+                let is_reported_lost = assigned == directory::LOST;
+                if !is_reported_lost && self.storage.is_loss_unreported(id) {
+                    continue;
+                }
                 let Some((directory, known)) = self.storage.data.place(&name, assigned, &config) else {
                     tracing::error!(partition = %name, dir = %assigned,
                         "the partition is offline because its log directory is");
                     continue;
                 };
-                if directory.id != assigned && !is_reserved(directory.id) {
+                let (settings, is_replicated) = (settings.clone(), self.is_replicated(state));
+                let is_checked = checks_for_losses && !is_reported_lost;
+                if is_checked && !known.has_folder && self.storage.is_missing(&name, assigned) {
+                    self.storage.note_loss(&name, id, is_replicated, Loss::Directory);
+                    if is_replicated {
+                        directory.replica_went();
+                        continue;
+                    }
+                }
+                if directory.id != assigned && !is_reported_lost && !is_reserved(directory.id) {
                     self.storage.data.place_differs(Placed { partition: id, directory: directory.id });
                 }
-                let (settings, is_replicated) = (settings.clone(), self.is_replicated(state));
                 // Before its registration the node may not know yet what the process before it has become.
                 let is_replaceable = is_registered && is_replaceable(state, node);
                 openings.push(Opening {
@@ -69,21 +102,28 @@ impl Replicas {
                     settings,
                     is_replicated,
                     is_replaceable,
+                    is_checked,
                 });
             }
         }
+        openings
+    }
+
+    async fn open_all(&self, mut openings: Vec<Opening>) -> BTreeMap<TopicIdPartition, Arc<Partition>> {
         let now_ms = self.storage.runtime.wall_clock_ms();
         if openings.len() <= OPEN_INLINE {
-            return openings.into_iter().filter_map(|opening| open(opening, now_ms)).collect();
+            return openings.into_iter().filter_map(|opening| open(&self.storage, opening, now_ms)).collect();
         }
-        let threads = config.num_recovery_threads_per_data_dir().max(1);
+        let threads = self.storage.config().num_recovery_threads_per_data_dir().max(1);
         let share = openings.len().div_ceil(threads);
         let mut running = Vec::new();
         while !openings.is_empty() {
             let part = openings.split_off(openings.len().saturating_sub(share));
             let threads = self.storage.data.any().background.clone();
-            let work =
-                move || part.into_iter().filter_map(|opening| open(opening, now_ms)).collect::<Vec<_>>();
+            let storage = Arc::clone(&self.storage);
+            let work = move || {
+                part.into_iter().filter_map(|opening| open(&storage, opening, now_ms)).collect::<Vec<_>>()
+            };
             running
                 .push(self.storage.runtime.spawn_local("open logs", async move { threads.run(work).await }));
         }
@@ -96,13 +136,13 @@ impl Replicas {
 }
 
 /// Whether the partition has a leader, and no promise rests on this node's replica.
-fn is_replaceable(state: &Registration, node: NodeId) -> bool {
+pub(super) fn is_replaceable(state: &Registration, node: NodeId) -> bool {
     let electable = [&state.isr, &state.eligible_leader_replicas, &state.last_known_elr];
     state.leader != NodeId::NONE && !electable.iter().any(|replicas| replicas.contains(&node))
 }
 
-fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partition>)> {
-    let opened = open_log(&opening, now_ms);
+fn open(storage: &Storage, opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partition>)> {
+    let opened = open_log(storage, &opening, now_ms);
     let Opening { name, id, directory, known, settings, is_replicated, .. } = opening;
     directory.note_opening(&name, opened.is_ok());
     match opened {
@@ -143,7 +183,7 @@ fn open(opening: Opening, now_ms: i64) -> Option<(TopicIdPartition, Arc<Partitio
 }
 
 /// The log that the folder has, or a new one where it has none that can be used.
-fn open_log(opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), LogError> {
+fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), LogError> {
     let Opening { name, id, directory, known, settings, .. } = opening;
     let Opening { is_replicated, is_replaceable, .. } = *opening;
     // A replica that kept what lies behind a lost write would fetch on from there, and never get what is missing.
@@ -171,6 +211,9 @@ fn open_log(opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), Log
             // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
             Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
                 drop(log);
+                if opening.is_checked && opening.checkpoint() > Offset::ZERO {
+                    storage.note_loss(name, *id, is_replicated, Loss::Directory);
+                }
                 replace_stray(Uuid::ZERO)
             }
             Err(error @ LogError::Corrupt { .. }) if is_replaceable => {
@@ -180,7 +223,14 @@ fn open_log(opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), Log
                     create()
                 })
             }
-            opened => opened,
+            Ok((log, report)) => {
+                let (found, expected) = (log.log_end_offset(), opening.checkpoint());
+                if opening.is_checked && found < expected {
+                    storage.note_loss(name, *id, is_replicated, Loss::End { found, expected });
+                }
+                Ok((log, report))
+            }
+            Err(error) => Err(error),
         }
     } else {
         create()

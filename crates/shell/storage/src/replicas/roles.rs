@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_base::{NodeId, TopicIdPartition};
-use headwater_metadata::{Image, Partition as Registration, TopicImage};
+use headwater_metadata::{Image, LeaderRecoveryState, Partition as Registration, TopicImage, directory};
 
 use super::Replicas;
+use super::open::is_replaceable;
+use crate::data::Placed;
 use crate::partition::Partition;
 use crate::partition::table::TopicPartitions;
 
@@ -32,6 +34,11 @@ impl Replicas {
             let before = known.as_ref().and_then(|known| known.partitions.get(slot)?.clone());
             let partition = before.or_else(|| opened.get(&id).cloned());
             if let Some(partition) = &partition {
+                if is_registered && self.may_leave_lost_directory(registration) {
+                    self.storage
+                        .data
+                        .place_differs(Placed { partition: id, directory: partition.directory().id });
+                }
                 if registration.leader == node && !is_registered && self.is_replicated(registration) {
                     // The process before this one led. Followers may have records of that epoch which a power loss has taken here,
                     // and nobody would see that others came in their place.
@@ -52,6 +59,21 @@ impl Replicas {
             partitions,
             elsewhere,
         });
+    }
+
+    /// Whether a replica that was reported as lost can have its real directory again. Until another replica leads, `LOST` tells an
+    /// unclean election that this one is empty, and it is all that keeps Apache Kafka's controller from electing it cleanly.
+    fn may_leave_lost_directory(&self, registration: &Registration) -> bool {
+        let node = self.node_id();
+        match registration.directory(node) {
+            Some(directory::LOST) => is_replaceable(registration, node) || !self.is_replicated(registration),
+            // An unclean election has chosen it, and has left the directory to this broker.
+            Some(directory::UNASSIGNED) => {
+                registration.leader == node
+                    && registration.leader_recovery_state == LeaderRecoveryState::Recovering
+            }
+            _ => false,
+        }
     }
 
     /// Whether the image has the registration of this process. What it leads from then on, it leads in new epochs.

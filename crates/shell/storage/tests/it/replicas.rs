@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, Uuid};
 use headwater_log::{Log, LogConfig};
+use headwater_metadata::{Image, directory};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;
 use headwater_protocol::metadata::partition_record::PartitionRecord;
@@ -11,7 +12,7 @@ use headwater_protocol::metadata::register_broker_record::RegisterBrokerRecord;
 use headwater_protocol::metadata::topic_record::TopicRecord;
 use headwater_storage::partition::{Role, sample};
 
-use crate::support::{DIRECTORIES, Node, TOPIC, batch, with_node};
+use crate::support::{DIRECTORIES, Node, TOPIC, batch, now, with_node};
 
 const OTHER: NodeId = NodeId(2);
 
@@ -78,7 +79,7 @@ fn replicated_topic() -> Vec<MetadataRecord> {
         leader: this,
         leader_epoch: 1,
         partition_epoch: 1,
-        directories: vec![DIRECTORIES[0].1, headwater_base::Uuid(2_001)],
+        directories: vec![DIRECTORIES[0].1, Uuid(2_001)],
         ..PartitionRecord::default()
     };
     vec![topic.into(), partition.into()]
@@ -86,6 +87,7 @@ fn replicated_topic() -> Vec<MetadataRecord> {
 
 /// The metadata have a registration of this broker in `broker_epoch`, and this process has got epoch 7.
 async fn register(node: &mut Node, broker_epoch: i64) {
+    node.storage.prepare_registration(&Image::default(), Uuid(5)).await;
     node.storage.registered(7);
     let record = RegisterBrokerRecord { broker_id: sample::NODE.0, broker_epoch, ..Default::default() };
     node.follow(vec![record.into()]).await;
@@ -144,10 +146,46 @@ fn a_partition_with_one_replica_is_led_on_while_another_is_added() {
             replicas: Some(vec![OTHER.0, sample::NODE.0]),
             adding_replicas: Some(vec![OTHER.0]),
             removing_replicas: Some(vec![sample::NODE.0]),
-            directories: Some(vec![headwater_base::Uuid(2_001), DIRECTORIES[0].1]),
+            directories: Some(vec![Uuid(2_001), DIRECTORIES[0].1]),
             ..PartitionChangeRecord::default()
         };
         node.follow(vec![change.into()]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
+    });
+}
+
+#[test]
+fn d14_a_missing_folder_is_created_only_when_the_controller_knows_of_the_loss() {
+    with_node(&BROKER, |mut node| async move {
+        node.follow(replicated_topic()).await;
+        let evidence = node.storage.prepare_registration(&Image::default(), Uuid(5)).await;
+        assert_eq!((evidence.lost.len(), evidence.previous_broker_epoch), (1, -1));
+        register(&mut node, 7).await;
+        assert_eq!(node.folders("/a"), Vec::<String>::new(), "a crash now would find the loss again");
+
+        let change =
+            PartitionChangeRecord { partition_id: 0, topic_id: TOPIC, ..PartitionChangeRecord::default() };
+        let directories = Some(vec![directory::LOST, Uuid(2_001)]);
+        node.follow(vec![PartitionChangeRecord { leader: -1, directories, ..change.clone() }.into()]).await;
+        assert_eq!(node.folders("/a"), ["t-0"]);
+        // Apache Kafka's controller may keep it in the ISR. Its directory is reported only when another replica leads.
+        assert!(now(node.storage.data.placed()).await.is_none());
+        node.follow(vec![
+            PartitionChangeRecord { leader: OTHER.0, isr: Some(vec![OTHER.0]), ..change }.into(),
+        ])
+        .await;
+        assert_eq!(node.storage.data.placed().await[0].directory, DIRECTORIES[0].1);
+    });
+}
+
+#[test]
+fn a_partition_that_no_checkpoint_lists_is_new() {
+    with_node(&BROKER, |mut node| async move {
+        for directory in node.storage.data.all() {
+            directory.checkpoints.list(&*directory.disk, &node.storage.partitions.all()).unwrap();
+        }
+        node.follow(replicated_topic()).await;
+        assert_eq!(node.folders("/a"), ["t-0"]);
+        assert_eq!(node.storage.prepare_registration(&Image::default(), Uuid(5)).await.lost, []);
     });
 }

@@ -3,18 +3,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::Uuid;
 use headwater_base::config::node::NodeConfig;
 use headwater_base::error_code::ErrorCode;
+use headwater_base::{TopicIdPartition, Uuid};
 use headwater_controller::features;
+use headwater_metadata::directory;
 use headwater_protocol::messages::broker_registration_request::{
     BrokerRegistrationRequest, Feature, Listener,
 };
 use headwater_protocol::messages::controller_registration_request as controller;
-use headwater_runtime::Runtime;
+use headwater_runtime::{Runtime, Tick};
+use headwater_storage::data::Placed;
 
 use super::listeners::actual_port;
 use crate::broker::Broker;
+use crate::controller_calls::assign_replicas_to_dirs::assign_replicas_to_dirs;
 use crate::controller_calls::heartbeat::heartbeat;
 use crate::node::{Bound, NodeError};
 use crate::quorum::{RunningQuorum, SubmitError};
@@ -23,6 +26,8 @@ use crate::quorum::{RunningQuorum, SubmitError};
 const ASK_AGAIN: Duration = Duration::from_millis(50);
 /// Pause after a refusal that ends by itself: the session of the process before.
 const REGISTER_AGAIN: Duration = Duration::from_millis(500);
+/// Lost replicas in one request. The controller writes a record for each.
+const LOST_PER_REQUEST: usize = 2_000;
 /// How long a single node that is not fenced any more waits for its own metadata to say so.
 const IMAGE_WAIT: Duration = Duration::from_secs(10);
 
@@ -52,8 +57,10 @@ pub(super) async fn register_broker(
     let patience = Duration::from_millis(config.initial_broker_registration_timeout_ms());
     let deadline = broker.runtime.now() + patience;
     let is_remote = !broker.quorum.is_only_voter();
+    let incarnation_id = Uuid::from_random(broker.runtime.random_u64(), broker.runtime.random_u64());
+    let evidence = broker.storage.prepare_registration(&broker.image(), incarnation_id).await;
     // The same each time: the controller may have carried out one whose answer was lost.
-    let request = request(broker, config, bound);
+    let request = request(broker, config, bound, incarnation_id, evidence.previous_broker_epoch);
     let epoch = loop {
         let outcome = broker.quorum.ask(request.clone()).await;
         let refusal = match outcome {
@@ -76,7 +83,28 @@ pub(super) async fn register_broker(
         }
     };
     broker.storage.registered(epoch);
-    unfence(broker).await
+    report_lost(broker, &evidence.lost, deadline).await?;
+    unfence(broker).await?;
+    broker.storage.losses_reported();
+    Ok(())
+}
+
+/// Tells the controller which replicas have lost records. The broker must not be unfenced before: it could be elected for them.
+async fn report_lost(broker: &Broker, lost: &[TopicIdPartition], deadline: Tick) -> Result<(), NodeError> {
+    for partitions in lost.chunks(LOST_PER_REQUEST) {
+        let placed: Vec<Placed> = partitions
+            .iter()
+            .map(|partition| Placed { partition: *partition, directory: directory::LOST })
+            .collect();
+        while let Err(why) = assign_replicas_to_dirs(broker, &placed).await {
+            if broker.runtime.now() >= deadline {
+                return Err(NodeError::Registration(format!("cannot report lost replicas: {why}")));
+            }
+            tracing::info!(why, "cannot report lost replicas to the controller; retrying");
+            broker.runtime.sleep(REGISTER_AGAIN).await;
+        }
+    }
+    Ok(())
 }
 
 /// Sends heartbeats until the broker is not fenced, and its own metadata show that. The controller of this process lets it in
@@ -155,7 +183,13 @@ fn host(runtime: &Runtime, configured: &str) -> String {
     if configured.is_empty() { runtime.host_name() } else { configured.to_owned() }
 }
 
-fn request(broker: &Broker, config: &NodeConfig, bound: &[Bound]) -> BrokerRegistrationRequest {
+fn request(
+    broker: &Broker,
+    config: &NodeConfig,
+    bound: &[Bound],
+    incarnation_id: Uuid,
+    previous_broker_epoch: i64,
+) -> BrokerRegistrationRequest {
     let runtime = &broker.runtime;
     let listeners = config.listeners.advertised.iter().map(|listener| Listener {
         name: listener.name.clone(),
@@ -174,12 +208,12 @@ fn request(broker: &Broker, config: &NodeConfig, bound: &[Bound]) -> BrokerRegis
     BrokerRegistrationRequest {
         broker_id: broker.node_id.0,
         cluster_id: broker.cluster_id.clone(),
-        incarnation_id: Uuid::from_random(runtime.random_u64(), runtime.random_u64()),
+        incarnation_id,
         listeners: listeners.collect(),
         features: features.collect(),
         rack: config.rack.clone(),
         is_migrating_zk_broker: false,
         log_dirs,
-        previous_broker_epoch: broker.data.previous_broker_epoch().unwrap_or(-1),
+        previous_broker_epoch,
     }
 }

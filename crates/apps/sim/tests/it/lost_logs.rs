@@ -1,0 +1,367 @@
+//! A replica counts as having the records only on evidence, and one that has them counts.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_base::{NodeId, Offset, PartitionIndex, PlantedBug, TopicPartition};
+use headwater_client::admin::{ConfigResource, ElectionType, NewTopic, ResourceType};
+use headwater_client::{Admin, Producer, Record};
+use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
+use headwater_log::dir;
+use headwater_log::disk::{Disk, OpenMode, read_whole, replace_whole};
+use headwater_metadata::Partition;
+use headwater_sim::server::{Phase, Roles, Server, Shape};
+
+use crate::three::{TOPIC, Three, start};
+
+const RECORDS: i64 = 20;
+const LEVELS: [i16; 2] = [0, 1];
+/// Longer than a session, and than the interval of the periodic elections.
+const LONG: Duration = Duration::from_secs(12);
+const MODE: &str = "headwater.acks.all";
+
+struct Cluster {
+    three: Three,
+    roles: Roles,
+}
+
+/// How a cluster differs from the usual one.
+#[derive(Clone, Copy)]
+struct Setup {
+    level: i16,
+    min_isr: u8,
+    voters: &'static [i32],
+    directories: usize,
+    planted: PlantedBug,
+}
+
+const USUAL: Setup =
+    Setup { level: 1, min_isr: 2, voters: &[1, 2, 3], directories: 1, planted: PlantedBug::Nothing };
+
+impl Cluster {
+    /// Three nodes, and [`RECORDS`] in the partition of a topic with the replicas 3, 2 and 1.
+    fn new(setup: Setup) -> Self {
+        let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), setup.level)]);
+        let roles =
+            Roles { voters: setup.voters.to_vec(), brokers: vec![1, 2, 3], static_voters: false, features };
+        let overrides = BTreeMap::from([
+            ("unclean.leader.election.interval.ms".to_owned(), "2000".to_owned()),
+            ("min.insync.replicas".to_owned(), setup.min_isr.to_string()),
+        ]);
+        let shape = Shape { cores: 1, directories: setup.directories, overrides, transaction_version: 0 };
+        let cluster = Self { three: Three::with_roles(1, setup.planted, &roles, |_| shape.clone()), roles };
+        cluster.create(TOPIC, &[3, 2, 1], &[]);
+        cluster
+    }
+
+    /// Creates a topic with one partition, and writes [`RECORDS`] to it.
+    fn create(&self, name: &'static str, replicas: &[i32], configs: &[(&str, &str)]) {
+        let mut topic = NewTopic::new(name);
+        topic.assignments = vec![(0, replicas.to_vec())];
+        topic.configs =
+            configs.iter().map(|(key, value)| ((*key).to_owned(), Some((*value).to_owned()))).collect();
+        self.three.create(topic);
+        self.write(name);
+        // New partitions are listed in the checkpoints by then.
+        self.three.sim.run_for(Duration::from_millis(200));
+    }
+
+    /// Writes [`RECORDS`] with acks=all. Returns how long that took.
+    fn write(&self, topic: &'static str) -> Duration {
+        let (runtime, config, began) =
+            (self.three.clients.clone(), self.three.client(), self.three.sim.elapsed());
+        self.three.sim.run_until(async move {
+            let producer = Producer::from_properties(&runtime, &config).unwrap();
+            for _ in 0..RECORDS {
+                producer.send(Record::new(topic, "value").with_partition(0)).await.unwrap();
+            }
+        });
+        self.three.sim.elapsed() - began
+    }
+
+    fn administer(&self, task: impl AsyncFnOnce(&Admin) + 'static) {
+        let (runtime, config) = (self.three.clients.clone(), self.three.client());
+        self.three.sim.run_until(async move {
+            let admin = Admin::from_properties(&runtime, &config).unwrap();
+            task(&admin).await;
+            admin.close();
+        });
+    }
+
+    fn set_mode(&self, topic: &'static str, mode: &'static str) {
+        self.administer(async move |admin| {
+            let change = (
+                ConfigResource::new(ResourceType::Topic, topic),
+                vec![(MODE.to_owned(), Some(mode.to_owned()))],
+            );
+            assert!(admin.alter_configs(vec![change], false).await[0].1.is_ok());
+        });
+        self.three.sim.run_for(Duration::from_secs(1));
+    }
+
+    fn elect_uncleanly(&self) {
+        self.administer(async |admin| {
+            let elected = admin.elect_leaders(ElectionType::Unclean, None).await.unwrap();
+            assert!(!elected.is_empty() && elected.iter().all(|(_, outcome)| outcome.is_ok()));
+        });
+    }
+
+    fn node(&self, id: i32) -> &Server {
+        &self.three.nodes[id as usize - 1]
+    }
+
+    fn start(&self, ids: &[i32]) {
+        ids.iter().for_each(|id| start(self.node(*id)));
+        self.three.until(|_| ids.iter().all(|id| self.node(*id).phase() == Phase::Serving));
+    }
+
+    /// Stops the nodes one after the other. Node 3 is the last member of the ISR then.
+    fn stop_in_order(&self) {
+        for node in &self.three.nodes {
+            node.stop();
+            self.three.until(|_| node.phase() == Phase::Stopped);
+            node.kill();
+        }
+    }
+
+    fn blackout(&self) {
+        self.three.nodes.iter().for_each(Server::power_loss);
+    }
+
+    fn partition(&self, topic: &str) -> Option<Partition> {
+        let image = self.three.image()?;
+        Some(Partition::clone(image.topics.by_name(topic)?.partition(PartitionIndex(0))?))
+    }
+
+    fn log_end(&self, id: NodeId, topic: &str) -> Option<Offset> {
+        let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) };
+        Some(self.node(id.0).broker()?.partitions.partition(&name)?.extent().1)
+    }
+
+    /// Waits until the ISR consists of these nodes, which run. Returns the number of records that the leader has.
+    #[track_caller]
+    fn records_with(&self, topic: &str, isr: &[i32]) -> i64 {
+        let leader_end = || {
+            let partition = self.partition(topic).filter(Partition::has_leader)?;
+            let is_complete =
+                partition.isr.len() == isr.len() && isr.iter().all(|id| partition.isr.contains(&NodeId(*id)));
+            self.log_end(partition.leader, topic).filter(|_| is_complete)
+        };
+        self.three.until(|_| leader_end().is_some());
+        leader_end().unwrap().0
+    }
+
+    #[track_caller]
+    fn assert_stays_leaderless(&self, topic: &str) {
+        self.three.sim.run_for(LONG);
+        let partition = self.partition(topic).unwrap();
+        assert!(!partition.has_leader(), "{partition:?}");
+    }
+
+    fn lose(&self, id: i32, topic: &str, loss: Loss) {
+        let (node, folder) = (self.node(id), format!("{topic}-0"));
+        let disk = &node.disks()[0];
+        match loss {
+            Loss::Disk => node.replace_disks(&self.roles, 1),
+            Loss::DiskWithSameId => {
+                let identity = read_whole(disk, "meta.properties", u64::MAX).unwrap().unwrap();
+                node.replace_disks(&self.roles, 1);
+                replace_whole(&node.disks()[0], "meta.properties", &identity).unwrap();
+            }
+            Loss::Folder => dir::remove_folder(disk, &folder).unwrap(),
+            Loss::Segment => {
+                let segment =
+                    disk.open(&format!("{folder}/00000000000000000000.log"), OpenMode::Existing).unwrap();
+                segment.truncate(0).and_then(|()| segment.sync_data()).unwrap();
+            }
+        }
+    }
+}
+
+/// What a node that is off loses.
+#[derive(Clone, Copy, Debug)]
+enum Loss {
+    Disk,
+    /// The new disk is formatted with the directory id of the old one.
+    DiskWithSameId,
+    /// The partition's directory.
+    Folder,
+    /// The records of its segment.
+    Segment,
+}
+
+/// Fails the log directory of a follower. Returns whether it is in the ISR again afterwards, and how long writes take.
+fn after_a_follower_fails(planted: PlantedBug) -> (bool, Duration) {
+    let cluster = Cluster::new(Setup { directories: 2, planted, ..USUAL });
+    // The second partition of a node is not in the directory of its metadata log.
+    cluster.create("second", &[3, 2, 1], &[]);
+    cluster.node(1).broker().unwrap().data.all().nth(1).unwrap().fail("the test says so");
+    let is_in_sync = || cluster.partition("second").unwrap().isr.contains(&NodeId(1));
+    cluster.three.until(|_| !is_in_sync());
+    cluster.three.sim.run_for(Duration::from_secs(2));
+    (is_in_sync(), cluster.write("second"))
+}
+
+#[test]
+fn b5_a_replica_in_a_failed_directory_stays_out_of_the_isr() {
+    let (has_rejoined, took) = after_a_follower_fails(PlantedBug::Nothing);
+    assert!(!has_rejoined && took < Duration::from_secs(2), "{took:?}");
+    assert!(after_a_follower_fails(PlantedBug::RejoinsWithoutFetch).0);
+}
+
+/// All nodes lose power, and node 3 returns late with a loss. Returns the number of records that are left.
+fn after_a_blackout_with(loss: Loss, setup: Setup) -> i64 {
+    let cluster = Cluster::new(setup);
+    cluster.blackout();
+    cluster.lose(3, TOPIC, loss);
+    cluster.start(&[1, 2]);
+    cluster.three.sim.run_for(LONG);
+    cluster.start(&[3]);
+    cluster.records_with(TOPIC, &[1, 2, 3])
+}
+
+#[test]
+fn d14_a_blackout_and_one_new_disk_lose_nothing() {
+    for level in LEVELS {
+        assert_eq!(after_a_blackout_with(Loss::Disk, Setup { level, ..USUAL }), RECORDS, "level {level}");
+    }
+    assert_eq!(
+        after_a_blackout_with(Loss::Disk, Setup { planted: PlantedBug::EmptyLastLeaderElected, ..USUAL }),
+        0
+    );
+}
+
+fn after_a_planned_stop_with(loss: Loss, setup: Setup) -> Cluster {
+    let cluster = Cluster::new(setup);
+    cluster.stop_in_order();
+    cluster.lose(3, TOPIC, loss);
+    cluster.start(&[1, 2, 3]);
+    cluster
+}
+
+#[test]
+fn d14_an_eligible_replica_leads_when_the_last_one_to_stop_has_lost_its_log() {
+    for loss in [Loss::Disk, Loss::Folder, Loss::Segment] {
+        assert_eq!(
+            after_a_planned_stop_with(loss, USUAL).records_with(TOPIC, &[1, 2, 3]),
+            RECORDS,
+            "{loss:?}"
+        );
+    }
+}
+
+#[test]
+fn d14_a_partition_waits_when_its_last_electable_replica_has_lost_its_log() {
+    for (level, loss) in [(0, Loss::Disk), (0, Loss::Folder), (0, Loss::Segment), (1, Loss::Disk)] {
+        let cluster = after_a_planned_stop_with(loss, Setup { level, min_isr: 1, ..USUAL });
+        cluster.assert_stays_leaderless(TOPIC);
+        // A restart does not make the empty replica look complete.
+        cluster.node(3).power_loss();
+        cluster.start(&[3]);
+        cluster.assert_stays_leaderless(TOPIC);
+        // Node 3 is the preferred replica, and the election passes it over.
+        cluster.elect_uncleanly();
+        assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS, "level {level}, {loss:?}");
+    }
+    let planted = Setup { level: 0, planted: PlantedBug::EmptyReplicaStaysInSync, ..USUAL };
+    assert_eq!(after_a_planned_stop_with(Loss::Disk, planted).records_with(TOPIC, &[1, 2, 3]), 0);
+}
+
+/// Node 1 is the controller, and node 3 the only electable replica of a topic on 3 and 2. Both are killed.
+fn with_last_replica_killed(level: i16, configs: &[(&str, &str)]) -> Cluster {
+    let cluster = Cluster::new(Setup { level, min_isr: 1, voters: &[1], ..USUAL });
+    cluster.create("pair", &[3, 2], configs);
+    cluster.node(2).kill();
+    cluster.records_with("pair", &[3]);
+    cluster.write("pair");
+    cluster.node(3).kill();
+    cluster
+}
+
+#[test]
+fn d14_an_unchanged_directory_id_is_no_evidence() {
+    for (level, loss) in [(0, Loss::DiskWithSameId), (1, Loss::DiskWithSameId), (1, Loss::Folder)] {
+        let cluster = with_last_replica_killed(level, &[]);
+        cluster.lose(3, "pair", loss);
+        cluster.start(&[2, 3]);
+        cluster.assert_stays_leaderless("pair");
+    }
+}
+
+#[test]
+fn an_unclean_election_can_choose_an_empty_replica() {
+    let cluster = with_last_replica_killed(1, &[]);
+    cluster.lose(3, "pair", Loss::Disk);
+    cluster.start(&[3]);
+    assert!(!cluster.partition("pair").unwrap().has_leader());
+    cluster.elect_uncleanly();
+    assert_eq!(cluster.records_with("pair", &[3]), 0);
+    cluster.write("pair");
+    assert_eq!(cluster.records_with("pair", &[3]), RECORDS);
+}
+
+#[test]
+fn the_only_replica_of_a_partition_starts_again_empty() {
+    for level in LEVELS {
+        let cluster = Cluster::new(Setup { level, ..USUAL });
+        cluster.create("only", &[3], &[]);
+        cluster.node(3).kill();
+        cluster.lose(3, "only", Loss::Disk);
+        cluster.start(&[3]);
+        assert_eq!(cluster.records_with("only", &[3]), 0);
+        cluster.write("only");
+    }
+}
+
+#[test]
+fn d2_after_a_blackout_any_two_nodes_serve() {
+    for (level, min_isr, survivors) in [(0, 2, [1, 2]), (0, 1, [2, 3]), (1, 1, [1, 2]), (1, 2, [1, 3])] {
+        let cluster = Cluster::new(Setup { level, min_isr, ..USUAL });
+        cluster.blackout();
+        cluster.start(&survivors);
+        assert_eq!(cluster.records_with(TOPIC, &survivors), RECORDS, "level {level}, {survivors:?}");
+        cluster.write(TOPIC);
+    }
+}
+
+#[test]
+fn one_partition_in_memory_mode_costs_a_killed_node_its_eligibility() {
+    for is_created_so in [true, false] {
+        let cluster = Cluster::new(USUAL);
+        if is_created_so {
+            cluster.create("fast", &[1, 2, 3], &[(MODE, "memory")]);
+        } else {
+            cluster.create("fast", &[1, 2, 3], &[]);
+            cluster.set_mode("fast", "memory");
+        }
+        cluster.blackout();
+        cluster.start(&[1, 2]);
+        cluster.assert_stays_leaderless(TOPIC);
+        cluster.start(&[3]);
+        assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS);
+    }
+}
+
+#[test]
+fn a_node_that_has_left_memory_mode_syncs_everything_and_is_eligible_again() {
+    let cluster = Cluster::new(USUAL);
+    cluster.create("fast", &[1, 2, 3], &[(MODE, "memory")]);
+    cluster.set_mode("fast", "disk");
+    cluster.blackout();
+    cluster.start(&[1, 2]);
+    assert_eq!(cluster.records_with("fast", &[1, 2]), RECORDS);
+}
+
+#[test]
+fn no_unclean_election_is_held_before_the_session_has_expired() {
+    const UNCLEAN: &[(&str, &str)] = &[("unclean.leader.election.enable", "true")];
+    let cluster = with_last_replica_killed(1, UNCLEAN);
+    cluster.start(&[2]);
+    cluster.three.sim.run_for(Duration::from_secs(3));
+    cluster.start(&[3]);
+    assert_eq!(cluster.records_with("pair", &[2, 3]), 2 * RECORDS);
+
+    let cluster = with_last_replica_killed(1, UNCLEAN);
+    cluster.start(&[2]);
+    assert_eq!(cluster.records_with("pair", &[2]), RECORDS, "afterwards it is");
+}

@@ -1,0 +1,223 @@
+//! The mark that a process has acknowledged only records that are on disk.
+//!
+//! A broker that names its previous epoch at registration claims to have all its records, and stays electable (KIP-966). Apache
+//! Kafka can claim that only after a clean stop. In disk mode it is also true after a kill or a power loss, and this mark is the
+//! evidence: a file in each log directory that names the incarnation of the process.
+//!
+//! The mark is written when everything that memory mode may have left in the page cache is synced. It is removed, durably, before
+//! any partition enters memory mode, and when a directory fails. The mark of an earlier process is harmless, because the
+//! controller's registration names another incarnation.
+
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
+
+use headwater_base::Uuid;
+use headwater_log::LogError;
+use headwater_log::disk::{Disk, read_whole, replace_whole};
+use headwater_runtime::sync::{Notify, lock};
+
+use crate::Storage;
+
+const FILE: &str = ".headwater_incarnation";
+/// A longer file is not a mark.
+const MAX_BYTES: u64 = 256;
+/// Pause after a mark could not be written, for example on a full disk.
+const WRITE_AGAIN: Duration = Duration::from_secs(5);
+
+/// The content of the file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct IncarnationMark {
+    /// The incarnation id with which the process registers.
+    pub incarnation: Uuid,
+    /// The previous epoch that it names then. It still holds if the process ends before it has registered.
+    pub previous_epoch: i64,
+}
+
+impl IncarnationMark {
+    /// The mark of a directory; `None` if it is missing or cannot be read.
+    pub(crate) fn read(disk: &dyn Disk) -> Option<Self> {
+        let text = String::from_utf8(read_whole(disk, FILE, MAX_BYTES).ok()??).ok()?;
+        let (incarnation, rest) = text.strip_prefix("version=0\nincarnation.id=")?.split_once('\n')?;
+        let previous_epoch = rest.strip_prefix("previous.broker.epoch=")?.strip_suffix('\n')?;
+        Some(Self { incarnation: incarnation.parse().ok()?, previous_epoch: previous_epoch.parse().ok()? })
+    }
+
+    fn write(self, disk: &dyn Disk) -> Result<(), LogError> {
+        let Self { incarnation, previous_epoch } = self;
+        let text =
+            format!("version=0\nincarnation.id={incarnation}\nprevious.broker.epoch={previous_epoch}\n");
+        replace_whole(disk, FILE, text.as_bytes())
+            .map_err(|source| LogError::Io { path: FILE.to_owned(), source })
+    }
+
+    /// Whether the directory has all records that the broker has acknowledged under the registration with this incarnation and epoch.
+    pub(crate) fn covers(self, incarnation: Uuid, epoch: i64) -> bool {
+        self.incarnation == incarnation || self.previous_epoch == epoch
+    }
+}
+
+/// Removes the mark of a directory that has failed, if its disk still allows that.
+pub(crate) fn discard(disk: &dyn Disk) {
+    let _ = disk.remove_file(FILE);
+}
+
+fn remove(disk: &dyn Disk) -> io::Result<()> {
+    match disk.remove_file(FILE) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        outcome => outcome.and_then(|()| disk.sync_dir("")),
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Files {
+    #[default]
+    NotWritten,
+    /// Some directories may have the mark.
+    PartlyWritten,
+    Written,
+}
+
+/// The marks of this process.
+#[derive(Default)]
+pub(crate) struct IncarnationMarks {
+    content: OnceLock<IncarnationMark>,
+    /// How often the node entered and left memory mode: odd while any partition is in it.
+    mode_changes: AtomicU64,
+    /// Locked while the files are changed, and only on background threads.
+    files: Mutex<Files>,
+    left_memory_mode: Notify,
+}
+
+impl IncarnationMarks {
+    /// Whether any partition is in memory mode.
+    pub(crate) fn in_memory_mode(&self) -> bool {
+        self.mode_changes.load(Ordering::Acquire) % 2 == 1
+    }
+
+    /// No partition is in memory mode any more.
+    pub(crate) fn leave_memory_mode(&self) {
+        self.mode_changes.fetch_add(1, Ordering::AcqRel);
+        self.left_memory_mode.notify_one();
+    }
+}
+
+impl Storage {
+    /// Sets the mark of this process. If the previous one left everything on disk, the mark is written at once, so that a crash
+    /// during the registration does not cost eligibility. Otherwise [`maintain`] writes it.
+    pub(crate) async fn begin_incarnation(self: &Arc<Self>, mark: IncarnationMark) {
+        self.marks.content.get_or_init(|| mark);
+        if mark.previous_epoch >= 0 && !self.marks.in_memory_mode() {
+            self.write_marks(self.marks.mode_changes.load(Ordering::Acquire)).await;
+        }
+    }
+
+    /// Removes the marks. No partition may be in memory mode before this has returned.
+    pub(crate) async fn enter_memory_mode(self: &Arc<Self>) {
+        if self.marks.in_memory_mode() {
+            return;
+        }
+        self.marks.mode_changes.fetch_add(1, Ordering::AcqRel);
+        let storage = Arc::clone(self);
+        let remove_all = move || {
+            let mut files = lock(&storage.marks.files);
+            if std::mem::take(&mut *files) == Files::NotWritten {
+                return;
+            }
+            for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
+                if let Err(error) = remove(&*directory.disk) {
+                    directory.fail(&format!("{FILE} could not be removed: {error}"));
+                }
+            }
+        };
+        self.data.any().background.run(remove_all).await;
+    }
+
+    /// Writes the marks, unless the mode has changed since `mode_changes`. Returns false if that is to be tried again.
+    async fn write_marks(self: &Arc<Self>, mode_changes: u64) -> bool {
+        let storage = Arc::clone(self);
+        let write_all = move || {
+            let (marks, mut files) = (&storage.marks, lock(&storage.marks.files));
+            let Some(mark) = marks.content.get() else { return true };
+            if *files == Files::Written || marks.mode_changes.load(Ordering::Acquire) != mode_changes {
+                return true;
+            }
+            *files = Files::Written;
+            for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
+                if let Err(error) = mark.write(&*directory.disk) {
+                    *files = Files::PartlyWritten;
+                    directory.checkpoint_failed(&error, "a checkpoint of the broker's incarnation");
+                }
+                if directory.failure().is_some() {
+                    discard(&*directory.disk);
+                }
+            }
+            *files == Files::Written
+        };
+        self.data.any().background.run(write_all).await
+    }
+
+    /// Waits until all records that the logs have now are on disk.
+    async fn sync_all(&self) {
+        let ends: Vec<_> = self.partitions.all().into_iter().map(|it| (it.extent().1, it)).collect();
+        loop {
+            let syncs: Vec<_> = ends.iter().filter_map(|(end, it)| it.wait_for_sync(*end)).collect();
+            if syncs.is_empty() {
+                return;
+            }
+            for sync in syncs {
+                // A change of the role ends the wait too, so the next round checks again.
+                let _ = sync.await;
+            }
+        }
+    }
+}
+
+/// Syncs all logs and writes the marks: after the start, and whenever the last partition has left memory mode.
+pub(crate) async fn maintain(storage: Arc<Storage>) {
+    loop {
+        let mode_changes = storage.marks.mode_changes.load(Ordering::Acquire);
+        if !storage.marks.in_memory_mode() {
+            storage.sync_all().await;
+            if !storage.write_marks(mode_changes).await {
+                storage.runtime.sleep(WRITE_AGAIN).await;
+                continue;
+            }
+        }
+        storage.marks.left_memory_mode.notified().await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_log::MemDisk;
+
+    use super::*;
+
+    /// A file as the first release with marks wrote it.
+    const VERSION_0: &str = "version=0\nincarnation.id=AAAAAAAAAAAAAAAAAAAABw\nprevious.broker.epoch=12\n";
+    const MARK: IncarnationMark = IncarnationMark { incarnation: Uuid(7), previous_epoch: 12 };
+
+    #[test]
+    fn the_format_is_stable_and_a_truncated_file_is_no_mark() {
+        let disk = MemDisk::new();
+        assert_eq!(IncarnationMark::read(&disk), None);
+        MARK.write(&disk).expect("written");
+        disk.power_loss(1);
+        assert_eq!(read_whole(&disk, FILE, MAX_BYTES).expect("read").as_deref(), Some(VERSION_0.as_bytes()));
+        assert_eq!(IncarnationMark::read(&disk), Some(MARK));
+        for length in 0..VERSION_0.len() {
+            replace_whole(&disk, FILE, &VERSION_0.as_bytes()[..length]).expect("written");
+            assert_eq!(IncarnationMark::read(&disk), None, "{length} bytes");
+        }
+    }
+
+    #[test]
+    fn a_mark_covers_its_own_registration_and_the_one_before() {
+        let covers = |incarnation, epoch| MARK.covers(Uuid(incarnation), epoch);
+        assert!(covers(7, 20));
+        assert!(covers(6, 12), "the process ended before it registered");
+        assert!(!covers(8, 30), "another process has run since");
+    }
+}
