@@ -7,6 +7,7 @@ use super::rows::connections::Connections;
 use super::rows::directories::Directory;
 use super::rows::groups::Groups;
 use super::rows::latency::Latency;
+use super::rows::leaderless::Leaderless;
 use super::rows::nodes::Nodes;
 use super::rows::process::Process;
 use super::rows::quorum::Quorum;
@@ -38,6 +39,7 @@ pub struct Health {
     pub quorum: Option<Quorum>,
     pub cluster: Cluster,
     pub nodes: Nodes,
+    pub leaderless: Leaderless,
     pub groups: Option<Groups>,
     pub transactions: Option<Transactions>,
     pub traffic: Option<Traffic>,
@@ -93,7 +95,7 @@ impl Health {
                         Cluster { offline_replicas: self.cluster.offline_replicas, ..other.cluster };
                     self.quorum = other.quorum.or(self.quorum.take());
                 }
-                self.nodes = other.nodes;
+                (self.nodes, self.leaderless) = (other.nodes, other.leaderless);
             }
             Err(failure) => self.problem(format!("clients are not served: {failure}")),
         }

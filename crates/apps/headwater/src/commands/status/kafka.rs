@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use headwater_client::admin::{ConfigResource, ResourceType};
+use headwater_client::admin::{ConfigResource, PartitionDescription, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use headwater_client::messages::metadata_request::MetadataRequest;
@@ -31,25 +31,34 @@ pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<He
         let broker = Broker { admin: Admin::from_properties(&runtime, &given)?, bootstrap };
         broker.health().await
     })?;
-    if health.nodes.view.members.len() > 1 && health.quorum.as_ref().is_some_and(|it| !it.is_active) {
+    if health.nodes.view.members.len() > 1 && health.quorum.is_some() {
         probe_brokers(&mut health, timeout);
     }
     Ok(health)
 }
 
-/// Without a controller nobody is fenced, and the metadata is of the past. A broker that accepts no connection is down.
+/// The metadata can call a dead broker unfenced: without a controller, and for a session after a controller has become active. So
+/// brokers that have not fetched from the quorum's leader are probed. One that accepts no connection is down.
 fn probe_brokers(health: &mut Health, timeout: Duration) {
     let view = &mut health.nodes.view;
     let down: Vec<i32> = std::thread::scope(|scope| {
-        let up = view.members.iter().filter(|(_, it)| it.is_up);
+        let up = view.members.iter().filter(|(_, it)| it.is_up && it.lag.is_none());
         let probes: Vec<_> = up
             .filter_map(|(id, it)| Some((*id, it.broker.as_ref()?.to_string())))
             .map(|(id, address)| scope.spawn(move || connect(&address, timeout).is_err().then_some(id)))
             .collect();
         probes.into_iter().filter_map(|probe| probe.join().expect("connecting does not panic")).collect()
     });
-    for id in down {
-        view.mark_down(id);
+    for it in view.partitions.iter().filter(|it| down.contains(&it.leader)) {
+        let (index, leader, isr) = (it.name.partition.0, Some(it.leader), it.isr.clone());
+        let description = PartitionDescription { index, leader, isr, ..PartitionDescription::default() };
+        health.leaderless.partitions.push((it.name.topic.clone(), description));
+    }
+    for id in &down {
+        view.mark_down(*id);
+    }
+    if view.leader.is_some() {
+        health.leaderless.not_fenced = down;
     }
     let (led, offline): (Vec<_>, Vec<_>) = view.partitions.iter().partition(|it| it.leader >= 0);
     health.cluster.brokers = view.brokers().len() as u64;
@@ -99,10 +108,30 @@ impl Broker<'_> {
             health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
             health.nodes.default_min_in_sync = self.default_min_in_sync().await;
         }
+        health.leaderless.partitions = self.leaderless(&view).await;
         // Last: without a leader it holds up the connection.
         health.quorum = self.quorum(&mut view).await;
         health.nodes.view = view;
         Ok(health)
+    }
+
+    /// The partitions without a leader, with their eligible leader replicas, which Metadata does not tell.
+    async fn leaderless(&self, view: &View) -> Vec<(String, PartitionDescription)> {
+        let mut topics: Vec<String> =
+            view.partitions.iter().filter(|it| it.leader < 0).map(|it| it.name.topic.clone()).collect();
+        topics.dedup();
+        if topics.is_empty() {
+            return Vec::new();
+        }
+        let described = self.admin.describe_topics(&topics).await.unwrap_or_default();
+        let partitions = described.into_iter().flat_map(|(topic, description)| {
+            description
+                .map(|it| it.partitions)
+                .unwrap_or_default()
+                .into_iter()
+                .map(move |it| (topic.clone(), it))
+        });
+        partitions.filter(|(_, it)| it.leader.is_none()).collect()
     }
 
     /// `None` where the broker has none, or does not tell this user.

@@ -83,6 +83,7 @@ mod tests {
                 offline_replicas: 0,
             },
             nodes: Default::default(),
+            leaderless: Default::default(),
             groups: Some(Groups {
                 classic: 1_200,
                 consumer: 30,

@@ -6,6 +6,7 @@ pub mod connections;
 pub mod directories;
 pub mod groups;
 pub mod latency;
+pub mod leaderless;
 pub mod nodes;
 pub mod process;
 pub mod quorum;
@@ -36,6 +37,7 @@ pub const ROWS: &[Row] = &[
     quorum::ROW,
     cluster::ROW,
     nodes::ROW,
+    leaderless::ROW,
     groups::ROW,
     transactions::ROW,
     traffic::ROW,
