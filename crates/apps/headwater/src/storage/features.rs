@@ -12,6 +12,8 @@ const GROUP_VERSION: &str = "group.version";
 const TRANSACTION_VERSION: &str = "transaction.version";
 /// The first `metadata.version` with which a new cluster gets the second transaction protocol.
 const SECOND_PROTOCOL_SINCE: i16 = 24;
+/// The first `metadata.version` with which a new cluster gets eligible leader replicas.
+const ELIGIBLE_LEADERS_SINCE: i16 = 26;
 
 /// Levels for a new cluster. Features beside these begin at 0, the only level that this build implements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +26,7 @@ pub struct Levels {
     pub group_version: i16,
     /// `transaction.version`, when it was named.
     pub transaction_version: Option<i16>,
-    /// `eligible.leader.replicas.version`: 0 unless told otherwise.
+    /// `eligible.leader.replicas.version`.
     pub eligible_leader_replicas: i16,
 }
 
@@ -35,12 +37,16 @@ impl Levels {
         kraft_version: None,
         group_version: 1,
         transaction_version: None,
-        eligible_leader_replicas: 0,
+        eligible_leader_replicas: 1,
     };
+
+    /// For the single node of `headwater start`. It gets eligible leader replicas when it grows to three nodes; until then
+    /// `--override` can change `min.insync.replicas`.
+    pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::LATEST };
 
     /// From `--release-version` and `--feature`.
     pub fn parse(release: Option<&str>, named: &[String]) -> Result<Self, Failure> {
-        let mut levels = Self::LATEST;
+        let (mut levels, mut eligible_leaders) = (Self::LATEST, None);
         if let Some(name) = release {
             levels.metadata_version = metadata_version(name)?;
         }
@@ -64,12 +70,14 @@ impl Levels {
                     match name {
                         GROUP_VERSION => levels.group_version = level,
                         TRANSACTION_VERSION => levels.transaction_version = Some(level),
-                        ELIGIBLE_LEADER_REPLICAS => levels.eligible_leader_replicas = level,
+                        ELIGIBLE_LEADER_REPLICAS => eligible_leaders = Some(level),
                         _ => {}
                     }
                 }
             }
         }
+        levels.eligible_leader_replicas =
+            eligible_leaders.unwrap_or(i16::from(levels.metadata_version.0 >= ELIGIBLE_LEADERS_SINCE));
         features::check_dependency(
             ELIGIBLE_LEADER_REPLICAS,
             levels.eligible_leader_replicas,
@@ -196,14 +204,21 @@ mod tests {
             let records = levels.records().into_iter().map(|it| format!("{}={}", it.name, it.feature_level));
             records.collect::<Vec<_>>().join(" ")
         };
-        assert_eq!(shown(&[]), "metadata.version=30 group.version=1 transaction.version=2");
         assert_eq!(
-            shown(&["group.version=0", "transaction.version=1"]),
+            shown(&[]),
+            "metadata.version=30 eligible.leader.replicas.version=1 group.version=1 transaction.version=2"
+        );
+        assert_eq!(
+            shown(&["group.version=0", "transaction.version=1", "eligible.leader.replicas.version=0"]),
             "metadata.version=30 transaction.version=1"
         );
         assert_eq!(shown(&["metadata.version=23"]), "metadata.version=23 group.version=1");
         let eligible = "eligible.leader.replicas.version=1";
-        assert!(shown(&[eligible]).contains(eligible));
+        assert!(shown(&[eligible, "metadata.version=23"]).contains(eligible));
+        assert!(
+            !shown(&["metadata.version=25"]).contains("eligible")
+                && shown(&["metadata.version=26"]).contains(eligible)
+        );
         assert!(parse(None, &[eligible, "metadata.version=22"]).is_err());
     }
 }

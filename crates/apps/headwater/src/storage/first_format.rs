@@ -12,6 +12,7 @@ use crate::storage::{self, Levels, Plan, Voter};
 pub fn if_new(
     config: &NodeConfig,
     cluster_id: &str,
+    levels: Levels,
     cluster_level: BTreeMap<String, String>,
 ) -> Result<(), Failure> {
     let mut is_new = true;
@@ -34,7 +35,7 @@ pub fn if_new(
         ));
     }
     let voters = if begins_quorum { Some(vec![storage::standalone(config)?]) } else { None };
-    with_voters(config, cluster_id, voters, Levels::LATEST, cluster_level)
+    with_voters(config, cluster_id, voters, levels, cluster_level)
 }
 
 /// Formats the directories of one of a dynamic quorum's first voters, or with `None` those of any other node.

@@ -23,8 +23,7 @@ const CONFIGS: &[(&str, &str)] = &[
 ];
 
 /// Features that Apache Kafka begins with and this build does not implement.
-const PLAIN: &str = "--feature share.version=0 --feature streams.version=0 --feature \
-                     eligible.leader.replicas.version=0";
+const PLAIN: &str = "--feature share.version=0 --feature streams.version=0";
 
 /// What is run, in this order; CONFIG.properties lies in ROOT.
 const RUNS: &[&str] = &[

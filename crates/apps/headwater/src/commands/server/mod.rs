@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::launch::{self, Ready};
 use crate::services::Demand;
 use crate::settings;
-use crate::storage::first_format;
+use crate::storage::{Levels, first_format};
 
 /// Arguments of `server`.
 #[derive(Debug, clap::Args)]
@@ -48,7 +48,7 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     let config = settings::check(&texts)?;
     let services = settings::services(&texts)?.beside(&config, Demand::None)?;
     if let Some(cluster_id) = &cluster_id {
-        first_format::if_new(&config, cluster_id, BTreeMap::new())?;
+        first_format::if_new(&config, cluster_id, Levels::LATEST, BTreeMap::new())?;
     }
     let ready = Ready {
         command: "server",

@@ -130,7 +130,12 @@ fn run_in(
         secured.write(&config, services::host_names(services.as_ref()))?;
     }
     let is_new_cluster = !data_directory::is_of_node(directory);
-    first_format::if_new(&config, &storage::random_uuid()?.to_string(), cluster_level_defaults(1))?;
+    first_format::if_new(
+        &config,
+        &storage::random_uuid()?.to_string(),
+        storage::Levels::SINGLE_NODE,
+        cluster_level_defaults(1),
+    )?;
     if crate::nodes::node_on(directory).ok().flatten().is_none() {
         member.save(directory)?;
     }
