@@ -5,10 +5,14 @@
 //! of internal topics that nobody sets are 1, because there is one node; and where nobody says what roles the node has, it is alone and
 //! has both, whatever else is set.
 
+mod jaas_file;
+mod secrets;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 
 use headwater_base::config::node::cluster_level_defaults;
+use headwater_base::properties;
 
 use crate::failure::Failure;
 use crate::settings;
@@ -69,10 +73,10 @@ pub fn read() -> Result<FromEnv, Failure> {
     // What is no UTF-8 names no key of Kafka's.
     let variables = std::env::vars_os()
         .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-    of(file, variables.collect())
+    of(file, variables.collect(), Path::new(secrets::DIRECTORY))
 }
 
-fn of(mut texts: Texts, variables: Texts) -> Result<FromEnv, Failure> {
+fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Failure> {
     if let Some(name) = variables.keys().find(|name| name.starts_with(OF_BITNAMI)) {
         let rest = &name[OF_BITNAMI.len()..];
         return Err(Failure(format!(
@@ -80,8 +84,11 @@ fn of(mut texts: Texts, variables: Texts) -> Result<FromEnv, Failure> {
              Data is in the folder that KAFKA_LOG_DIRS names: mount your volume there."
         )));
     }
-    let keys = variables.iter().filter(|(name, _)| !NOT_KEYS.contains(&name.as_str()));
-    texts.extend(keys.filter_map(|(name, value)| Some((key(name)?, value.clone()))));
+    for (name, value) in variables.iter().filter(|(name, _)| !NOT_KEYS.contains(&name.as_str())) {
+        if let Some(key) = key(name) {
+            texts.insert(key, property_value(name, value)?);
+        }
+    }
     if !texts.contains_key("process.roles") {
         alone(&mut texts)?;
     }
@@ -96,6 +103,8 @@ fn of(mut texts: Texts, variables: Texts) -> Result<FromEnv, Failure> {
     } else if let Some(advertised) = advertised {
         texts.entry("listeners".to_owned()).or_insert_with(|| everywhere(&advertised));
     }
+    secrets::resolve(&mut texts, secrets)?;
+    jaas_file::apply(&mut texts, variables.get("KAFKA_OPTS").map_or("", String::as_str))?;
     // With several controllers Kafka's own defaults hold: one replica of the offsets would be lost with its node.
     let has_several = |key: &&str| texts.get(*key).is_some_and(|controllers| controllers.contains(','));
     let is_cluster =
@@ -108,6 +117,24 @@ fn of(mut texts: Texts, variables: Texts) -> Result<FromEnv, Failure> {
     }
     let cluster_id = variables.get("CLUSTER_ID").filter(|id| !id.is_empty());
     Ok(FromEnv { texts, cluster_id: cluster_id.map_or(DEFAULT_CLUSTER_ID, String::as_str).to_owned() })
+}
+
+/// A variable's value as Kafka gets it: the image writes it into a properties file, so backslashes are escapes and continue lines. Unlike
+/// there, a line break without a backslash stays in the value, as a certificate in PEM needs it.
+fn property_value(name: &str, value: &str) -> Result<String, Failure> {
+    let mut entry = String::from("value=");
+    let mut lines = value.trim_end_matches(['\n', '\r']).lines().peekable();
+    while let Some(line) = lines.next() {
+        entry.push_str(line);
+        let is_continued = line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1;
+        if lines.peek().is_some() {
+            entry.push_str(if is_continued { "\n" } else { "\\n" });
+        }
+    }
+    let mut read = properties::parse(&entry).map_err(|_| {
+        Failure(format!("{name} has a \\u without four hexadecimal digits. Write a backslash as \\\\, as in a properties file."))
+    })?;
+    Ok(read.remove("value").unwrap_or_default())
 }
 
 /// Adds what a node needs that is alone.
@@ -193,6 +220,118 @@ mod tests {
 
     fn texts(pairs: &[(&str, &str)]) -> Texts {
         pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
+    }
+
+    /// A directory that is removed with this.
+    struct Scratch(std::path::PathBuf);
+
+    impl Scratch {
+        fn new(name: &str) -> Self {
+            let path = std::env::temp_dir().join(format!("headwater-from-env-{name}-{}", std::process::id()));
+            std::fs::create_dir_all(&path).expect("a directory");
+            Self(path)
+        }
+    }
+
+    impl Drop for Scratch {
+        fn drop(&mut self) {
+            let _ = std::fs::remove_dir_all(&self.0);
+        }
+    }
+
+    fn of(file: Texts, variables: Texts) -> Result<FromEnv, Failure> {
+        super::of(file, variables, Path::new("/nonexistent"))
+    }
+
+    #[test]
+    fn values_are_read_as_in_a_properties_file() {
+        for (value, expected) in [
+            (
+                "Module required \\\n  user_a=\"a\" \\\r\n  user_b=\"b\";\n",
+                "Module required user_a=\"a\" user_b=\"b\";",
+            ),
+            (r"RULE:^CN=(.*)\\.example$/$1/", r"RULE:^CN=(.*)\.example$/$1/"),
+            ("-----BEGIN-----\nAAAA\n-----END-----\n", "-----BEGIN-----\nAAAA\n-----END-----"),
+            ("a=b:c #d é", "a=b:c #d é"),
+            ("", ""),
+        ] {
+            let found = of(Texts::new(), texts(&[("KAFKA_SOME_SETTING", value)])).expect("valid");
+            assert_eq!(found.texts["some.setting"], expected);
+        }
+        let malformed = of(Texts::new(), texts(&[("KAFKA_X", r"C:\users")])).expect_err("no escape");
+        assert!(malformed.0.starts_with("KAFKA_X has a"), "{malformed}");
+    }
+
+    /// The variables of `docker/examples/docker-compose-files/single-node/ssl` of Apache Kafka.
+    #[test]
+    fn stores_and_passwords_are_found_in_the_directory_of_secrets() {
+        let secrets = Scratch::new("secrets");
+        let variables = texts(&[
+            ("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "SSL:SSL,CONTROLLER:PLAINTEXT,SSL-INTERNAL:SSL"),
+            ("KAFKA_ADVERTISED_LISTENERS", "SSL://localhost:9093,SSL-INTERNAL://broker:19093"),
+            ("KAFKA_LISTENERS", "SSL://:9093,CONTROLLER://:29093,SSL-INTERNAL://:19093"),
+            ("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@broker:29093"),
+            ("KAFKA_INTER_BROKER_LISTENER_NAME", "SSL-INTERNAL"),
+            ("KAFKA_SSL_KEYSTORE_FILENAME", "keystore.jks"),
+            ("KAFKA_SSL_KEYSTORE_CREDENTIALS", "keystore_creds"),
+            ("KAFKA_SSL_KEY_CREDENTIALS", "key_creds"),
+            ("KAFKA_SSL_TRUSTSTORE_FILENAME", "truststore.jks"),
+            ("KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "truststore_creds"),
+            ("KAFKA_SSL_CLIENT_AUTH", "required"),
+        ]);
+        let read = || super::of(Texts::new(), variables.clone(), &secrets.0);
+        let missing = read().expect_err("no files");
+        assert!(missing.0.starts_with("KAFKA_SSL_KEYSTORE_FILENAME names "), "{missing}");
+        let files = [("keystore_creds", "one\n"), ("key_creds", "two\r\n"), ("truststore_creds", "three")];
+        for (name, text) in files.into_iter().chain([("keystore.jks", ""), ("truststore.jks", "")]) {
+            std::fs::write(secrets.0.join(name), text).expect("written");
+        }
+        let found = read().expect("valid").texts;
+        let passwords = ["ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"];
+        assert_eq!(passwords.map(|setting| found[setting].as_str()), ["one", "two", "three"]);
+        assert_eq!(Path::new(&found["ssl.keystore.location"]), secrets.0.join("keystore.jks"));
+        assert_eq!(Path::new(&found["ssl.truststore.location"]), secrets.0.join("truststore.jks"));
+        assert!(
+            !found.keys().any(|setting| setting.ends_with("filename") || setting.ends_with("credentials"))
+        );
+        settings::check(&found).expect("a node starts with it");
+    }
+
+    #[test]
+    fn listeners_get_their_users_from_the_jaas_file() {
+        let directory = Scratch::new("jaas");
+        let (file, plain) =
+            (directory.0.join("jaas.conf"), "org.apache.kafka.common.security.plain.PlainLoginModule");
+        let options = format!("-Xmx1G -Djava.security.auth.login.config={}", file.display());
+        let own = format!("{plain} required user_own=\"o\";");
+        let variables = texts(&[
+            ("KAFKA_ADVERTISED_LISTENERS", "SASL_PLAINTEXT://host:9092,OUTER://host:9094,OWN://host:9095"),
+            (
+                "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
+                "SASL_PLAINTEXT:SASL_PLAINTEXT,OUTER:SASL_PLAINTEXT,OWN:SASL_PLAINTEXT",
+            ),
+            ("KAFKA_INTER_BROKER_LISTENER_NAME", "SASL_PLAINTEXT"),
+            ("KAFKA_SASL_ENABLED_MECHANISMS", "PLAIN,SCRAM-SHA-256"),
+            ("KAFKA_SASL_MECHANISM_INTER_BROKER_PROTOCOL", "PLAIN"),
+            ("KAFKA_LISTENER_NAME_OWN_PLAIN_SASL_JAAS_CONFIG", &own),
+            ("KAFKA_OPTS", &options),
+        ]);
+        let missing = of(Texts::new(), variables.clone()).expect_err("no file");
+        assert!(missing.0.starts_with("KAFKA_OPTS names the JAAS file "), "{missing}");
+        let text = format!(
+            "\u{feff}KafkaServer {{\r\n  {plain} required // the broker\r\n  username=\"admin\" password=\"a;}}\" user_admin=\"a;}}\";\r\n  \
+             {plain} required user_bob=\"b\";\r\n}};\nouter.KafkaServer {{ {plain} required user_eve=\"e\"; }};\nClient {{ }};\n"
+        );
+        std::fs::write(&file, text).expect("written");
+        let config = settings::check(&of(Texts::new(), variables).expect("valid").texts)
+            .expect("a node starts with it");
+        let passwords = |listener: &str| {
+            let logins = config.logins(listener).expect("it has SASL");
+            ["admin", "bob", "eve", "own"].map(|user| logins.password(user).unwrap_or_default().to_owned())
+        };
+        assert_eq!(passwords("SASL_PLAINTEXT"), ["a;}", "b", "", ""]);
+        assert_eq!(passwords("OUTER"), ["", "", "e", ""]);
+        assert_eq!(passwords("OWN"), ["", "", "", "o"]);
     }
 
     #[test]

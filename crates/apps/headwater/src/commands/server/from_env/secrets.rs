@@ -1,0 +1,44 @@
+//! The variables with which the image's `configure` script finds stores and their passwords in `/etc/kafka/secrets`.
+
+use std::path::Path;
+
+use super::{Texts, property_value, variable};
+use crate::failure::Failure;
+
+pub(super) const DIRECTORY: &str = "/etc/kafka/secrets";
+
+/// The pseudo-setting that names a file, and the setting that gets the file's path or, for a password, its content.
+const FILES: [(&str, &str); 5] = [
+    ("ssl.keystore.filename", "ssl.keystore.location"),
+    ("ssl.keystore.credentials", "ssl.keystore.password"),
+    ("ssl.key.credentials", "ssl.key.password"),
+    ("ssl.truststore.filename", "ssl.truststore.location"),
+    ("ssl.truststore.credentials", "ssl.truststore.password"),
+];
+
+/// Replaces the names of files in `directory` with the settings that they stand for.
+///
+/// The image does so only if an advertised listener's name ends in `SSL`, and for the trust store only with `ssl.client.auth`. Here
+/// every file that exists counts, and one that is missing is an error where the image needs it and the setting has no other value.
+pub(super) fn resolve(texts: &mut Texts, directory: &Path) -> Result<(), Failure> {
+    let has_tls = texts.get("advertised.listeners").is_some_and(|listeners| listeners.contains("SSL://"));
+    let asks_clients = texts.get("ssl.client.auth").is_some_and(|auth| auth.contains("requ"));
+    for (source, setting) in FILES {
+        let Some(name) = texts.remove(source).filter(|name| !name.is_empty()) else { continue };
+        let path = directory.join(name.trim_start_matches('/'));
+        let failed = |error| Failure(format!("{} names {}: {error}", variable(source), path.display()));
+        let is_needed =
+            has_tls && (asks_clients || !source.contains("truststore")) && !texts.contains_key(setting);
+        if !is_needed && !path.exists() {
+            continue;
+        }
+        let value = if setting.ends_with("location") {
+            path.metadata().map_err(failed)?;
+            path.display().to_string()
+        } else {
+            property_value(&variable(source), &std::fs::read_to_string(&path).map_err(failed)?)?
+        };
+        texts.insert(setting.to_owned(), value);
+    }
+    Ok(())
+}
