@@ -47,6 +47,8 @@ pub struct Ready<'a> {
     pub banner: bool,
     /// This start has created the node's cluster.
     pub is_new_cluster: bool,
+    /// A listener for clients on 127.0.0.1 also binds `::1`.
+    pub ipv6_loopback: bool,
     /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
     /// Somebody waits for its run file: without it the node does not start.
@@ -93,8 +95,10 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     let run_file = run_file(&this, ready)?.map(Arc::new);
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
+    let options = node::StartOptions { ipv6_loopback: ready.ipv6_loopback };
     let waiting = waiting::log_cause(&runtime, config.metadata_log_dir.clone().into());
-    let mut node = match select3(signal.as_mut(), node::start(&runtime, config), waiting).await {
+    let mut node = match select3(signal.as_mut(), node::start_with(&runtime, config, options), waiting).await
+    {
         Either3::First(_) => return Ok(ExitCode::SUCCESS),
         Either3::Second(node) => node.map_err(|error| Failure(error.to_string()))?,
         Either3::Third(never) => match never {},

@@ -65,6 +65,27 @@ fn a_folder_that_is_secured_stays_secured_and_keeps_its_topics() {
 }
 
 #[test]
+fn a_secured_directory_is_private_and_further_super_users_join_the_first() {
+    let (home, elsewhere) = (Home::new(), "metadata");
+    let mode = |name: &str| fs::metadata(home.path(name)).unwrap().permissions().mode() & 0o777;
+    let more = format!(
+        "--override super.users=User:ops --override metadata.log.dir={}",
+        home.path(elsewhere).display()
+    );
+    start(&home, &format!("--secure --topic greetings {more}"));
+    assert_eq!((mode(FOLDER), mode(elsewhere)), (0o700, 0o700));
+    let (code, said) = home.run("topics");
+    assert!(code == 0 && said.contains("greetings"), "admin has its rights: {said}");
+    stop(&home);
+
+    // As an earlier release left it.
+    fs::set_permissions(home.path(FOLDER), fs::Permissions::from_mode(0o755)).unwrap();
+    start(&home, &more);
+    assert_eq!(mode(FOLDER), 0o700);
+    stop(&home);
+}
+
+#[test]
 fn metrics_of_a_secured_folder_are_encrypted() {
     let home = Home::new();
     let (code, banner) = home.run("start --background --secure --listen 127.0.0.1:0");

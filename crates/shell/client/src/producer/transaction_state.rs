@@ -223,7 +223,8 @@ impl Core {
             }
             answer => answer,
         }?;
-        Ok((answer.producer_id >= 0).then_some(Identity { id: answer.producer_id, epoch: answer.producer_epoch }))
+        Ok((answer.producer_id >= 0)
+            .then_some(Identity { id: answer.producer_id, epoch: answer.producer_epoch }))
     }
 
     fn ended(&self, state: &TransactionState, next: Option<Identity>) {
@@ -269,7 +270,11 @@ impl Core {
             }
             changed.await;
         }
-        if state.has_begun.get() || state.needs_epoch.get() { self.abort_at_coordinator().await } else { Ok(()) }
+        if state.has_begun.get() || state.needs_epoch.get() {
+            self.abort_at_coordinator().await
+        } else {
+            Ok(())
+        }
     }
 
     /// Leaves no transaction open at the coordinator, and gets a new epoch if the producer needs one. Can be repeated after any failure.

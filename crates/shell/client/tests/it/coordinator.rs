@@ -182,7 +182,10 @@ impl TransactionCoordinator {
 
     pub fn end(&mut self, version: i16, request: &EndTxnRequest) -> EndTxnResponse {
         let response = self.decide_end(version, request);
-        EndTxnResponse { error_code: self.unless_lost(ErrorCode::from_code(response.error_code)).code(), ..response }
+        EndTxnResponse {
+            error_code: self.unless_lost(ErrorCode::from_code(response.error_code)).code(),
+            ..response
+        }
     }
 
     fn decide_end(&mut self, version: i16, request: &EndTxnRequest) -> EndTxnResponse {

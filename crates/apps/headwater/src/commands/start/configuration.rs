@@ -40,7 +40,7 @@ pub fn configuration(
     }
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     if secured.is_some() {
-        secure::admit_services(&mut texts);
+        secure::add_super_users(&mut texts);
     }
     let config = settings::check(&texts)?;
     if !arguments.allow_public {

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
 
 use crate::failure::Failure;
@@ -24,4 +24,20 @@ pub fn put(folder: &Path, name: &str, mode: u32, text: &str) -> Result<(), Failu
         File::open(folder)?.sync_all()
     })();
     written.map_err(|error| Failure::about(path.display(), error))
+}
+
+/// Creates a directory that only its owner can enter, or takes the access of group and others away from one that exists.
+///
+/// A directory of another owner, such as a mounted volume, cannot be changed. That is a warning: the node can still use it.
+pub fn make_private(directory: &Path) -> Result<(), Failure> {
+    const PRIVATE: u32 = 0o700;
+    let failed = |error| Failure::about(directory.display(), error);
+    directory.parent().map_or(Ok(()), fs::create_dir_all).map_err(failed)?;
+    fs::DirBuilder::new().recursive(true).mode(PRIVATE).create(directory).map_err(failed)?;
+    let is_open = fs::metadata(directory).map_err(failed)?.permissions().mode() & 0o077 != 0;
+    if is_open && let Err(error) = fs::set_permissions(directory, fs::Permissions::from_mode(PRIVATE)) {
+        let directory = directory.display();
+        tracing::warn!(%directory, %error, "cannot set the mode 0700; other users of this machine can read records and passwords");
+    }
+    Ok(())
 }

@@ -136,6 +136,9 @@ fn run_in(
         storage::Levels::SINGLE_NODE,
         cluster_level_defaults(1),
     )?;
+    if secured.is_some() {
+        Secured::protect_logs(&config)?;
+    }
     if crate::nodes::node_on(directory).ok().flatten().is_none() {
         member.save(directory)?;
     }
@@ -151,6 +154,7 @@ fn run_in(
         port_file: arguments.port_file.clone(),
         banner: !arguments.quiet && arguments.detached_in.is_none(),
         is_new_cluster,
+        ipv6_loopback: true,
         owned: arguments.with_parent || companion.is_some(),
         must_be_found: arguments.detached_in.is_some(),
         ephemeral,

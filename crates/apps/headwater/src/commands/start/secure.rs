@@ -98,7 +98,7 @@ impl Secured {
         self.folder.join(CLIENT_FILE)
     }
 
-    /// Has the node's listeners ask for a login over TLS, and its metrics for a token over TLS. Only the first user needs no ACLs.
+    /// Has the node's listeners ask for a login over TLS, and its metrics for a token over TLS.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
@@ -127,7 +127,6 @@ impl Secured {
             ("listener.name.sasl_ssl.plain.sasl.jaas.config", &with_services),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
-            ("super.users", &format!("User:{USER}")),
             ("headwater.metrics.security.protocol", "SSL"),
             ("headwater.metrics.token", &self.metrics_token()),
         ];
@@ -173,6 +172,7 @@ impl Secured {
 
     /// Makes what is not there yet, and the node's certificate, which also has `more_names`.
     pub fn write(&self, config: &NodeConfig, more_names: Vec<String>) -> Result<(), Failure> {
+        files::make_private(&self.folder)?;
         let key_file = self.folder.join(AUTHORITY_KEY_FILE);
         if !key_file.exists() {
             let authority = authority::new_authority()?;
@@ -188,6 +188,13 @@ impl Secured {
         let key = fs::read_to_string(&key_file).map_err(|error| Failure::about(key_file.display(), error))?;
         let node = authority::new_node(&key, &names(config, more_names))?;
         self.put(NODE_FILE, SECRET, &format!("{}{}", node.key, node.certificate))
+    }
+
+    /// Does for the log directories, which overrides may put elsewhere, what [`Secured::write`] does for the data directory. They have the
+    /// records, and the metadata log has passwords that were set with `kafka-configs`. The node itself reports one that is missing.
+    pub fn protect_logs(config: &NodeConfig) -> Result<(), Failure> {
+        let directories = config.log_dirs.iter().chain([&config.metadata_log_dir]).map(Path::new);
+        directories.filter(|directory| directory.is_dir()).try_for_each(files::make_private)
     }
 
     fn write_clients(&self, authority: &str) -> Result<(), Failure> {
@@ -223,11 +230,14 @@ pub fn has_authority(folder: &Path) -> bool {
     folder.join(AUTHORITY_KEY_FILE).exists()
 }
 
-/// Adds the services' principal to `super.users`, also to a list of the user's own. The services check each caller's ACLs.
-pub fn admit_services(texts: &mut BTreeMap<String, String>) {
+/// Adds two principals to `super.users`, also to a list of the user's own: the first user, as whom the node itself authenticates, and
+/// the services, which check each caller's ACLs.
+pub fn add_super_users(texts: &mut BTreeMap<String, String>) {
+    let ours = [USER, SERVICES_USER].map(|user| format!("User:{user}"));
     let users = texts.entry("super.users".to_owned()).or_default();
-    let separator = if users.trim().is_empty() { "" } else { ";" };
-    *users = format!("{}{separator}User:{SERVICES_USER}", users.trim().trim_end_matches(';'));
+    let others =
+        users.split(';').map(str::trim).filter(|user| !user.is_empty() && !ours.iter().any(|it| it == user));
+    *users = ours.iter().map(String::as_str).chain(others).collect::<Vec<_>>().join(";");
 }
 
 /// Configures services in front of the secured node that has this client file.
@@ -250,6 +260,7 @@ fn was_secured(folder: &Path) -> bool {
 
 /// Gives a folder the authority and the first user of another node of its cluster.
 pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
+    files::make_private(to)?;
     for (name, mode) in SHARED {
         let text = fs::read_to_string(from.join(name))
             .map_err(|error| Failure::about(from.join(name).display(), error))?;
