@@ -197,13 +197,6 @@ impl Leader {
         self.followers.contains_key(&node)
     }
 
-    /// Whether a follower in sync has not fetched since `since_ms`. It may lead by now, or follow another leader.
-    #[must_use]
-    pub fn misses_follower(&self, since_ms: i64) -> bool {
-        let mut in_sync = self.followers.iter().filter(|(node, _)| self.registration.isr.contains(node));
-        in_sync.any(|(_, follower)| follower.end_offset.is_none() || follower.last_fetch.0 < since_ms)
-    }
-
     /// How many replicas there are, how many of them are in sync, and how many acks=all needs.
     #[must_use]
     pub fn strength(&self) -> Strength {

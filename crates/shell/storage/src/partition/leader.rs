@@ -204,12 +204,6 @@ impl Partition {
         }
     }
 
-    /// Whether another replica may lead without this one knowing: a follower in sync has not fetched since `since_ms`.
-    #[must_use]
-    pub fn may_be_deposed(&self, since_ms: i64) -> bool {
-        self.state().leading.as_ref().is_some_and(|leading| leading.rules.misses_follower(since_ms))
-    }
-
     /// Takes no more records with acks=1 where another replica can lead. Gives the offset that the followers have to reach.
     pub fn drain(&self) -> Offset {
         let mut state = self.state();

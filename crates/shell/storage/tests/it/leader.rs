@@ -154,21 +154,6 @@ fn a_producer_that_waits_while_the_isr_shrinks_is_told_and_a_coordinator_waits_o
 }
 
 #[test]
-fn a_leader_may_be_deposed_while_a_follower_in_sync_is_silent() {
-    with_one(&[], |one| async move {
-        let now_ms = || one.runtime.now().as_millis() as i64;
-        lead(&one, 1, &[sample::NODE, OTHERS[0]]);
-        assert!(one.partition.may_be_deposed(0));
-        fetched(&one, OTHERS[0], 0);
-        assert!(!one.partition.may_be_deposed(now_ms()));
-        one.runtime.sleep(Duration::from_secs(1)).await;
-        assert!(one.partition.may_be_deposed(now_ms()));
-        lead(&one, 2, &[sample::NODE]);
-        assert!(!one.partition.may_be_deposed(now_ms()));
-    });
-}
-
-#[test]
 fn a_leader_that_drains_acknowledges_nothing_alone() {
     with_one(&[("min.insync.replicas", "3")], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
