@@ -64,6 +64,8 @@ impl Cache {
 pub(crate) struct Authenticator {
     clients: Clients,
     mechanisms: Vec<SaslMechanism>,
+    /// The mechanism with which each user last succeeded. The broker logs and counts every miss as a failed authentication.
+    last_mechanisms: Mutex<HashMap<String, SaslMechanism>>,
     subject_claim: String,
     cache_time: Duration,
     cache: Arc<Cache>,
@@ -79,6 +81,7 @@ impl Authenticator {
                 .iter()
                 .filter_map(|it| SaslMechanism::of(it))
                 .collect(),
+            last_mechanisms: Mutex::default(),
             subject_claim: settings.text("bearer.sub.claim.name").unwrap_or_default().to_owned(),
             cache_time: settings.millis("authentication.cache.ms"),
             cache: Arc::default(),
@@ -111,12 +114,19 @@ impl Authenticator {
     }
 
     async fn check_password(&self, user: &str, password: &str) -> Result<Caller, HttpError> {
-        for mechanism in &self.mechanisms {
-            if let Some(clients) =
-                self.check(Credentials::password(user, password).with_mechanism(*mechanism)).await?
-            {
-                return Ok(Caller::authenticated(user, clients));
+        let remembered = || self.last_mechanisms.lock().unwrap_or_else(PoisonError::into_inner);
+        let last = remembered().get(user).copied();
+        let mut mechanisms = self.mechanisms.clone();
+        mechanisms.sort_by_key(|mechanism| Some(*mechanism) != last);
+        for mechanism in mechanisms {
+            let credentials = Credentials::password(user, password).with_mechanism(mechanism);
+            let Some(clients) = self.check(credentials).await? else { continue };
+            let mut remembered = remembered();
+            if last.is_none() && remembered.len() >= MAX_CACHED {
+                remembered.clear();
             }
+            remembered.insert(user.to_owned(), mechanism);
+            return Ok(Caller::authenticated(user, clients));
         }
         Err(unauthorized("Authentication failed: invalid user name or password."))
     }

@@ -128,10 +128,6 @@ impl Host {
     pub fn url(&self) -> &str {
         &self.url
     }
-
-    pub(crate) fn runtime(&self) -> &Runtime {
-        self.runtime.as_ref().expect("the runtime is taken only by drop")
-    }
 }
 
 impl Drop for Host {
@@ -139,7 +135,8 @@ impl Drop for Host {
     fn drop(&mut self) {
         let (server, tasks, limit) = (Arc::clone(&self.server), self.tasks.clone(), self.shutdown_timeout);
         let (stopped, wait) = std::sync::mpsc::channel();
-        self.runtime().spawn(async move {
+        let Some(runtime) = self.runtime.take() else { return };
+        runtime.spawn(async move {
             if tokio::time::timeout(limit / 2, server.stop()).await.is_err() {
                 tracing::warn!("requests are still in progress at the shutdown");
             }
@@ -153,9 +150,7 @@ impl Drop for Host {
                 "tasks did not stop within the shutdown timeout"
             );
         }
-        if let Some(runtime) = self.runtime.take() {
-            runtime.shutdown_background();
-        }
+        runtime.shutdown_background();
     }
 }
 

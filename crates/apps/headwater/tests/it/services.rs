@@ -252,9 +252,13 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     };
     let (eve, wrong) = ("Authorization: Basic ZXZlOnNlY3JldA==\r\n", "Authorization: Basic ZXZlOndyb25n\r\n");
     assert_has(&https(&url, "POST /crashes/use", ""), &["401 Unauthorized"]);
-    assert_has(&https(&url, "POST /crashes/use", wrong), &["401 Unauthorized"]);
     // Eve has no ACL; the topic is seen by the services' principal.
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);
+    // Another header is checked anew, beginning with the mechanism that succeeded: PLAIN and SCRAM-SHA-256 missed only once.
+    assert_has(&https(&url, "GET /", &eve.replace("Basic", "basic")), &["200 OK"]);
+    let denied = user.run(0, "why denied");
+    assert_eq!(denied.matches("  once,").count(), 2, "{denied}");
+    assert_has(&https(&url, "POST /crashes/use", wrong), &["401 Unauthorized"]);
     let command_line = fs::read(format!("/proc/{}/cmdline", user.child_after(0))).unwrap();
     assert_eq!(command_line, b"headwater\0services\0--of-node\0--log=info\0--log-format=text\0");
 
@@ -267,6 +271,23 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     signal("-TERM", alone.id());
     assert!(alone.wait().unwrap().success());
     assert_has(&response, &["200 OK", "eve 1 "]);
+}
+
+#[test]
+fn the_command_ignores_a_hangup_under_nohup() {
+    let user = User::new();
+    let mut command = Command::new("nohup");
+    command.arg(env!("CARGO_BIN_EXE_headwater")).current_dir(user.0.path(""));
+    user.start("");
+    command.args(["services", "--listen", "0", "--bootstrap-server", &user.broker()]);
+    let mut alone =
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+    BufReader::new(alone.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    let status = fs::read_to_string(format!("/proc/{}/status", alone.id())).unwrap();
+    signal("-TERM", alone.id());
+    assert!(alone.wait().unwrap().success());
+    let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:")).unwrap();
+    assert_eq!(u64::from_str_radix(ignored.trim(), 16).unwrap() & 1, 1, "SIGHUP is still ignored");
 }
 
 #[test]

@@ -7,6 +7,7 @@ use axum::body::{Body, HttpBody as _, to_bytes};
 use axum::extract::{OriginalUri, Request};
 use axum::http::{HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
+use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::task::TaskTracker;
 use tower::ServiceExt as _;
@@ -38,6 +39,8 @@ pub(crate) struct Handler {
     authenticator: Option<Authenticator>,
     allowed_hosts: Vec<String>,
     bodies: BodyReader,
+    /// A handler outlives a client that disconnects, so the limit of connections alone does not bound them.
+    handlers: Arc<Semaphore>,
     timeout: Duration,
     /// Connections and requests in progress.
     pub(super) tracker: TaskTracker,
@@ -53,6 +56,7 @@ impl Handler {
             authenticator,
             allowed_hosts,
             bodies: BodyReader::new(config.host.size("max.request.bytes")),
+            handlers: Arc::new(Semaphore::new(config.host.size("max.connections"))),
             timeout: config.host.millis("request.timeout.ms"),
             tracker: TaskTracker::new(),
         }
@@ -137,9 +141,13 @@ impl Handler {
         reservation: Reservation,
         deadline: Instant,
     ) -> Result<Response, HttpError> {
+        let permit = Arc::clone(&self.handlers).try_acquire_owned().map_err(|_| {
+            let message = "Too many requests are in progress (headwater.services.max.connections).";
+            HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message)
+        })?;
         let response = mount.router.clone().oneshot(request);
         let task = self.tracker.spawn(async move {
-            let _reservation = reservation;
+            let _held = (permit, reservation);
             timeout_at(deadline, response).await
         });
         // The outer limit also holds for a handler that does not yield.

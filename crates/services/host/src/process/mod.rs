@@ -3,12 +3,13 @@
 mod handoff;
 mod supervisor;
 
+use std::convert::Infallible;
 use std::io;
 use std::os::fd::AsFd as _;
 use std::os::unix::net::UnixStream;
 
+use headwater_runtime::sync::{Either, select2};
 use rustix::process::{Signal, getppid, set_parent_process_death_signal};
-use tokio::signal::unix::{SignalKind, signal};
 
 pub use supervisor::Supervisor;
 
@@ -19,7 +20,7 @@ use crate::host::Host;
 use crate::listener::Listeners;
 use crate::service::Service;
 
-/// Runs the services until SIGINT, SIGTERM or SIGHUP. `ready` is called with their URL.
+/// Runs the services until SIGINT, SIGTERM or, unless under `nohup`, SIGHUP. `ready` is called with their URL.
 ///
 /// # Errors
 /// Those of [`Host::start`].
@@ -33,20 +34,17 @@ pub fn run_until_signal(
         tracing::warn!(%error, "cannot raise the limit of open files");
     }
     let host = Host::start(config, listeners)?;
-    let wait = async {
-        let mut interrupt = signal(SignalKind::interrupt())?;
-        let mut terminate = signal(SignalKind::terminate())?;
-        let mut hangup = signal(SignalKind::hangup())?;
+    let announce = async {
         tracing::info!(url = host.url(), pid = std::process::id(), "services started");
         ready(host.url());
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-            _ = hangup.recv() => {}
-        }
-        io::Result::Ok(())
+        std::future::pending::<Infallible>().await
     };
-    host.runtime().block_on(wait).map_err(|error| StartError::about("signals", error))?;
+    // The signal is polled first, so its handlers are in place before the announcement.
+    let signal = headwater_client::run(async |runtime| {
+        let Either::First(signal) = select2(runtime.shutdown_signal(), announce).await;
+        Ok::<_, headwater_client::Error>(signal)
+    });
+    signal.map_err(io::Error::other).flatten().map_err(|error| StartError::about("signals", error))?;
     drop(host);
     tracing::info!("services stopped");
     Ok(())

@@ -1,6 +1,6 @@
 //! Guards against web pages, and the limits of requests.
 
-use std::io::Read as _;
+use std::io::{Read as _, Write as _};
 
 use crate::support::{connect, echo, get_from, send, wait_until};
 
@@ -46,4 +46,19 @@ fn a_connection_above_the_limit_is_told_so() {
     get_from(&host, "/health").assert(503, "max.connections");
     drop(open);
     wait_until("the closed connections no longer count", || get_from(&host, "/health").status == 200);
+}
+
+#[test]
+fn abandoned_requests_count_against_the_limit() {
+    let host =
+        echo(&[("max.connections", "2"), ("request.timeout.ms", "600000"), ("shutdown.timeout.ms", "0")]);
+    wait_until("handlers without a client have filled the limit", || {
+        let mut stream = connect(host.url());
+        stream.write_all(b"GET /echo/never HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
+        // The client gives up on a request that has no response yet.
+        stream.set_read_timeout(Some(std::time::Duration::from_millis(100))).unwrap();
+        let mut response = [0; 1_024];
+        let length = stream.read(&mut response).unwrap_or(0);
+        String::from_utf8_lossy(&response[..length]).contains("Too many requests are in progress")
+    });
 }

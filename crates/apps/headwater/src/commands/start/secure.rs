@@ -164,6 +164,8 @@ impl Secured {
                 ("sasl.jaas.config", &login),
             ]);
         }
+        // The first user has only PLAIN, and each miss is a warning in the node's log.
+        plan.set_default("headwater.services.basic.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
         if !plan.settings.keys().any(|key| key.starts_with("headwater.services.ssl.keystore.")) {
             plan.set("headwater.services.ssl.keystore.type", "PEM");
             plan.set("headwater.services.ssl.keystore.location", path(NODE_FILE));
