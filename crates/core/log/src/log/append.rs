@@ -223,16 +223,22 @@ impl Log {
                     .map_or_else(|| Err(error.into()), |found| Ok(Append::Duplicate(found)));
             }
         }
+        self.check_size(bytes)?;
         self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
     }
 
     /// Appends batches that have their offsets and epochs: those that a follower or observer fetched.
+    ///
+    /// A single batch that is larger than `segment.bytes` gets a segment of its own: the leader accepted it under an earlier setting.
     ///
     /// # Errors
     /// See [`AppendError`]; the log is as it was.
     pub fn append_as_follower(&mut self, bytes: &[u8], now_ms: i64) -> Result<Appended, AppendError> {
         self.check_poison()?;
         let headers = parse(bytes)?;
+        if headers.len() > 1 {
+            self.check_size(bytes)?;
+        }
         let mut expected = self.log_end_offset;
         for header in &headers {
             // The first batch of an empty log may begin before the offset that was asked for.
@@ -252,6 +258,13 @@ impl Log {
         self.write(bytes, &headers, update, now_ms)
     }
 
+    fn check_size(&self, bytes: &[u8]) -> Result<(), AppendError> {
+        if bytes.len() as u64 > u64::from(self.config.segment_bytes) {
+            return Err(AppendError::TooLarge { size: bytes.len(), limit: self.config.segment_bytes });
+        }
+        Ok(())
+    }
+
     fn write(
         &mut self,
         bytes: &[u8],
@@ -259,9 +272,6 @@ impl Log {
         update: Update,
         now_ms: i64,
     ) -> Result<Appended, AppendError> {
-        if bytes.len() as u64 > u64::from(self.config.segment_bytes) {
-            return Err(AppendError::TooLarge { size: bytes.len(), limit: self.config.segment_bytes });
-        }
         let [first, .., last] = headers else {
             return match headers {
                 [only] => self.write_run(bytes, headers, only, only, update, now_ms),
@@ -349,7 +359,7 @@ impl Log {
             _ => now_ms.saturating_sub(self.active_since_ms),
         };
         let limit_ms = self.config.segment_ms - self.config.jitter_ms(&self.dir, active.base().0);
-        let roll = used + size as u64 > u64::from(self.config.segment_bytes)
+        let roll = (used > 0 && used + size as u64 > u64::from(self.config.segment_bytes))
             || (used > 0 && aged > limit_ms)
             || active.is_full(last_offset, self.config.segment_index_bytes)?;
         if !roll {
