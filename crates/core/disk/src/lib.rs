@@ -51,6 +51,11 @@ pub struct Space {
 pub trait Disk: Send + Sync {
     /// Opens a file for reading and writing.
     fn open(&self, path: &str, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>>;
+    /// Opens an existing file for [`DiskFile::read_at`] calls that bypass the page cache: they return what the device holds and
+    /// evict nothing.
+    fn open_uncached(&self, path: &str) -> io::Result<Arc<dyn DiskFile>> {
+        self.open(path, OpenMode::Existing)
+    }
     /// The names in a folder, sorted by name.
     fn list(&self, dir: &str) -> io::Result<Vec<DirEntry>>;
     /// Whether a file or folder of that name exists.

@@ -32,6 +32,8 @@ pub struct RealFile {
     path: PathBuf,
     /// Of its disk.
     refuses_sendfile: Arc<AtomicBool>,
+    /// Reads bypass the page cache.
+    uncached: bool,
 }
 
 /// Files that are open through [`RealDisk`], in all of the process.
@@ -95,10 +97,8 @@ impl RealDisk {
     fn path(&self, relative: &str) -> PathBuf {
         if relative.is_empty() { self.root.clone() } else { self.root.join(relative) }
     }
-}
 
-impl Disk for RealDisk {
-    fn open(&self, path: &str, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
+    fn open_file(&self, path: &str, mode: OpenMode) -> io::Result<RealFile> {
         let path = self.path(path);
         let (open, most) = open_files();
         if open >= most {
@@ -119,7 +119,19 @@ impl Disk for RealDisk {
         if OPEN_FILES.fetch_add(1, Ordering::Relaxed) == most / 2 {
             CROWDED.notify_waiters();
         }
-        Ok(Arc::new(RealFile { file, path, refuses_sendfile: Arc::clone(&self.refuses_sendfile) }))
+        Ok(RealFile { file, path, refuses_sendfile: Arc::clone(&self.refuses_sendfile), uncached: false })
+    }
+}
+
+impl Disk for RealDisk {
+    fn open(&self, path: &str, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
+        Ok(Arc::new(self.open_file(path, mode)?))
+    }
+
+    fn open_uncached(&self, path: &str) -> io::Result<Arc<dyn DiskFile>> {
+        let mut file = self.open_file(path, OpenMode::Existing)?;
+        file.uncached = true;
+        Ok(Arc::new(file))
     }
 
     fn list(&self, dir: &str) -> io::Result<Vec<DirEntry>> {
@@ -291,6 +303,9 @@ impl DiskFile for RealFile {
     }
 
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+        if self.uncached {
+            return page_cache::read_uncached(self, buf, position);
+        }
         self.read_patiently(buf, position)
     }
 

@@ -1,16 +1,21 @@
-//! What of a file is in the page cache, and reading no more than that.
+//! What of a file is in the page cache, reading no more than that, and reading around it.
 
 use std::io::{self, IoSliceMut};
+use std::num::NonZeroU64;
 use std::os::fd::{AsRawFd, BorrowedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use headwater_disk::DiskFile as _;
+use rustix::fs::{Advice, OFlags, fadvise, fcntl_setfl};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
 use super::disk::RealFile;
 
 /// Distance of the probes. The system reads ahead 128 KiB at once, or more: what is missed is one short wait.
 const PROBE_STEP: u64 = 256 << 10;
+
+/// Alignment of memory, position and length for `O_DIRECT`: a multiple of the usual logical block sizes.
+const DIRECT_ALIGNMENT: usize = 4096;
 
 /// Cleared when the system does not know (or forbids) `cachestat`.
 static CACHESTAT_WORKS: AtomicBool = AtomicBool::new(true);
@@ -110,4 +115,42 @@ pub(crate) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io
         }
     }
     Ok(Some(filled))
+}
+
+/// Reads with `O_DIRECT`. Where the file system does not support that, the pages that the read loaded are dropped again.
+pub(super) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -> io::Result<usize> {
+    match read_direct(file.descriptor(), buffer, position) {
+        Err(Errno::INVAL | Errno::OPNOTSUPP) => {}
+        outcome => return outcome.map_err(|error| file.failed("read")(error.into())),
+    }
+    fcntl_setfl(file.descriptor(), OFlags::empty()).map_err(|error| file.failed("read")(error.into()))?;
+    // Both calls are hints, so their failure changes no result. The first turns read-ahead off for this descriptor.
+    let _ = fadvise(file.descriptor(), 0, None, Advice::Random);
+    let was_cached = is_cached(file, position, buffer.len() as u64);
+    let read = file.read_patiently(buffer, position)?;
+    if !was_cached && let Some(len) = NonZeroU64::new(read as u64) {
+        let _ = fadvise(file.descriptor(), position, Some(len), Advice::DontNeed);
+    }
+    Ok(read)
+}
+
+fn read_direct(file: BorrowedFd<'_>, buffer: &mut [u8], position: u64) -> Result<usize, Errno> {
+    fcntl_setfl(file, OFlags::DIRECT)?;
+    let before = (position % DIRECT_ALIGNMENT as u64) as usize;
+    let len = (before + buffer.len()).next_multiple_of(DIRECT_ALIGNMENT);
+    let mut memory = vec![0_u8; len + DIRECT_ALIGNMENT];
+    let padding = memory.as_ptr().addr().wrapping_neg() % DIRECT_ALIGNMENT;
+    let blocks = &mut memory[padding..padding + len];
+    let mut filled = 0;
+    // A read that ends inside a block has reached the end of the file.
+    while filled < len && filled % DIRECT_ALIGNMENT == 0 {
+        let at = position - before as u64 + filled as u64;
+        match retry_on_intr(|| rustix::io::pread(file, &mut blocks[filled..], at))? {
+            0 => break,
+            count => filled += count,
+        }
+    }
+    let count = filled.saturating_sub(before).min(buffer.len());
+    buffer[..count].copy_from_slice(&blocks[before..before + count]);
+    Ok(count)
 }

@@ -227,6 +227,31 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
 }
 
 #[test]
+fn an_uncached_read_leaves_the_page_cache_as_it_is() {
+    let folder = Folder::new();
+    let root: PathBuf = folder.path.clone();
+    on_real(move |runtime| {
+        let disk: Arc<dyn Disk> = runtime.disk(&root).unwrap();
+        async move {
+            let contents: Vec<u8> = (0..(1 << 20) + 77).map(|at| (at % 251) as u8).collect();
+            let file = disk.open("f", OpenMode::Create).unwrap();
+            file.write_at(&contents, 0).unwrap();
+            file.sync_data().unwrap();
+            let is_cold =
+                file.as_any().downcast_ref::<headwater_runtime::RealFile>().unwrap().drop_from_cache();
+            let uncached = disk.open_uncached("f").unwrap();
+            for (position, len) in [(0, 4_096), (5, 61), (4_000, 900_000), (1 << 20, 5_000), (2 << 20, 10)] {
+                let mut buffer = vec![0; len];
+                let read = uncached.read_at(&mut buffer, position as u64).unwrap();
+                let expected = contents.get(position..contents.len().min(position + len)).unwrap_or_default();
+                assert!(buffer[..read] == *expected, "{len} bytes at {position}");
+            }
+            assert!(!is_cold || !runtime.is_cached(&*file, 400_000, 400_000));
+        }
+    });
+}
+
+#[test]
 fn what_a_read_at_once_does_not_bring_is_read_with_waiting() {
     // Linux 5.9 and 5.10 answer 0 where they would have to wait; other systems know no such reads, or stumble over them.
     for errno in [0, libc::EIO, libc::EAGAIN, libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP] {
