@@ -11,6 +11,9 @@
 //! | a new member whose log directory is offline (Kafka accepts it) | INELIGIBLE_REPLICA |
 //! | all that a reassignment waits for, and the leader is one that goes | NEW_LEADER_ELECTED, and it is done |
 //! | anything else | the partition as it is now |
+//!
+//! Beyond Kafka: any member of the ISR can remove itself, by listing itself with [`LEAVING_EPOCH`]. If it leads, another member is
+//! elected. The response is OPERATION_NOT_ATTEMPTED if no other member can lead.
 
 use headwater_base::{ErrorCode, NodeId, PartitionIndex, PlantedBug};
 use headwater_metadata::{LeaderRecoveryState, Partition, TopicImage};
@@ -26,6 +29,8 @@ use crate::state::Controller;
 
 /// In the place of a broker's epoch: it is not compared.
 const ANY_EPOCH: i64 = -1;
+/// In the place of the sender's own broker epoch: it leaves the ISR. Apache Kafka refuses such a request and changes nothing.
+pub const LEAVING_EPOCH: i64 = -2;
 
 impl Controller {
     pub(crate) fn alter_partition(
@@ -64,26 +69,55 @@ impl Controller {
 
     fn alter_isr(
         &self,
-        leader: NodeId,
+        sender: NodeId,
         topic: &TopicImage,
         wanted: &request::PartitionData,
         records: &mut Vec<MetadataRecord>,
     ) -> Result<PartitionData, ErrorCode> {
         let index = PartitionIndex(wanted.partition_index);
         let partition = topic.partition(index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let recovery = self.check_isr(leader, partition, wanted)?;
+        let members = wanted.new_isr_with_epochs.iter();
+        let (isr, recovery) =
+            if members.clone().any(|it| (it.broker_id, it.broker_epoch) == (sender.0, LEAVING_EPOCH)) {
+                (self.isr_without(sender, partition, wanted)?, partition.leader_recovery_state)
+            } else {
+                (
+                    members.map(|member| NodeId(member.broker_id)).collect(),
+                    self.check_isr(sender, partition, wanted)?,
+                )
+            };
         let acceptable = |replica| self.can_lead(partition, replica);
         let rules = self.rules_of(topic);
-        let isr = wanted.new_isr_with_epochs.iter().map(|member| NodeId(member.broker_id));
         let change = PartitionChange::new(partition, rules, index, &acceptable)
             .election(rules.election)
-            .target_isr(isr.collect())
+            .target_isr(isr)
             .target_recovery(recovery)
             .build(&|replica| self.state.image.cluster.default_directory(replica));
         let Some(record) = change else { return Ok(registered(index, partition)) };
         let after = partition.merge(&record).map_err(|_| ErrorCode::UnknownServerError)?;
         records.push(record.into());
-        if after.leader == leader { Ok(registered(index, &after)) } else { Err(ErrorCode::NewLeaderElected) }
+        if after.leader == partition.leader {
+            Ok(registered(index, &after))
+        } else {
+            Err(ErrorCode::NewLeaderElected)
+        }
+    }
+
+    /// The ISR that remains when `sender` leaves it.
+    fn isr_without(
+        &self,
+        sender: NodeId,
+        partition: &Partition,
+        wanted: &request::PartitionData,
+    ) -> Result<Vec<NodeId>, ErrorCode> {
+        if (wanted.leader_epoch, wanted.partition_epoch)
+            != (partition.leader_epoch.0, partition.partition_epoch)
+        {
+            return Err(ErrorCode::InvalidUpdateVersion);
+        }
+        let isr: Vec<NodeId> = partition.isr.iter().copied().filter(|member| *member != sender).collect();
+        let has_successor = isr.iter().any(|member| self.can_lead(partition, *member));
+        if has_successor { Ok(isr) } else { Err(ErrorCode::OperationNotAttempted) }
     }
 
     /// Whether the leader may have this ISR. Gives whether it has recovered from an unclean election.

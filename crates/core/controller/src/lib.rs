@@ -67,6 +67,7 @@ mod update_features;
 pub use activate::{Activate, Bootstrap};
 pub use alter_client_quotas::AlterClientQuotas;
 pub use alter_configs::{AlterConfigs, ConfigReplacement};
+pub use alter_partition::LEAVING_EPOCH;
 pub use apply::ApplyError;
 pub use balance_leaders::BalanceLeaders;
 pub use config::ControllerConfig;

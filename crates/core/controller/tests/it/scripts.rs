@@ -436,6 +436,11 @@ fn b3_in_sync_replicas() {
 }
 
 #[test]
+fn d6_a_replica_leaves_the_isr() {
+    check("leave_isr.txt");
+}
+
+#[test]
 fn feature_levels() {
     check("update_features.txt");
 }
