@@ -1,5 +1,7 @@
 //! Which leader epoch starts at which offset (`LeaderEpochFileCache`).
 
+use std::sync::Arc;
+
 use headwater_base::{LeaderEpoch, Offset};
 
 use crate::checkpoint::EpochEntry;
@@ -7,7 +9,8 @@ use crate::checkpoint::EpochEntry;
 /// The epochs of a log, oldest first: epochs and start offsets both grow.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaderEpochs {
-    entries: Vec<EpochEntry>,
+    /// Shared with reads, which verify batches without the log.
+    entries: Arc<Vec<EpochEntry>>,
 }
 
 impl LeaderEpochs {
@@ -17,7 +20,7 @@ impl LeaderEpochs {
         let grows = |pair: &[EpochEntry]| {
             pair[0].epoch < pair[1].epoch && pair[0].start_offset < pair[1].start_offset
         };
-        entries.windows(2).all(grows).then_some(LeaderEpochs { entries })
+        entries.windows(2).all(grows).then(|| LeaderEpochs { entries: Arc::new(entries) })
     }
 
     /// All entries, oldest first.
@@ -45,9 +48,9 @@ impl LeaderEpochs {
             return false;
         }
         while self.latest().is_some_and(|last| last.epoch >= epoch || last.start_offset >= start_offset) {
-            self.entries.pop();
+            Arc::make_mut(&mut self.entries).pop();
         }
-        self.entries.push(EpochEntry { epoch, start_offset });
+        Arc::make_mut(&mut self.entries).push(EpochEntry { epoch, start_offset });
         true
     }
 
@@ -55,7 +58,7 @@ impl LeaderEpochs {
     pub fn truncate_from_end(&mut self, end_offset: Offset) -> bool {
         let keep = self.entries.partition_point(|entry| entry.start_offset < end_offset);
         let changed = keep < self.entries.len();
-        self.entries.truncate(keep);
+        Arc::make_mut(&mut self.entries).truncate(keep);
         changed
     }
 
@@ -66,8 +69,8 @@ impl LeaderEpochs {
         if covered == 0 || (covered == 1 && self.entries[0].start_offset == start_offset) {
             return false;
         }
-        self.entries.drain(..covered - 1);
-        self.entries[0].start_offset = start_offset;
+        Arc::make_mut(&mut self.entries).drain(..covered - 1);
+        Arc::make_mut(&mut self.entries)[0].start_offset = start_offset;
         true
     }
 
@@ -101,7 +104,7 @@ impl LeaderEpochs {
 
     /// Forgets everything.
     pub fn clear(&mut self) {
-        self.entries.clear();
+        Arc::make_mut(&mut self.entries).clear();
     }
 }
 

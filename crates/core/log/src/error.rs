@@ -5,6 +5,8 @@ use std::io;
 
 use headwater_base::{Offset, Uuid};
 
+use crate::damage::Damage;
+
 /// A failure of the disk or of what is on it. The partition, or its whole directory, cannot go on.
 #[derive(Debug)]
 pub enum LogError {
@@ -28,6 +30,8 @@ pub enum LogError {
         /// What is there.
         found: String,
     },
+    /// The offset lies in a range that is known to be damaged. The rest of the log is readable.
+    Damaged(Box<Damage>),
     /// The folder belongs to another topic of the same name.
     InconsistentTopicId {
         /// The folder.
@@ -119,6 +123,7 @@ impl fmt::Display for LogError {
                     "{file}: damaged at byte {position}, offset {offset}: expected {expected}, found {found}"
                 )
             }
+            LogError::Damaged(damage) => damage.fmt(f),
             LogError::InconsistentTopicId { folder, expected, found } => {
                 write!(f, "{folder}: expected topic id {expected}, found {found}")
             }

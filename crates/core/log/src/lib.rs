@@ -10,6 +10,7 @@
 //!   Only a checkpoint moves the recovery point, and a start looks only at what lies behind it.
 //! - Recovery cuts torn tails, says what it cut and keeps it for a while (`aside.rs`); it never cuts before valid batches
 //!   that were promised.
+//! - A verified read never returns a damaged batch and never skips one. The batches around known [`Damage`] stay readable.
 //! - An empty log is a folder and a small struct. Files are opened at first use and given back by
 //!   [`Log::close_idle`].
 //!
@@ -24,6 +25,7 @@ pub mod aside;
 pub mod checkpoint;
 pub mod compact;
 pub mod config;
+mod damage;
 pub mod dir;
 pub mod epochs;
 pub mod error;
@@ -34,16 +36,18 @@ pub mod producer;
 mod segment;
 mod sweep;
 
-pub use aside::SetAside;
+pub use aside::{AsideKind, SetAside};
 pub use config::LogConfig;
+pub use damage::Damage;
 pub use error::{LogError, ReadError};
 pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
 pub use log::{
-    Append, AppendContext, AppendError, Appended, DeletableSegment, Found, Log, LogSlice, OpenContext,
-    ReadPlan, Reason, RecoveryReport, Removal, SyncKind, SyncPlan, TimeSearch,
+    Append, AppendContext, AppendError, Appended, DeletableSegment, Found, Inspection, Log, LogSlice,
+    OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair, Repaired, SyncKind, SyncPlan, TimeSearch,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};
 pub use segment::TimestampOffset;
+pub use segment::integrity::Verification;
 pub use segment::recover::Cut;

@@ -2,6 +2,24 @@
 
 use headwater_base::{Offset, PartitionIndex, TopicPartition};
 
+/// What a file holds that was set aside.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AsideKind {
+    /// Bytes that were not known to be committed, such as what a recovery cut off.
+    Uncommitted,
+    /// Records that a follower truncated below its high watermark.
+    Committed,
+}
+
+impl AsideKind {
+    fn prefix(self) -> &'static str {
+        match self {
+            AsideKind::Uncommitted => SET_ASIDE,
+            AsideKind::Committed => TRUNCATED,
+        }
+    }
+}
+
 /// The kinds of files that carry a segment's base offset (or, for snapshots, the offset of the state) in their name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
@@ -71,6 +89,8 @@ pub const COMPACTED: &str = "headwater-compacted";
 /// nothing that a start looks for, neither this program's nor Kafka's, and have no dot: Kafka takes digits before a dot for
 /// a segment's.
 const SET_ASIDE: &str = "headwater-aside-";
+/// The same for committed records that a follower truncated.
+const TRUNCATED: &str = "headwater-truncated-";
 /// File with the topic's id in a partition's folder.
 pub const PARTITION_METADATA: &str = "partition.metadata";
 /// Offsets up to which logs were flushed, per log directory.
@@ -115,15 +135,17 @@ pub fn parse_file_name(name: &str) -> Option<(Offset, FileKind, Stage)> {
 
 /// `headwater-aside-00000000000000000042-1766337600000`: batches from offset 42 on, set aside at that time in milliseconds.
 #[must_use]
-pub fn set_aside_name(offset: Offset, at_ms: i64) -> String {
-    format!("{SET_ASIDE}{:020}-{at_ms}", offset.0)
+pub fn set_aside_name(kind: AsideKind, offset: Offset, at_ms: i64) -> String {
+    format!("{}{:020}-{at_ms}", kind.prefix(), offset.0)
 }
 
-/// The offset and the time in a name that [`set_aside_name`] gave. `None` for all other names.
+/// The parts of a name that [`set_aside_name`] gave. `None` for all other names.
 #[must_use]
-pub fn parse_set_aside_name(name: &str) -> Option<(Offset, i64)> {
-    let (offset, at_ms) = name.strip_prefix(SET_ASIDE)?.split_once('-')?;
-    Some((Offset(offset.parse().ok()?), at_ms.parse().ok()?))
+pub fn parse_set_aside_name(name: &str) -> Option<(AsideKind, Offset, i64)> {
+    [AsideKind::Uncommitted, AsideKind::Committed].into_iter().find_map(|kind| {
+        let (offset, at_ms) = name.strip_prefix(kind.prefix())?.split_once('-')?;
+        Some((kind, Offset(offset.parse().ok()?), at_ms.parse().ok()?))
+    })
 }
 
 /// What a folder in a log directory is.
@@ -220,8 +242,8 @@ mod tests {
             assert_eq!(parse(other), None, "{other}");
         }
         assert_eq!(parse("99999999999999999999.log"), None, "beyond 63 bits");
-        let aside = set_aside_name(Offset(42), 1_000);
-        assert_eq!(parse_set_aside_name(&aside), Some((Offset(42), 1_000)));
+        let aside = set_aside_name(AsideKind::Committed, Offset(42), 1_000);
+        assert_eq!(parse_set_aside_name(&aside), Some((AsideKind::Committed, Offset(42), 1_000)));
         assert_eq!((parse(&aside), parse_set_aside_name("00000000000000000042.log")), (None, None));
     }
 

@@ -122,6 +122,7 @@ impl Folder<'_> {
                 let temporary = name.strip_suffix(".tmp");
                 temporary.is_some_and(|name| {
                     [LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, COMPACTED].contains(&name)
+                        || matches!(parse_file_name(name), Some((_, FileKind::Log, Stage::Final)))
                 })
             }
         })

@@ -26,22 +26,6 @@ pub fn truncation_offset(local: Option<LogEnd>, diverging: LogEnd) -> Offset {
     }
 }
 
-/// From where on the log of a compacted topic is fetched anew, although its leader has not said that it parts.
-///
-/// A leader that has copied a compacted log takes the first batch that is left of an epoch for its begin, and so misses that logs part
-/// before it. What a follower has of earlier epochs above its own high watermark is therefore unproven. It is given up only where the
-/// leader has committed more than this log holds: then this replica is not in sync, and nothing rests on it.
-#[must_use]
-pub fn unproven_from(
-    end: LogEnd,
-    high_watermark: Offset,
-    leader_epoch: LeaderEpoch,
-    leader_high_watermark: Offset,
-) -> Option<Offset> {
-    let is_unproven = end.epoch < leader_epoch && high_watermark < end.offset;
-    (is_unproven && end.offset < leader_high_watermark).then_some(high_watermark)
-}
-
 /// How a log goes on whose end the leader's log does not have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reset {

@@ -16,13 +16,15 @@ mod fetcher;
 mod follower;
 mod isr;
 mod leader;
+mod proof;
 mod quota;
 mod reads;
 mod watermark;
 
 pub use fetch_session::{Ask, FetchSession, Position};
 pub use fetcher::{Fetcher, Step};
-pub use follower::{LogEnd, Reset, reset, truncation_offset, unproven_from};
+pub use follower::{LogEnd, Reset, reset, truncation_offset};
 pub use isr::{Answer, Proposal, Verdict};
 pub use leader::{Leader, Progress, Registration, Strength};
+pub use proof::{Evidence, Proof, Tail};
 pub use quota::{CopyRate, Quota};

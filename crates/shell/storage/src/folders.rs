@@ -78,11 +78,11 @@ pub fn settle_names(directory: &LogDirectory) -> bool {
     synced.is_ok()
 }
 
-/// Removes folders after a while.
+/// Removes folders after `delay`, or as soon as the disk is full.
 pub fn remove_later(runtime: &Runtime, directory: &Arc<LogDirectory>, folders: Vec<String>, delay: Duration) {
     let (clock, directory) = (runtime.clone(), Arc::clone(directory));
     runtime.spawn_detached("delete folders", async move {
-        clock.sleep(delay).await;
+        directory.delay_deletion(&clock, delay).await;
         let of_job = Arc::clone(&directory);
         directory.background.run(move || folders.iter().for_each(|folder| remove(&of_job, folder))).await;
     });

@@ -16,6 +16,8 @@ use crate::{Storage, own_logs};
 const FILES_REST: Duration = Duration::from_millis(100);
 /// The least time between two rounds of listing new partitions: each rewrites a file that names all of them.
 const LIST_REST: Duration = Duration::from_millis(100);
+/// Time between two checks of a full directory.
+const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Fewer files than these are worth a warning at the start.
 const FEW_FILES: u64 = 10_000;
 
@@ -49,7 +51,22 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     tasks.push(runtime.spawn_local("retention", retention));
     let interval = Duration::from_millis(config.producer_id_expiration_check_interval_ms().max(1));
     tasks.push(runtime.spawn_local("expire producers", expire_producers(Arc::clone(storage), interval)));
+    for directory in storage.data.all() {
+        tasks.push(
+            runtime.spawn_local("watch free space", watch_space(runtime.clone(), Arc::clone(directory))),
+        );
+    }
     tasks
+}
+
+/// While a directory is full, checks whether it has space again. Its replicas may have left their ISRs, so no append would notice.
+async fn watch_space(runtime: Runtime, directory: Arc<LogDirectory>) {
+    loop {
+        directory.filled().await;
+        runtime.sleep(SPACE_CHECK_INTERVAL).await;
+        let shared = Arc::clone(&directory);
+        directory.background.run(move || shared.check_space()).await;
+    }
 }
 
 /// Forgets producers that have been silent for too long, again and again.
@@ -224,6 +241,8 @@ pub(crate) async fn retain(
         for partition in partitions {
             match partition.retain(now_ms) {
                 Ok(mut retired) => all.append(&mut retired),
+                // The next round works around the damage.
+                Err(error) if partition.locate_damage(&error) => {}
                 Err(error) => {
                     shared.checkpoint_failed(&error, "deleting old segments");
                     break;
@@ -241,7 +260,7 @@ fn remove_later(runtime: &Runtime, retired: Retired) {
     let Retired { directory, removal, delay } = retired;
     let clock = runtime.clone();
     runtime.spawn_detached("delete segments", async move {
-        clock.sleep(delay).await;
+        directory.delay_deletion(&clock, delay).await;
         let disk = Arc::clone(&directory.disk);
         let (segments, bytes) = (removal.segments, removal.bytes);
         match directory.background.run(move || removal.remove(&*disk)).await {
@@ -254,7 +273,9 @@ fn remove_later(runtime: &Runtime, retired: Retired) {
     });
 }
 
-fn partitions_in(storage: &Storage, directory: &Arc<LogDirectory>) -> Vec<Arc<Partition>> {
+/// The partitions that lie in a directory.
+#[must_use]
+pub fn partitions_in(storage: &Storage, directory: &Arc<LogDirectory>) -> Vec<Arc<Partition>> {
     let mut partitions = storage.partitions.all();
     partitions.retain(|partition| Arc::ptr_eq(&partition.directory(), directory));
     partitions

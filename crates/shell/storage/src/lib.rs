@@ -4,7 +4,7 @@
 //! append    partition: check the batch (no lock) → sequence, offsets, one write (lock) → committer syncs → high watermark
 //! read      partition: plan (lock) → look into indexes and headers (no lock) → a range of a file
 //! metadata  replicas: logs are opened, led, configured anew and deleted
-//! in time   housekeeping: checkpoints, retention; cleaner: compaction; moves: from one directory to another
+//! in time   housekeeping: checkpoints, retention; cleaner: compaction; scrub: damage; moves: from one directory to another
 //! ```
 //!
 //! Invariants
@@ -31,6 +31,7 @@ mod own_logs;
 pub mod partition;
 pub mod replicas;
 mod room;
+mod scrub;
 mod stop;
 pub mod strays;
 mod throttle;
@@ -91,13 +92,17 @@ impl Storage {
         })
     }
 
-    /// Starts what is done with logs as time passes, for as long as the node runs: housekeeping and compaction.
+    /// Starts what is done with logs as time passes, for as long as the node runs: housekeeping, scrub and compaction.
     #[must_use]
     pub fn spawn_tasks(self: &Arc<Self>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
         let mut tasks = housekeeping::spawn(self, config);
         tasks.push(
             self.runtime.spawn_local("incarnation marks", incarnation_mark::maintain(Arc::clone(self))),
         );
+        for directory in self.data.all() {
+            tasks
+                .push(self.runtime.spawn_local("scrub", scrub::run(Arc::clone(self), Arc::clone(directory))));
+        }
         if config.cleaner().enable {
             tasks.push(self.runtime.spawn_local("compaction", cleaner::run(Arc::clone(self))));
         }

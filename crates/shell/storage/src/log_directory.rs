@@ -8,7 +8,8 @@ use std::time::Duration;
 use headwater_base::{TopicPartition, Uuid};
 use headwater_log::LogError;
 use headwater_log::disk::Disk;
-use headwater_runtime::sync::Notify;
+use headwater_runtime::metrics::Counter;
+use headwater_runtime::sync::{Notify, watch};
 use headwater_runtime::{IoPool, Runtime};
 
 use crate::boot;
@@ -31,6 +32,23 @@ pub struct Threads {
     pub background: IoPool,
 }
 
+/// What has happened to the logs of a directory since the node started.
+#[derive(Default)]
+pub struct IntegrityCounters {
+    /// Bytes that the scrub has verified.
+    pub scrubbed_bytes: Counter,
+    /// Complete passes of the scrub.
+    pub scrub_passes: Counter,
+    /// Segments that the scrub could not read.
+    pub scrub_errors: Counter,
+    /// Damaged ranges that were found.
+    pub damaged_ranges: Counter,
+    /// Damaged ranges that were repaired.
+    pub repairs: Counter,
+    /// Truncations below a follower's high watermark.
+    pub committed_truncations: Counter,
+}
+
 /// A log directory in service.
 pub struct LogDirectory {
     /// Its path as configured.
@@ -47,9 +65,15 @@ pub struct LogDirectory {
     pub committer: Arc<Committer>,
     /// The files that say where its partitions stand.
     pub checkpoints: Checkpoints,
+    /// For the metrics.
+    pub counters: IntegrityCounters,
+    /// Notified when the disk fills up or damage is found. For one waiter.
+    pub impaired: Notify,
     replicas: AtomicUsize,
     unrecovered: Mutex<BTreeSet<TopicPartition>>,
     room: DiskReserve,
+    /// Signals that `room` has become full.
+    filled: watch::Sender<()>,
     /// Lines about requests that its partitions refuse.
     refusals: LineLimit,
     failure: OnceLock<String>,
@@ -79,7 +103,10 @@ impl LogDirectory {
             background,
             committer,
             checkpoints: Checkpoints::default(),
+            counters: IntegrityCounters::default(),
+            impaired: Notify::new(),
             replicas: AtomicUsize::new(0),
+            filled: watch::channel(()).0,
             unrecovered: Mutex::default(),
             room: DiskReserve::new(reserve),
             refusals: LineLimit::new(),
@@ -182,7 +209,47 @@ impl LogDirectory {
     /// Takes room for records of so many bytes; false if that would touch the reserve.
     #[must_use]
     pub fn take_room(&self, bytes: u64) -> bool {
-        self.room.take(bytes, &*self.disk, &self.path)
+        let has_room = self.room.take(bytes, &*self.disk, &self.path);
+        if !has_room {
+            self.out_of_space(bytes);
+        }
+        has_room
+    }
+
+    /// Notes that a batch of so many bytes found no space.
+    pub fn out_of_space(&self, bytes: u64) {
+        if self.room.refused(bytes) {
+            self.filled.send(());
+            self.impaired.notify_one();
+        }
+    }
+
+    /// Whether a batch found no space, and the directory has not regained enough since.
+    #[must_use]
+    pub fn is_full(&self) -> bool {
+        self.room.is_full()
+    }
+
+    /// Ends when the directory is full.
+    pub async fn filled(&self) {
+        // The sender lives as long as `self`.
+        let _ = self.filled.subscribe().wait_for(|()| self.is_full()).await;
+    }
+
+    /// Ends the full state if there is space again. Runs on an I/O thread.
+    pub fn check_space(&self) {
+        if self.failure().is_none() {
+            self.room.recover(&*self.disk, &self.path);
+        }
+    }
+
+    /// Waits before deleted files are removed (`file.delete.delay.ms`), but not while their space is needed. A reader that has such a
+    /// file open can still read it.
+    pub async fn delay_deletion(self: &Arc<Self>, runtime: &Runtime, delay: Duration) {
+        let shared = Arc::clone(self);
+        if !self.background.run(move || shared.room.is_low(&*shared.disk)).await {
+            let _ = runtime.timeout(delay, self.filled()).await;
+        }
     }
 
     /// Remembers how long an append of so many bytes took: the worst of late counts, and fades by an eighth with each

@@ -3,10 +3,13 @@
 //! When a disk fills up, records are refused before anything else is: the metadata log, indexes, checkpoints and deletions
 //! still have room, so that an administrator can delete something, and the node goes on by itself when he has. Asking the
 //! file system costs a microsecond; far from the reserve it is asked once in many appends.
+//!
+//! After a refusal the directory counts as full until it has space for the refused batch and a margin. Its replicas stay out of their
+//! ISRs meanwhile; without the margin they would rejoin and leave with every batch.
 
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
-use headwater_log::disk::{Disk, Space};
+use headwater_log::disk::{Disk, OpenMode, Space};
 
 /// The reserve where none is configured, unless [`RESERVED_SHARE`] of the file system is less.
 pub const RESERVE_BYTES: u64 = 64 << 20;
@@ -16,19 +19,33 @@ pub const RESERVED_SHARE: u64 = 20;
 const LOOK_BYTES: u64 = 16 << 20;
 /// Of the room that is left, so much is taken between two looks: other directories and programs take from it too.
 const LOOK_SHARE: u64 = 8;
+/// The margin, unless [`MARGIN_SHARE`] of the file system is less.
+const MARGIN_BYTES: u64 = 64 << 20;
+const MARGIN_SHARE: u64 = 50;
+/// A file that is allocated and removed to test for space: quotas and a lack of inodes do not show in the free bytes.
+const PROBE_FILE: &str = ".headwater_space";
+const MIN_PROBE_BYTES: u64 = 64 << 10;
 
 pub struct DiskReserve {
     reserve: Option<u64>,
     /// What may be appended before the next look.
     left: AtomicI64,
+    /// The last batch was refused.
     full: AtomicBool,
+    /// The largest batch that was refused since the directory last had space; 0 if none was.
+    refused_bytes: AtomicU64,
 }
 
 impl DiskReserve {
     /// With a configured reserve, or one that suits the file system.
     #[must_use]
     pub fn new(reserve: Option<u64>) -> Self {
-        Self { reserve, left: AtomicI64::new(0), full: AtomicBool::new(false) }
+        Self {
+            reserve,
+            left: AtomicI64::new(0),
+            full: AtomicBool::new(false),
+            refused_bytes: AtomicU64::new(0),
+        }
     }
 
     /// Takes room for `bytes`, if there is.
@@ -48,6 +65,45 @@ impl DiskReserve {
         self.left.store(next as i64, Ordering::Relaxed);
         self.tell(has_room, space, path);
         has_room
+    }
+
+    /// Notes that a batch found no space. True if the directory did not count as full before.
+    pub fn refused(&self, bytes: u64) -> bool {
+        self.refused_bytes.fetch_max(bytes.max(1), Ordering::Relaxed) == 0
+    }
+
+    /// Whether a batch was refused and [`DiskReserve::recover`] has not succeeded since.
+    pub fn is_full(&self) -> bool {
+        self.refused_bytes.load(Ordering::Relaxed) > 0
+    }
+
+    /// Whether less than the margin is free for records.
+    pub fn is_low(&self, disk: &dyn Disk) -> bool {
+        !self.has_margin_after(0, disk)
+    }
+
+    fn has_margin_after(&self, bytes: u64, disk: &dyn Disk) -> bool {
+        let Ok(Some(space)) = disk.space() else { return true };
+        space.free.saturating_sub(self.reserve(space)) >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE)
+    }
+
+    /// Ends the full state if there is space again.
+    pub fn recover(&self, disk: &dyn Disk, path: &str) {
+        let refused = self.refused_bytes.load(Ordering::Relaxed);
+        if !self.has_margin_after(refused, disk) {
+            return;
+        }
+        let probed = disk
+            .open(PROBE_FILE, OpenMode::Create)
+            .and_then(|file| file.allocate(refused.max(MIN_PROBE_BYTES)));
+        // If it stays, the next probe reuses it.
+        let _ = disk.remove_file(PROBE_FILE);
+        if probed.is_ok() {
+            self.refused_bytes.store(0, Ordering::Relaxed);
+            if self.full.swap(false, Ordering::Relaxed) {
+                tracing::warn!(dir = %path, "free space is back: records are accepted again");
+            }
+        }
     }
 
     fn reserve(&self, space: Space) -> u64 {
@@ -129,6 +185,32 @@ mod tests {
         assert!(!room.take(10_000, &disk, "d"));
         disk.1.fetch_add(20_000, Ordering::Relaxed);
         assert!(room.take(10_000, &disk, "d"), "it recovers by itself");
+    }
+
+    #[test]
+    fn a_full_directory_recovers_only_with_a_margin() {
+        let (reserve, margin) = ((1000 << 20) / 20, (1000 << 20) / 50);
+        let disk = Sized(MemDisk::new(), AtomicU64::new(reserve), AtomicU64::new(0));
+        let room = DiskReserve::new(None);
+        assert!(room.refused(10_000) && !room.refused(100));
+        for (free, is_full) in
+            [(reserve + 10_000, true), (reserve + margin, true), (reserve + margin + 10_000, false)]
+        {
+            disk.1.store(free, Ordering::Relaxed);
+            room.recover(&disk, "d");
+            assert_eq!(room.is_full(), is_full, "{free}");
+        }
+        assert!(disk.list("").unwrap().is_empty(), "the probe is removed");
+    }
+
+    #[test]
+    fn free_bytes_that_cannot_be_allocated_do_not_count() {
+        let disk = Sized(MemDisk::new(), AtomicU64::new(900 << 20), AtomicU64::new(0));
+        disk.0.set_capacity(1_000);
+        let room = DiskReserve::new(None);
+        room.refused(100);
+        room.recover(&disk, "d");
+        assert!(room.is_full());
     }
 
     #[test]

@@ -125,6 +125,10 @@ pub enum PlantedBug {
     FlushForCommit,
     /// A leader that stops does not wait for its followers.
     StopsUndrained,
+    /// A follower of a compacted topic keeps its uncommitted records unless the leader's high watermark is past its log end.
+    UnprovenRecordsKept,
+    /// A replica on a full disk keeps its leadership and stays in the ISR.
+    FullDiskStaysInIsr,
     /// A follower fetches on before what came is on disk.
     FetchesBeforeSync,
     /// A follower does not say of which epoch its last record is, so nobody sees that its log parts from the leader's.

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use headwater_base::{NodeId, PartitionIndex, TopicPartition};
-use headwater_client::admin::NewTopic;
+use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition};
+use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType};
 use headwater_client::config::properties;
 use headwater_client::{Admin, Producer, Record};
 use headwater_log::disk::{Disk, read_whole};
@@ -13,7 +13,7 @@ use crate::three::{TOPIC, Three, start};
 
 const UNCOMMITTED: &str = "never committed";
 
-fn write(three: &Three, acks: &str, key: &'static str, count: usize) {
+pub fn write(three: &Three, acks: &str, key: &'static str, count: usize) {
     let (runtime, mut config) = (three.clients.clone(), three.client());
     config.extend(properties([("acks", acks), ("enable.idempotence", "false")]));
     three.sim.run_until(async move {
@@ -24,7 +24,7 @@ fn write(three: &Three, acks: &str, key: &'static str, count: usize) {
     });
 }
 
-fn administer(three: &Three, work: impl AsyncFnOnce(&Admin) + 'static) {
+pub fn administer(three: &Three, work: impl AsyncFnOnce(&Admin) + 'static) {
     let (runtime, config) = (three.clients.clone(), three.client());
     three.sim.run_until(async move { work(&Admin::from_properties(&runtime, &config).unwrap()).await });
 }
@@ -70,4 +70,62 @@ fn what_was_never_committed_goes_although_the_leader_cannot_tell() {
     start(first);
     three.until(|it| it.all_partitions(|it| it.leader == NodeId(2) && it.isr.contains(&first.id())));
     assert!(holds(first, "first") && !holds(first, UNCOMMITTED));
+}
+
+/// Returns whether the first node still has its uncommitted records after it rejoined the ISR of a leader that copied a compacted
+/// log and, after a crash below `min.insync.replicas`, has a high watermark of 0.
+fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
+    let no_checkpoints = [
+        ("replica.high.watermark.checkpoint.interval.ms", "999999"),
+        ("log.flush.offset.checkpoint.interval.ms", "999999"),
+    ];
+    let three = Three::with_voters(1, &no_checkpoints, planted, vec![2]);
+    let [first, compacting, copy] = &three.nodes[..] else { panic!("three nodes") };
+    let configs = [("cleanup.policy", "compact"), ("internal.segment.bytes", "1000")];
+    let configs = configs.map(|(key, value)| (key.to_owned(), Some(value.to_owned()))).into();
+    three.create(NewTopic { assignments: vec![(0, vec![1, 2])], configs, ..NewTopic::new(TOPIC) });
+    write(&three, "all", "first", 1);
+    three.sim.set_link(first.node(), compacting.node(), false);
+    write(&three, "1", UNCOMMITTED, count);
+    first.kill();
+    three.sim.reset_connections(first.node(), compacting.node());
+    three.sim.set_link(first.node(), compacting.node(), true);
+
+    write(&three, "all", "overwritten", 30);
+    three.sim.run_for(Duration::from_secs(80));
+    administer(&three, async |admin| {
+        let partition = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
+        assert!(
+            admin.alter_partition_reassignments(vec![(partition, Some(vec![3, 1]))], true).await.unwrap()[0]
+                .1
+                .is_ok()
+        );
+    });
+    three.until(|it| it.all_partitions(|partition| partition.isr.contains(&copy.id())));
+    administer(&three, async |admin| {
+        let (name, value) = ("min.insync.replicas".to_owned(), Some("2".to_owned()));
+        let change = AlterConfig { name, operation: AlterOperation::Set, value };
+        let topic = ConfigResource::new(ResourceType::Topic, TOPIC);
+        assert!(admin.incremental_alter_configs(vec![(topic, vec![change])], false).await[0].1.is_ok());
+    });
+    three.until(|it| it.all_partitions(|partition| partition.leader == copy.id()));
+    copy.kill();
+    start(copy);
+    three.until(|it| {
+        copy.phase() == Phase::Serving && it.all_partitions(|partition| partition.leader == copy.id())
+    });
+
+    start(first);
+    three.until(|it| it.all_partitions(|partition| partition.isr.contains(&first.id())));
+    assert!(holds(first, "first") && holds(first, "overwritten"));
+    holds(first, UNCOMMITTED)
+}
+
+/// With one record, the follower's log ends in the leader's gap. With many, the leader truncates it to the end of that gap.
+#[test]
+fn what_was_never_committed_goes_although_the_leader_has_no_high_watermark() {
+    for count in [1, 40] {
+        assert!(!keeps_uncommitted(count, PlantedBug::Nothing), "{count}");
+        assert!(keeps_uncommitted(count, PlantedBug::UnprovenRecordsKept), "{count}");
+    }
 }

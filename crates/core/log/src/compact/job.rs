@@ -24,6 +24,7 @@ use super::swap::Replacement;
 use super::transactions::CleanedTransactions;
 use super::{Cleanable, LastRecords, LogView};
 use crate::disk::Disk;
+use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
 use crate::log::Log;
 use crate::names::{FileKind, Stage};
@@ -107,6 +108,7 @@ pub struct Compaction {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
     segments: Arc<Vec<Arc<Segment>>>,
+    epochs: LeaderEpochs,
     segment_bytes: u32,
     segment_index_bytes: u32,
     index_interval_bytes: u32,
@@ -136,7 +138,7 @@ impl Compaction {
         now_ms: i64,
     ) -> Result<Compaction, LogError> {
         let segments = log.shared_segments();
-        let keys = Box::new(KeyPass::new(&segments, &range, log)?);
+        let keys = Box::new(KeyPass::new(&segments, &range, log.epochs(), log)?);
         let expected = (range.first_uncleanable - range.first_dirty).max(0);
         let expected = usize::try_from(expected).unwrap_or(usize::MAX);
         let config = log.config();
@@ -144,6 +146,7 @@ impl Compaction {
             disk: log.shared_disk(),
             dir: log.dir_name().into(),
             segments,
+            epochs: log.epochs().clone(),
             segment_bytes: config.segment_bytes,
             segment_index_bytes: config.segment_index_bytes,
             index_interval_bytes: config.index_interval_bytes,
@@ -226,7 +229,10 @@ impl Compaction {
                     None => segment.next_offset()?,
                 };
                 self.transactions.add(view.aborted_transactions(segment.base(), upper)?);
-                Walk::new(segment, Offset::ZERO, self.limits.io_bytes)?
+                let mut bases = self.segments.iter().map(|known| known.base());
+                let next_base =
+                    bases.find(|base| *base > segment.base()).expect("the active segment is not compacted");
+                Walk::new(segment, Offset::ZERO..next_base, &self.epochs, self.limits.io_bytes)?
             }
         };
         let rules = Rules {

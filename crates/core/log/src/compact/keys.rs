@@ -1,5 +1,6 @@
 //! The first pass: keys of the dirty part go into the map (`Cleaner.buildOffsetMap`).
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::Offset;
@@ -11,9 +12,11 @@ use super::offset_map::OffsetMap;
 use super::transactions::CleanedTransactions;
 use super::{Cleanable, LogView};
 use crate::disk::ReadMode;
+use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
 use crate::segment::Segment;
 use crate::segment::scan::HeaderScan;
+use crate::segment::verify::{Bounds, Verifier};
 
 /// How a control batch begins; the outer `None` for one without records.
 #[allow(clippy::option_option)]
@@ -29,20 +32,29 @@ pub(super) fn control_kind(
 /// A walk over one segment's batches that goes on where it stopped.
 pub(super) struct Walk {
     pub(super) segment: Arc<Segment>,
-    scan: HeaderScan,
-    expected: Offset,
+    /// Compaction must not take a damaged offset for the newest one of its key, nor hide it between new gaps.
+    verifier: Verifier,
 }
 
 impl Walk {
-    /// Over the batches from the one that holds `from` on.
-    pub(super) fn new(segment: &Arc<Segment>, from: Offset, chunk: usize) -> Result<Walk, LogError> {
-        let size = segment.size()?;
+    /// Over the batches at `offsets`, which end where the next segment starts.
+    pub(super) fn new(
+        segment: &Arc<Segment>,
+        offsets: Range<Offset>,
+        epochs: &LeaderEpochs,
+        chunk: usize,
+    ) -> Result<Walk, LogError> {
+        let (from, size) = (offsets.start, segment.size()?);
         let start = match from <= segment.base() {
             true => 0,
             false => segment.locate(from, size, ReadMode::MayWait)?.map_or(size, |located| located.position),
         };
         let scan = HeaderScan::new(segment.batches_file()?, start, size, chunk);
-        Ok(Walk { segment: segment.clone(), scan, expected: segment.base() })
+        let bounds = Bounds { size, end_offset: offsets.end, epochs: epochs.clone() };
+        Ok(Walk {
+            segment: segment.clone(),
+            verifier: Verifier::new(scan, segment.base(), bounds, Vec::new()),
+        })
     }
 
     /// Gives whole batches to `see` until about `bytes` are read, it says no, or the segment ends: then `None`, else how
@@ -52,29 +64,25 @@ impl Walk {
         bytes: u64,
         see: &mut dyn FnMut(&BatchView<'_>) -> Result<bool, RecordsError>,
     ) -> Result<Option<u64>, LogError> {
-        let from = self.scan.position();
+        let from = self.verifier.position();
         loop {
-            let before = self.scan.position();
+            let before = self.verifier.position();
             let damaged = |offset: Offset, found: String| {
                 self.segment.damaged(before, offset, "a batch that can be read", found)
             };
-            let next = self.scan.next().map_err(|source| self.segment.read_failed(source))?;
+            let next = self.verifier.next(true).map_err(|source| self.segment.read_failed(source))?;
             let located = match next {
                 None => return Ok((before > from).then_some(before - from)),
-                Some(found) => found.map_err(|broken| damaged(self.expected, broken.to_string()))?,
+                Some(found) => found.map_err(|fault| damaged(fault.offset, fault.cause))?,
             };
             let base = located.header.base_offset;
-            if base < self.expected || located.header.last_offset_delta < 0 {
-                return Err(damaged(self.expected, format!("offset {base}")));
-            }
-            self.expected = located.header.next_offset();
-            let bytes_of = self.scan.batch(&located).map_err(|source| self.segment.read_failed(source))?;
+            let bytes_of =
+                self.verifier.batch(&located).map_err(|source| self.segment.read_failed(source))?;
             let batch = BatchView::parse(bytes_of).map_err(|error| damaged(base, error.to_string()))?;
-            batch.verify_crc().map_err(|error| damaged(base, error.to_string()))?;
             let renewed = renewed(&batch).map_err(|error| damaged(base, error.to_string()))?;
             let batch = renewed.as_deref().map_or(Ok(batch), BatchView::parse).expect("was just built");
             let wanted = see(&batch).map_err(|error| damaged(base, error.to_string()))?;
-            let read = self.scan.position() - from;
+            let read = self.verifier.position() - from;
             if !wanted || read >= bytes {
                 return Ok(Some(read));
             }
@@ -95,6 +103,7 @@ pub(super) struct KeyPass {
     segments: Vec<(Arc<Segment>, Offset)>,
     at: usize,
     walk: Option<Walk>,
+    epochs: LeaderEpochs,
     transactions: CleanedTransactions,
     first_dirty: Offset,
     full: bool,
@@ -104,6 +113,7 @@ impl KeyPass {
     pub(super) fn new(
         segments: &[Arc<Segment>],
         range: &Cleanable,
+        epochs: &LeaderEpochs,
         view: &dyn LogView,
     ) -> Result<KeyPass, LogError> {
         let (start, end) = (range.first_dirty, range.first_uncleanable);
@@ -113,7 +123,15 @@ impl KeyPass {
         let dirty = (first..last).map(|index| (segments[index].clone(), next_base(index))).collect();
         let mut transactions = CleanedTransactions::default();
         transactions.add(view.aborted_transactions(start, end)?);
-        Ok(KeyPass { segments: dirty, at: 0, walk: None, transactions, first_dirty: start, full: false })
+        Ok(KeyPass {
+            segments: dirty,
+            at: 0,
+            walk: None,
+            epochs: epochs.clone(),
+            transactions,
+            first_dirty: start,
+            full: false,
+        })
     }
 
     /// Reads a piece. `None` when the pass is over.
@@ -129,7 +147,7 @@ impl KeyPass {
         let Some((segment, next_base)) = self.segments.get(self.at) else { return Ok(None) };
         let mut walk = match self.walk.take() {
             Some(walk) => walk,
-            None => Walk::new(segment, self.first_dirty, chunk)?,
+            None => Walk::new(segment, self.first_dirty..*next_base, &self.epochs, chunk)?,
         };
         let (transactions, first_dirty) = (&mut self.transactions, self.first_dirty);
         let mut full = false;

@@ -3,10 +3,12 @@
 mod append;
 mod close;
 pub(crate) mod compacted;
+mod inspect;
 mod open;
 mod producers;
 mod read;
 mod removal;
+mod repair;
 mod retention;
 mod sync;
 mod timestamps;
@@ -25,9 +27,11 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 
 pub use append::{Append, AppendContext, AppendError, Appended};
+pub use inspect::Inspection;
 pub use open::{OpenContext, RecoveryReport};
 pub use read::{Found, LogSlice, ReadPlan};
 pub use removal::Removal;
+pub use repair::{Repair, Repaired};
 pub use retention::{DeletableSegment, Reason};
 pub use sync::{SyncKind, SyncPlan};
 pub use timestamps::TimeSearch;
@@ -61,8 +65,10 @@ pub struct Log {
     compacted_to: Offset,
     /// The folder could not be created yet.
     folder_is_missing: bool,
-    /// Files with what recoveries took out, oldest first.
+    /// Files with what recoveries and truncations took out, oldest first.
     set_aside: Vec<SetAside>,
+    /// Damage was recorded since the log was opened. Until then no segment has to be asked for it.
+    may_be_damaged: bool,
     poisoned: Option<String>,
 }
 

@@ -7,7 +7,7 @@ use headwater_records::BatchHeader;
 
 use super::Log;
 use super::sync::SyncState;
-use crate::aside::{self, SetAside};
+use crate::aside::{self, AsideKind, SetAside};
 use crate::checkpoint::{format_partition_metadata, parse_epochs, parse_partition_metadata};
 use crate::config::LogConfig;
 use crate::disk::{Disk, OpenMode, read_whole};
@@ -112,9 +112,13 @@ impl RecoveryReport {
         for base in &self.dropped_segments {
             lines.push(format!("dropped the segment at offset {base}: what comes before it is missing"));
         }
-        for SetAside { file, offset, bytes, .. } in &self.set_aside {
+        for SetAside { file, offset, bytes, kind, .. } in &self.set_aside {
+            let cause = match kind {
+                AsideKind::Uncommitted => "a recovery",
+                AsideKind::Committed => "a truncation below the high watermark",
+            };
             lines.push(format!(
-                "{file}: keeps {bytes} bytes from offset {offset} on that a recovery took out of the log, for seven days"
+                "{file}: keeps {bytes} bytes from offset {offset} on that {cause} took out of the log, for seven days"
             ));
         }
         for file in &self.rebuilt {
@@ -184,6 +188,7 @@ impl Log {
             compacted_to: Offset::ZERO,
             folder_is_missing: false,
             set_aside: Vec::new(),
+            may_be_damaged: false,
             poisoned: None,
         }
     }
@@ -414,7 +419,7 @@ impl Log {
             if next_base.is_some() && found.gap {
                 for late in segments[index + 1..].iter().rev() {
                     report.dropped_segments.push(late.base());
-                    self.set_segment_aside(late, context.now_ms)?;
+                    self.set_segment_aside(late, AsideKind::Uncommitted, context.now_ms)?;
                 }
                 Arc::make_mut(&mut self.segments).truncate(index + 1);
                 break;

@@ -6,8 +6,11 @@ use headwater_base::Offset;
 
 use super::Log;
 use crate::disk::{DiskFile, ReadMode};
+use crate::epochs::LeaderEpochs;
 use crate::error::{LogError, ReadError};
 use crate::producer::AbortedTransaction;
+use crate::segment::integrity::{Integrity, Verification};
+use crate::segment::verify::Bounds;
 use crate::segment::{Located, Segment};
 
 /// A region of a segment's file that holds whole batches.
@@ -49,6 +52,8 @@ pub struct ReadPlan {
     log_end_offset: Offset,
     /// Bytes of the active segment that belong to the log.
     active_size: u64,
+    epochs: LeaderEpochs,
+    verification: Verification,
 }
 
 impl Log {
@@ -77,6 +82,8 @@ impl Log {
             upper,
             log_end_offset: self.log_end_offset,
             active_size: active.size()?,
+            epochs: self.epochs.clone(),
+            verification: Verification::None,
         }))
     }
 
@@ -142,6 +149,12 @@ impl Log {
 }
 
 impl ReadPlan {
+    /// The same read, which verifies the batches before it returns them.
+    #[must_use]
+    pub fn verifying(self, verification: Verification) -> ReadPlan {
+        ReadPlan { verification, ..self }
+    }
+
     /// Bytes of one segment that belong to the log.
     fn size_of(&self, index: usize) -> Result<u64, LogError> {
         let size = self.segments[index].size()?;
@@ -182,21 +195,44 @@ impl ReadPlan {
     /// Looks up the region; see [`Log::read`].
     ///
     /// # Errors
-    /// The disk's, or damage; one that [`LogError::is_not_cached`] in the mode [`ReadMode::CachedOnly`]. [`LogError::Replaced`] when the log has changed since: then it has to be planned again.
+    /// The disk's; [`LogError::Damaged`] for known damage and [`LogError::Corrupt`] for new damage; one that [`LogError::is_not_cached`] in the mode [`ReadMode::CachedOnly`]. [`LogError::Replaced`] when the log has changed since: then it has to be planned again.
     pub fn resolve(&self, max_bytes: u64, min_one: bool, mode: ReadMode) -> Result<Found, LogError> {
         for index in self.first..self.segments.len() {
             let segment = &self.segments[index];
             let size = self.size_of(index)?;
-            let Some(first) = segment.locate(self.from, size, mode)? else { continue };
+            let Integrity { damage, fresh_from } = segment.integrity(self.from);
+            let next_base = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+            let verify = |first_offset: Offset, start: u64, end: u64| {
+                let is_fresh = fresh_from.is_some_and(|fresh_from| start >= fresh_from);
+                match self.verification {
+                    Verification::None => Ok(()),
+                    Verification::ByAge if is_fresh => Ok(()),
+                    verification => {
+                        let bounds = Bounds { size, end_offset: next_base, epochs: self.epochs.clone() };
+                        segment.verify(self.from..first_offset, start..end, bounds, (verification, mode))
+                    }
+                }
+            };
+            let readable = damage.as_ref().map_or(size, |damage| damage.bytes.start.min(size));
+            let Some(first) = segment.locate(self.from, size, mode)?.filter(|it| it.position < readable)
+            else {
+                // A batch with a damaged offset must not pass for a gap that compaction left.
+                verify(next_base, readable, readable)?;
+                match damage {
+                    Some(damage) => return Err(LogError::Damaged(Box::new(damage))),
+                    None => continue,
+                }
+            };
             if first.header.last_offset() >= self.upper {
+                verify(first.header.base_offset, first.position, first.position)?;
                 break;
             }
-            let next_base = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
             let cut = if self.upper < next_base { segment.locate(self.upper, size, mode)? } else { None };
-            let limit = cut.map_or(size, |cut| cut.position);
-            let found =
-                Found { slice: None, available: limit - first.position, goes_on: self.upper > next_base };
+            let limit = cut.map_or(size, |cut| cut.position).clamp(first.position, readable);
+            let goes_on = self.upper > damage.map_or(next_base, |damage| damage.offsets.start);
+            let found = Found { slice: None, available: limit - first.position, goes_on };
             let Some(end) = end(segment, &first, limit, max_bytes, min_one, mode)? else { return Ok(found) };
+            verify(first.header.base_offset, first.position, end)?;
             let bound = if end == size { None } else { segment.offset_behind(end, mode)? };
             let slice = LogSlice {
                 file: segment.file()?,

@@ -6,7 +6,7 @@ use headwater_base::{Offset, PlantedBug};
 
 use super::Log;
 use super::sync::SyncState;
-use crate::aside::{SetAside, keep_file};
+use crate::aside::{AsideKind, SetAside, keep_bytes, keep_file};
 use crate::disk::ReadMode;
 use crate::error::LogError;
 use crate::names::{FileKind, Stage, parse_file_name};
@@ -48,6 +48,23 @@ impl Log {
     /// # Errors
     /// The disk's; then the log refuses further changes.
     pub fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
+        self.truncate(offset, None, now_ms)
+    }
+
+    /// As [`Log::truncate_to`], but the removed batches are first set aside in files of this kind; see [`Log::set_aside`].
+    ///
+    /// # Errors
+    /// The disk's. If there is no room to copy the cut part of a segment, the log is unchanged.
+    pub fn truncate_and_set_aside(
+        &mut self,
+        offset: Offset,
+        kind: AsideKind,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
+        self.truncate(offset, Some(kind), now_ms)
+    }
+
+    fn truncate(&mut self, offset: Offset, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {
         self.check_poison()?;
         self.check_claim()?;
         if offset >= self.log_end_offset {
@@ -57,21 +74,49 @@ impl Log {
             return Ok(());
         }
         if self.segments.first().is_none_or(|first| first.base() > offset) {
-            return self.truncate_fully_and_start_at(offset, now_ms);
+            return self.restart_at(offset, aside, now_ms);
         }
-        let result = self.truncate_within(offset, now_ms);
+        let last = self.segment_for(offset);
+        // Before the first change: a lookup may find damage, and a copy may find no room.
+        let keep = match (self.segments[last].cut_point(offset)?, aside) {
+            // A whole segment is renamed instead of copied.
+            (Some((0, _)), Some(_)) if last == 0 => {
+                return self.restart_at(self.segments[0].base(), aside, now_ms);
+            }
+            (Some((0, _)), Some(_)) => last,
+            (Some((position, first)), Some(kind)) => {
+                let segment = &self.segments[last];
+                let (file, bytes) = (segment.file()?, position..segment.size()?);
+                self.set_aside.extend(keep_bytes(
+                    self.disk.as_ref(),
+                    &self.dir,
+                    &file,
+                    bytes,
+                    (kind, first, now_ms),
+                )?);
+                last + 1
+            }
+            _ => last + 1,
+        };
+        let result = self.truncate_within(offset, keep, aside, now_ms);
         if let Err(error) = &result {
             self.poison(&error.to_string());
         }
         result
     }
 
-    fn truncate_within(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
-        let keep = self.segment_for(offset) + 1;
+    /// Keeps the first `keep` segments, and cuts the last of them.
+    fn truncate_within(
+        &mut self,
+        offset: Offset,
+        keep: usize,
+        aside: Option<AsideKind>,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
         // From the end on, so that a crash in between leaves no hole.
         let cut: Vec<Arc<Segment>> = self.segments[keep..].iter().rev().cloned().collect();
         for segment in &cut {
-            self.remove_segment(segment)?;
+            self.discard_segment(segment, aside, now_ms)?;
         }
         Arc::make_mut(&mut self.segments).truncate(keep);
         let active = self.segments[keep - 1].clone();
@@ -91,9 +136,10 @@ impl Log {
             file.sync_data().map_err(LogError::io(&self.dir))?;
         }
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        if self.config.planted != PlantedBug::ProducersOutliveTruncation {
-            self.producers = self.load_producers(end, now_ms)?;
+        if self.config.planted == PlantedBug::ProducersOutliveTruncation {
+            return self.forget_compacted(end);
         }
+        self.producers = self.load_producers(end, now_ms)?;
         self.forget_compacted(end)
     }
 
@@ -115,9 +161,13 @@ impl Log {
     /// # Errors
     /// The disk's; then the log refuses further changes.
     pub fn truncate_fully_and_start_at(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
+        self.restart_at(offset, None, now_ms)
+    }
+
+    fn restart_at(&mut self, offset: Offset, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {
         self.check_poison()?;
         self.check_claim()?;
-        let result = self.drop_all();
+        let result = self.drop_all(aside, now_ms);
         if let Err(error) = &result {
             self.poison(&error.to_string());
         }
@@ -133,11 +183,11 @@ impl Log {
         Ok(())
     }
 
-    fn drop_all(&mut self) -> Result<(), LogError> {
+    fn drop_all(&mut self, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {
         let segments = std::mem::take(&mut self.segments);
         self.sync.replaced(&segments);
         for segment in segments.iter().rev() {
-            self.remove_segment(segment)?;
+            self.discard_segment(segment, aside, now_ms)?;
         }
         self.remove_snapshots(|_| true)?;
         self.forget_compacted(Offset::ZERO)?;
@@ -153,18 +203,42 @@ impl Log {
         self.remove_indexes(segment)
     }
 
-    /// The same for one that a recovery cannot keep in the log: its batches get another name, if it has any.
-    pub(super) fn set_segment_aside(&mut self, segment: &Segment, now_ms: i64) -> Result<(), LogError> {
+    /// The same, but its batches get another name, if it has any.
+    pub(super) fn set_segment_aside(
+        &mut self,
+        segment: &Segment,
+        kind: AsideKind,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
         if segment.size()? == 0 {
             return self.remove_segment(segment);
         }
+        segment.retire();
         let path = segment.path(FileKind::Log);
-        let kept = keep_file(self.disk.as_ref(), (&self.dir, &path), segment.base(), now_ms)?;
+        let kept = keep_file(self.disk.as_ref(), (&self.dir, &path), (kind, segment.base(), now_ms))?;
         self.set_aside.push(kept);
         self.remove_indexes(segment)
     }
 
-    /// Gives the files that recoveries have set aside and that have been there long enough, to be removed.
+    fn discard_segment(
+        &mut self,
+        segment: &Segment,
+        aside: Option<AsideKind>,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
+        match aside {
+            Some(kind) => self.set_segment_aside(segment, kind, now_ms),
+            None => self.remove_segment(segment),
+        }
+    }
+
+    /// The files that were set aside and have not expired, oldest first. An operator may have removed some.
+    #[must_use]
+    pub fn set_aside(&self) -> &[SetAside] {
+        &self.set_aside
+    }
+
+    /// Gives the files that were set aside and have been there long enough, to be removed.
     pub fn take_old_set_aside(&mut self, now_ms: i64) -> Vec<SetAside> {
         let (over, left) = self.set_aside.drain(..).partition(|aside| aside.is_over(now_ms));
         self.set_aside = left;

@@ -40,6 +40,7 @@ impl Segment {
             return Err((self.failed(FileKind::Log)(source), cut.is_err()));
         }
         state.size = Some(end);
+        state.fresh_from.get_or_insert(position);
         state.allocated = state.allocated.max(end);
         let mut position = position;
         for header in headers {
@@ -141,6 +142,7 @@ impl Segment {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
         let size = self.valid_size(&mut state)?;
+        state.fresh_from = None;
         let padded = state.allocated > size;
         if padded {
             let file = self.log_file(&mut state)?;

@@ -7,6 +7,7 @@ use super::scan::{Break, HeaderScan, check_offsets};
 use super::{Located, RECENT_BATCHES, Segment, State};
 use crate::disk::ReadMode;
 use crate::error::LogError;
+use crate::index::offset::OffsetEntry;
 use crate::names::FileKind;
 
 /// What a walk calls: with a header, and a way to the whole batch.
@@ -68,16 +69,13 @@ impl Segment {
         end: u64,
         mode: ReadMode,
     ) -> Result<Option<Option<Located>>, LogError> {
-        let relative = self.relative(target);
-        let Some(offsets) = &mut state.offsets else { return Ok(Some(None)) };
-        let failed = self.failed(FileKind::Index);
-        let mut floor = || {
-            let after = offsets.partition_point(mode, |entry| entry.relative_offset <= relative)?;
-            after.checked_sub(1).map(|slot| offsets.read(slot, mode)).transpose()
-        };
-        let entry = if target < self.base { None } else { floor().map_err(failed)? };
+        if state.offsets.is_none() {
+            return Ok(Some(None));
+        }
+        let entry = self.floor_entry(state, target, mode)?;
         let start = entry.map_or(0, |entry| u64::from(entry.position));
-        let mut scan = HeaderScan::lookup(self.log_file(state)?, start, end).reading(mode);
+        let mut scan =
+            HeaderScan::lookup(self.log_file(state)?, start, end).reading(mode).skipping(&state.damage);
         let mut entry = entry;
         loop {
             match scan.next().map_err(self.failed(FileKind::Log))? {
@@ -99,6 +97,22 @@ impl Segment {
                 }
             }
         }
+    }
+
+    /// The last index entry whose batch ends at or before `target`.
+    pub(super) fn floor_entry(
+        &self,
+        state: &mut State,
+        target: Offset,
+        mode: ReadMode,
+    ) -> Result<Option<OffsetEntry>, LogError> {
+        let relative = self.relative(target);
+        let Some(offsets) = state.offsets.as_mut().filter(|_| target >= self.base) else { return Ok(None) };
+        let mut floor = || {
+            let after = offsets.partition_point(mode, |entry| entry.relative_offset <= relative)?;
+            after.checked_sub(1).map(|slot| offsets.read(slot, mode)).transpose()
+        };
+        floor().map_err(self.failed(FileKind::Index))
     }
 
     /// The largest position up to `limit` at which a batch is known to end. One ends at `start`.
@@ -158,7 +172,9 @@ impl Segment {
             self.rebuild_indexes(&mut state, mode)?;
         }
         Ok(state.recent.back().map_or(self.base, |last| last.header.next_offset())).inspect(|_| {
-            debug_assert!(state.recent.back().is_none_or(|last| last.end() == end));
+            debug_assert!(
+                state.recent.back().is_none_or(|last| last.end() == end) || !state.damage.is_empty()
+            );
         })
     }
 
@@ -179,7 +195,7 @@ impl Segment {
             (self.log_file(&mut state)?, self.valid_size(&mut state)?)
         };
         let end = end.min(size);
-        let mut scan = HeaderScan::walk(file, start, end);
+        let mut scan = HeaderScan::walk(file, start, end).skipping(&self.damage());
         let mut expected = self.base;
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
             let checked =

@@ -5,6 +5,7 @@
 
 mod ahead;
 mod append;
+pub(crate) mod integrity;
 mod lookup;
 mod rebuild;
 pub(crate) mod recover;
@@ -13,6 +14,7 @@ pub(crate) mod scan;
 pub(crate) mod sync;
 mod timestamps;
 mod torn;
+pub(crate) mod verify;
 
 use std::collections::VecDeque;
 use std::io;
@@ -21,6 +23,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
 
 use headwater_base::Offset;
 
+use crate::damage::Damage;
 use crate::disk::{Disk, DiskFile, OpenMode};
 use crate::error::LogError;
 use crate::index::IndexFile;
@@ -81,6 +84,14 @@ pub(crate) struct State {
     recent: VecDeque<Located>,
     /// Batches that lie one behind the other where a reader last looked: he will want the next.
     seen: Vec<Located>,
+    /// Ranges that failed verification, in file order.
+    damage: Vec<Damage>,
+    /// The index files do not match what is known about damage.
+    indexes_outdated: bool,
+    /// This process created the segment, so it has checked the CRC of every batch.
+    is_own: bool,
+    /// Where the bytes start that were appended since the file was opened; `None` once the segment is closed.
+    fresh_from: Option<u64>,
     /// The names of its files belong to others, or will: nothing is opened any more.
     retired: bool,
 }
@@ -116,6 +127,7 @@ impl Segment {
             }
             state.log = Some(file);
             state.size = Some(0);
+            state.is_own = true;
             state.offsets = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::Index)));
             state.times = Some(IndexFile::empty(segment.disk.clone(), segment.path(FileKind::TimeIndex)));
             state.aborted = Some(Vec::new());
@@ -204,6 +216,7 @@ impl Segment {
         let mut state = self.lock();
         state.give_back();
         state.log = None;
+        state.fresh_from = None;
         state.recent = VecDeque::new();
         state.seen = Vec::new();
         let times = state.times.as_mut().map_or(Ok(()), IndexFile::finish);

@@ -37,7 +37,8 @@ impl Segment {
 
     /// Whether the indexes are there and say what the last batches say.
     fn load_what_fits(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
-        Ok(self.load_indexes(state, mode)?
+        Ok(!state.indexes_outdated
+            && self.load_indexes(state, mode)?
             && self.walk_tail(state, mode)?
             && self.last_time_fits(state, mode)?)
     }
@@ -77,7 +78,8 @@ impl Segment {
             },
             None => TimestampOffset { timestamp: -1, offset: self.base },
         };
-        let mut scan = HeaderScan::lookup(self.log_file(state)?, start, size).reading(mode);
+        let mut scan =
+            HeaderScan::lookup(self.log_file(state)?, start, size).reading(mode).skipping(&state.damage);
         let mut recent = VecDeque::new();
         let mut expected = last.map_or(self.base, |entry| self.base + i64::from(entry.relative_offset));
         let mut entry = last;
@@ -121,13 +123,14 @@ impl Segment {
     /// Builds both indexes from the batches. Half an index is none: it would hide the batches behind it.
     pub(super) fn rebuild_indexes(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
         self.build_indexes(state, mode).inspect_err(|_| state.forget_indexes())?;
+        state.indexes_outdated = false;
         self.flush_indexes(state)
     }
 
     fn build_indexes(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
         let size = self.valid_size(state)?;
         state.start_indexes(self);
-        let mut scan = HeaderScan::walk(self.log_file(state)?, 0, size).reading(mode);
+        let mut scan = HeaderScan::walk(self.log_file(state)?, 0, size).reading(mode).skipping(&state.damage);
         let mut expected = self.base;
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
             let checked: Result<_, Break> =
@@ -250,7 +253,7 @@ pub(super) fn are_sane(
 
 impl State {
     /// The next use loads them anew.
-    fn forget_indexes(&mut self) {
+    pub(super) fn forget_indexes(&mut self) {
         self.offsets = None;
         self.times = None;
         self.max_timestamp = None;

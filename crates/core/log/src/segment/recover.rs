@@ -24,7 +24,7 @@ use headwater_records::BatchHeader;
 use super::scan::{BatchScan, Break, Located};
 use super::torn::{CHUNK, has_hole, is_zero, next_valid};
 use super::{Segment, State, TimestampOffset};
-use crate::aside::{SetAside, keep_bytes};
+use crate::aside::{AsideKind, SetAside, keep_bytes};
 use crate::disk::{DiskFile, ReadMode};
 use crate::error::LogError;
 use crate::index::IndexFile;
@@ -305,7 +305,13 @@ impl Segment {
         cut: &mut Cut,
         now_ms: i64,
     ) -> Result<Option<SetAside>, LogError> {
-        match keep_bytes(self.disk.as_ref(), &self.dir, file, tail, (cut.end_offset, now_ms)) {
+        match keep_bytes(
+            self.disk.as_ref(),
+            &self.dir,
+            file,
+            tail,
+            (AsideKind::Uncommitted, cut.end_offset, now_ms),
+        ) {
             Err(error) if error.is_passing() && !cut.beyond_hole => {
                 cut.no_room = true;
                 Ok(None)
@@ -330,24 +336,41 @@ impl Segment {
         self.flush_indexes(state)
     }
 
-    /// Cuts the segment so that it ends before `offset`, durably. A batch that holds `offset` goes as a whole. Gives the
-    /// offset after what is left.
+    /// Where a truncation to `offset` cuts the file, and the first offset that it removes. `None` if it removes nothing.
+    ///
+    /// A batch or a damaged range that holds `offset` goes as a whole. So does a damaged range that would end the segment: the end
+    /// offset of a log is read from its last batch.
+    pub(crate) fn cut_point(&self, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
+        self.cut_point_in(&mut self.lock(), offset)
+    }
+
+    fn cut_point_in(&self, state: &mut State, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
+        let size = self.valid_size(state)?;
+        self.load_tail(state, ReadMode::MayWait)?;
+        let batch = self.locate_in(state, offset, size, ReadMode::MayWait)?;
+        let mut cut = batch.map(|batch| (batch.position, batch.header.base_offset));
+        for damage in state.damage.iter().rev() {
+            if damage.bytes.end == cut.map_or(size, |(position, _)| position) {
+                cut = Some((damage.bytes.start, damage.offsets.start));
+            }
+        }
+        Ok(cut)
+    }
+
+    /// Cuts the segment durably at its [`Segment::cut_point`].
     pub(crate) fn truncate(&self, offset: Offset) -> Result<(), LogError> {
         let mut state = self.lock();
-        let size = self.valid_size(&mut state)?;
-        self.load_tail(&mut state, ReadMode::MayWait)?;
-        let Some(first_cut) = self.locate_in(&mut state, offset, size, ReadMode::MayWait)? else {
-            return Ok(());
-        };
+        let Some((position, first_cut)) = self.cut_point_in(&mut state, offset)? else { return Ok(()) };
         let file = self.log_file(&mut state)?;
-        let position = first_cut.position;
         file.truncate(position).and_then(|()| file.sync_data()).map_err(self.failed(FileKind::Log))?;
         state.size = Some(position);
         (state.allocated, state.reserved) = (position, 0);
         state.recent.clear();
         state.seen.clear();
+        state.damage.retain(|damage| damage.bytes.start < position);
+        state.fresh_from = state.fresh_from.filter(|from| *from < position);
         state.max_timestamp = None;
-        let relative = self.relative(first_cut.header.base_offset);
+        let relative = self.relative(first_cut);
         if let Some(offsets) = &mut state.offsets {
             let kept =
                 offsets.partition_point(ReadMode::MayWait, |entry| u64::from(entry.position) < position);

@@ -1,11 +1,13 @@
 //! Walking a segment's batches from the file, header by header or batch by batch.
 
 use std::io;
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::Offset;
 use headwater_records::{BatchError, BatchHeader, BatchView, HEADER_SIZE};
 
+use crate::damage::Damage;
 use crate::disk::{DiskFile, ReadMode};
 
 /// Why a walk cannot go on at a position.
@@ -84,6 +86,12 @@ pub(crate) struct HeaderScan {
     window: Window,
     position: u64,
     end: u64,
+    /// Byte ranges that the walk passes over, in file order.
+    skips: Vec<Range<u64>>,
+    /// After a batch of this size or more, only the next header is read.
+    sparse_from: usize,
+    /// Bytes that are read at once otherwise.
+    chunk: usize,
 }
 
 /// Bytes that a lookup reads at once: about what lies between two index entries.
@@ -108,7 +116,44 @@ impl HeaderScan {
             window: Window { file, start: 0, bytes: Vec::new(), chunk, mode: ReadMode::MayWait },
             position,
             end,
+            skips: Vec::new(),
+            sparse_from: usize::MAX,
+            chunk,
         }
+    }
+
+    /// The same walk, passing over damaged ranges.
+    pub(crate) fn skipping(mut self, damage: &[Damage]) -> HeaderScan {
+        self.skips.extend(damage.iter().map(|damage| damage.bytes.clone()));
+        self
+    }
+
+    /// The same walk, without reading the records of batches of `bytes` or more.
+    pub(crate) fn sparse_from(mut self, bytes: usize) -> HeaderScan {
+        (self.sparse_from, self.window.chunk) = (bytes, HEADER_SIZE);
+        self
+    }
+
+    /// Continues at `position`.
+    pub(crate) fn seek(&mut self, position: u64) {
+        self.position = position;
+    }
+
+    /// The next header, if there is a valid one. The walk does not advance.
+    pub(crate) fn peek(&mut self) -> io::Result<Option<Located>> {
+        Ok(self.look_ahead()?.and_then(Result::ok))
+    }
+
+    /// Whether something other than a header or the end of the region comes next.
+    pub(crate) fn is_broken_ahead(&mut self) -> io::Result<bool> {
+        Ok(matches!(self.look_ahead()?, Some(Err(_))))
+    }
+
+    fn look_ahead(&mut self) -> io::Result<Option<Result<Located, Break>>> {
+        let position = self.position;
+        let next = self.next();
+        self.position = position;
+        next
     }
 
     /// The same walk, reading in this mode.
@@ -123,6 +168,11 @@ impl HeaderScan {
 
     /// The next header. `Ok(None)` at the end of the region.
     pub(crate) fn next(&mut self) -> io::Result<Option<Result<Located, Break>>> {
+        for skip in &self.skips {
+            if skip.contains(&self.position) {
+                self.position = skip.end;
+            }
+        }
         if self.position >= self.end {
             return Ok(None);
         }
@@ -138,6 +188,7 @@ impl HeaderScan {
         }
         let located = Located { position: self.position, header };
         self.position = located.end();
+        self.window.chunk = if header.size() < self.sparse_from { self.chunk } else { HEADER_SIZE };
         Ok(Some(Ok(located)))
     }
 

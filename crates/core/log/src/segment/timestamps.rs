@@ -72,7 +72,7 @@ impl Segment {
             };
             (self.log_file(&mut state)?, start, size)
         };
-        let mut scan = HeaderScan::lookup(file.clone(), start, size);
+        let mut scan = HeaderScan::lookup(file.clone(), start, size).skipping(&self.damage());
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
             let located = found.map_err(|broken| self.broken(scan.position(), from, &broken))?;
             if located.header.max_timestamp < timestamp || located.header.last_offset() < from {

@@ -22,10 +22,12 @@ pub(super) enum LoadError {
 }
 
 impl LoadError {
-    fn of(error: ErrorCode) -> Self {
+    fn of(error: ErrorCode, partition: &Partition) -> Self {
         match error {
             ErrorCode::NotLeaderOrFollower => Self::Resigned,
-            error => Self::Failed(error.name().to_owned()),
+            error => {
+                Self::Failed(partition.damage().first().map_or(error.name().to_owned(), ToString::to_string))
+            }
         }
     }
 }
@@ -75,9 +77,11 @@ pub(super) async fn load<R: Replay>(
             current_leader_epoch: LeaderEpoch::NONE,
             last_fetched_epoch: LeaderEpoch::NONE,
         };
-        let read = partition.read(&request, None);
+        // The read verifies the batches, so it waits for the disk.
+        let shared = Arc::clone(partition);
+        let read = partition.directory().background.run(move || shared.read(&request, None)).await;
         if read.error != ErrorCode::None {
-            return Err(LoadError::of(read.error));
+            return Err(LoadError::of(read.error, partition));
         }
         let Some(slice) = read.slice else { return Ok(state) };
         let applied = partition.directory().background.run(move || apply_slice(state, from, &slice)).await;

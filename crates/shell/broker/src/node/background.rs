@@ -59,8 +59,9 @@ async fn replicate(broker: Arc<Broker>) {
     // The error means that the node stops.
     if images.wait_for(|image| image.cluster.brokers().nth(1).is_some()).await.is_ok() {
         let checkpoints = housekeeping::checkpoint_high_watermarks(Arc::clone(&broker.storage));
+        let handovers = replication::handover::run(Arc::clone(&broker));
         let replicas = select2(replication::run(Arc::clone(&broker)), replication::isr::run(broker));
-        select2(replicas, checkpoints).await;
+        select2(replicas, select2(checkpoints, handovers)).await;
     }
 }
 

@@ -6,10 +6,12 @@
 //! ```
 //!
 //! Where this node leads, the others fetch here (`api/fetch`), and `isr.rs` keeps the controller up to date about who is in sync.
+//! `handover.rs` takes replicas with a full disk or a damaged log out of the ISR.
 //!
 //! What is to be followed is found anew after each change of the metadata, beside them: neither a disk nor a leader that hangs
 //! holds them up. What a fetcher still has under way for an older epoch is refused by the partition itself.
 
+pub(crate) mod handover;
 pub(crate) mod isr;
 mod leader_endpoint;
 mod partition_change;

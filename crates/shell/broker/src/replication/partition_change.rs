@@ -6,12 +6,20 @@ use std::sync::Arc;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_link::Answer;
 use headwater_replica::{LogEnd, Reset, truncation_offset};
-use headwater_storage::partition::{FollowError, LeaderOffsets, Partition};
+use headwater_storage::partition::{FollowError, LeaderOffsets, Partition, Purpose};
 
 /// What is to be done with a log.
 pub(super) enum Change {
-    /// The records at this place of the answer's body continue it, from `from` on.
-    Append { from: Offset, answer: Arc<Answer>, records: Range<usize>, leader: LeaderOffsets },
+    /// The records at this place of the response's body were fetched from `from` on. Without a `purpose` they continue the log.
+    Records {
+        from: Offset,
+        purpose: Option<Purpose>,
+        answer: Arc<Answer>,
+        records: Range<usize>,
+        leader: LeaderOffsets,
+    },
+    /// The leader's log starts here.
+    LogStart(Offset),
     /// It parts from the leader's.
     Truncate(LogEnd),
     /// The leader's log has other bounds.
@@ -31,15 +39,22 @@ impl PartitionChange {
         let Self { partition, epoch, change } = self;
         let log_end = partition.extent().1;
         match change {
-            Change::Append { from, answer, records, leader } => {
-                let Some(offset) = partition.unproven_from(epoch, leader)? else {
-                    let records = &answer.frame[answer.body..][records];
-                    return partition.append_as_follower(epoch, from, records, leader, now_ms);
-                };
-                tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch,
-                    "log truncated: a compacted log is fetched again from its high watermark");
-                partition.truncate_as_follower(epoch, offset, now_ms)
+            Change::Records { from, purpose, answer, records, leader } => {
+                let records = &answer.frame[answer.body..][records];
+                match purpose {
+                    Some(Purpose::Repair) => partition.repair(epoch, from, records),
+                    Some(Purpose::LogStart) => {
+                        partition.follow_leader_log_start(epoch, leader.log_start_offset)
+                    }
+                    _ if !partition.reconcile(epoch, from, records, leader, now_ms)? => Ok(()),
+                    // Only the high watermark is taken, because the session may not repeat it. The next fetch gets the new records.
+                    Some(Purpose::Probe) => {
+                        partition.append_as_follower(epoch, from + 1, &[], leader, now_ms)
+                    }
+                    None => partition.append_as_follower(epoch, from, records, leader, now_ms),
+                }
             }
+            Change::LogStart(offset) => partition.follow_leader_log_start(epoch, offset),
             Change::Truncate(diverging) => {
                 let known = partition.end_of_known_epoch(diverging.epoch);
                 let local = known.map(|(epoch, offset)| LogEnd { offset, epoch });

@@ -4,20 +4,23 @@
 //! asked for, and what follows from an answer, decides [`Fetcher`].
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::config::node::ReplicaFetchValues;
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
+use headwater_base::{
+    ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, TopicPartition,
+};
 use headwater_link::Answer;
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_response::PartitionData;
-use headwater_replica::{Ask, Fetcher, LogEnd, Position, Step, reset};
+use headwater_replica::{Ask, Fetcher, LogEnd, Position, Reset, Step, reset};
 use headwater_runtime::sync::{Either, select2, watch};
 use headwater_runtime::{LineLimit, Tick};
 use headwater_storage::log_directory::LogDirectory;
-use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partition};
+use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partition, Purpose, Refetch};
 
 use super::Assignment;
 use super::leader_endpoint::{Fetched, LeaderEndpoint, LogBound};
@@ -37,7 +40,11 @@ pub(super) struct ReplicaFetcher {
     assigned: Assignment,
     machine: Fetcher,
     values: ReplicaFetchValues,
+    /// The partitions of this round that are fetched below their log end.
+    purposes: BTreeMap<TopicIdPartition, Purpose>,
     lines: LineLimit,
+    /// For errors of single partitions, so that other lines do not hide them.
+    error_lines: LineLimit,
 }
 
 impl ReplicaFetcher {
@@ -51,7 +58,18 @@ impl ReplicaFetcher {
         let (leader_address, security) = (assigned.leader.clone(), broker.links.brokers.security());
         let endpoint = LeaderEndpoint::new(&broker.runtime, broker.node_id, number, leader_address, security);
         let machine = Fetcher::new(values.backoff_ms);
-        Self { broker, leader, endpoint, changes, assigned, machine, values, lines: LineLimit::new() }
+        Self {
+            broker,
+            leader,
+            endpoint,
+            changes,
+            assigned,
+            machine,
+            values,
+            purposes: BTreeMap::new(),
+            lines: LineLimit::new(),
+            error_lines: LineLimit::new(),
+        }
     }
 
     /// Fetches until the task is ended.
@@ -112,9 +130,10 @@ impl ReplicaFetcher {
     }
 
     /// From where on partitions can be asked for. Waits until what came before is on disk, where that is promised.
-    async fn positions(&self) -> Positions {
+    async fn positions(&mut self) -> Positions {
         loop {
             let (mut positions, mut syncing) = (Positions::new(), Vec::new());
+            self.purposes.clear();
             for (id, epoch) in self.machine.ready(self.now_ms()) {
                 let Some((_, partition)) = self.assigned.partitions.get(&id) else { continue };
                 match partition.following(epoch) {
@@ -128,6 +147,14 @@ impl ReplicaFetcher {
                             log_start_offset: position.log_start_offset,
                         };
                         positions.insert(id, position);
+                    }
+                    Following::Below(Refetch { purpose, offset, log_start_offset }) => {
+                        let last_epoch = LeaderEpoch::NONE;
+                        positions.insert(
+                            id,
+                            Position { leader_epoch: epoch, offset, last_epoch, log_start_offset },
+                        );
+                        self.purposes.insert(id, purpose);
                     }
                     Following::Syncing(synced) => syncing.push(synced),
                     // The next assignment says what it does instead.
@@ -172,7 +199,7 @@ impl ReplicaFetcher {
                 if let Some(position) = positions.get(&id)
                     && let Some(change) = self.change(&id, position, data, &fetched.answer).await
                 {
-                    changes.push((id, change));
+                    changes.push(((id, position.offset), change));
                 }
             }
         }
@@ -193,6 +220,21 @@ impl ReplicaFetcher {
             offset: Offset(data.diverging_epoch.end_offset),
             epoch: LeaderEpoch(data.diverging_epoch.epoch),
         });
+        let purpose = self.purposes.get(id).copied();
+        if matches!(purpose, Some(Purpose::Repair | Purpose::LogStart)) {
+            partition.postpone_refetch();
+        }
+        if matches!(error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) {
+            self.log_error(
+                &partition.name,
+                position.offset,
+                &format_args!("the leader cannot read its log: {}", error.name()),
+            );
+            if purpose == Some(Purpose::Repair) {
+                // The end of the log is still replicated without a pause.
+                return None;
+            }
+        }
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => {
                 let records = match data.records {
@@ -207,7 +249,13 @@ impl ReplicaFetcher {
                     high_watermark: Offset(data.high_watermark),
                     log_start_offset: Offset(data.log_start_offset),
                 };
-                Change::Append { from: position.offset, answer: Arc::clone(answer), records, leader }
+                Change::Records {
+                    from: position.offset,
+                    purpose,
+                    answer: Arc::clone(answer),
+                    records,
+                    leader,
+                }
             }
             Step::Truncate(diverging) => {
                 // The high watermark of this answer says nothing of this log, and only a new session tells it again.
@@ -215,7 +263,7 @@ impl ReplicaFetcher {
                 Change::Truncate(diverging)
             }
             Step::FindOffsets => match self.reset(&partition, position).await {
-                Ok(reset) => Change::Reset(reset),
+                Ok(change) => change,
                 Err(why) => {
                     self.machine.pause(id, self.now_ms());
                     tracing::info!(partition = %partition.name, why, "the leader does not say where its log begins and ends");
@@ -234,19 +282,18 @@ impl ReplicaFetcher {
     }
 
     /// The leader does not have what was asked for: where its log begins and ends says how to go on.
-    async fn reset(
-        &mut self,
-        partition: &Partition,
-        position: &Position,
-    ) -> Result<headwater_replica::Reset, String> {
+    async fn reset(&mut self, partition: &Partition, position: &Position) -> Result<Change, String> {
         let (name, epoch, version) = (&partition.name, position.leader_epoch, self.version());
         let end = self.endpoint.offset(name, epoch, LogBound::Latest, &self.values, version).await?;
         let start = self.endpoint.offset(name, epoch, LogBound::Earliest, &self.values, version).await?;
-        Ok(reset(position.offset, start, end))
+        Ok(match reset(partition.extent().1, start, end) {
+            Reset::Keep => Change::LogStart(start),
+            reset => Change::Reset(reset),
+        })
     }
 
     /// Changes the logs, those of each directory on a thread of its own.
-    async fn carry_out(&mut self, changes: Vec<(TopicIdPartition, PartitionChange)>) {
+    async fn carry_out(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
         let now_ms = self.broker.runtime.wall_clock_ms();
         let mut shares: Vec<(Arc<LogDirectory>, Vec<_>)> = Vec::new();
         for change in changes {
@@ -269,18 +316,29 @@ impl ReplicaFetcher {
             running.push(self.broker.runtime.spawn_local("follow", job));
         }
         for share in running {
-            for (id, name, outcome) in share.await.unwrap_or_default() {
+            for ((id, offset), name, outcome) in share.await.unwrap_or_default() {
                 let Err(error) = outcome else { continue };
                 match error {
                     // The next round looks again.
                     FollowError::Outdated => continue,
+                    FollowError::NoSpace => {
+                        self.machine.pause(&id, self.now_ms());
+                        continue;
+                    }
+                    FollowError::Storage(_) => self.machine.fail(&id),
+                    _ if self.purposes.get(&id) == Some(&Purpose::Repair) => {}
                     FollowError::NotNow(_) | FollowError::Corrupt(_) => {
                         self.machine.pause(&id, self.now_ms())
                     }
-                    FollowError::Storage(_) => self.machine.fail(&id),
                 }
-                tracing::error!(partition = %name, leader = %self.leader, %error, "what was fetched does not go into the log");
+                self.log_error(&name, offset, &error);
             }
+        }
+    }
+
+    fn log_error(&self, partition: &TopicPartition, offset: Offset, error: &dyn Display) {
+        if let Some(unlogged) = self.error_lines.admit(self.broker.runtime.now()) {
+            tracing::error!(%partition, leader = %self.leader, %offset, %error, unlogged, "cannot replicate from the leader");
         }
     }
 

@@ -58,6 +58,13 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
     // A partition that is gone needs no mark.
     let known = |id| storage.partitions.all().iter().any(|partition| partition.id == id);
     state.uncleanable.retain(|id, _| known(*id));
+    state.awaiting_repair.retain(|id| known(*id));
+    for partition in &partitions {
+        if state.awaiting_repair.contains(&partition.id) && partition.damage().is_empty() {
+            state.awaiting_repair.remove(&partition.id);
+            state.uncleanable.remove(&partition.id);
+        }
+    }
     partitions.retain(|partition| {
         let aside =
             state.in_progress.contains(&partition.id) || state.uncleanable.contains_key(&partition.id);

@@ -15,7 +15,7 @@
 //!
 //! After each round old segments of compacted logs go, as far as age, size and their beginnings let them.
 //!
-//! A log that cannot be compacted because of what is in it is set aside until the next start, with one line that says
+//! A log that cannot be compacted because of what is in it is set aside until the next start or its repair, with one line that says
 //! why; the others go on.
 
 mod choose;
@@ -54,6 +54,8 @@ struct State {
     in_progress: BTreeSet<TopicIdPartition>,
     /// With the directory's path.
     uncleanable: BTreeMap<TopicIdPartition, String>,
+    /// Uncleanable only until their damage is repaired.
+    awaiting_repair: BTreeSet<TopicIdPartition>,
 }
 
 /// What compaction is at. See the module.

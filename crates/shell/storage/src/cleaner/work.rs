@@ -34,7 +34,8 @@ pub(super) async fn compact(storage: &Arc<Storage>, chosen: Chosen, hash_key: [u
             outcome.first_dirty > chosen.range.first_dirty
         }
         Err(error) => {
-            failed(storage, &directory, &partition, &error);
+            let (storage, threads) = (Arc::clone(storage), directory.background.clone());
+            threads.run(move || failed(&storage, &directory, &partition, &error)).await;
             false
         }
     }
@@ -117,7 +118,7 @@ fn remove_later(storage: &Storage, chosen: &Chosen, paths: Vec<String>) {
     let (runtime, directory) = (storage.runtime.clone(), Arc::clone(&chosen.directory));
     let delay = chosen.partition.delete_delay();
     storage.runtime.spawn_detached("delete replaced segments", async move {
-        runtime.sleep(delay).await;
+        directory.delay_deletion(&runtime, delay).await;
         let disk = Arc::clone(&directory.disk);
         // What is not removed, or lies in a folder that was deleted meanwhile, goes with the folder or at the next start.
         let remove = move || paths.iter().for_each(|path| drop(disk.remove_file(path)));
@@ -130,7 +131,7 @@ fn lies_in(partition: &Partition, directory: &LogDirectory) -> bool {
     std::ptr::eq(&*partition.directory(), directory)
 }
 
-/// What follows when a log cannot be compacted.
+/// What follows when a log cannot be compacted. Runs on an I/O thread.
 pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Partition, error: &LogError) {
     if partition.standing().is_none() || directory.failure().is_some() {
         // Deleted, or the node stops: whatever happened is no news.
@@ -148,12 +149,17 @@ pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Pa
             directory.checkpoint_failed(error, &format!("compaction of {}", partition.name));
         }
         LogError::Poisoned(_) => directory.fail(&format!("compaction of {} failed: {error}", partition.name)),
-        LogError::Corrupt { .. } | LogError::InconsistentTopicId { .. } => {
+        LogError::Corrupt { .. } | LogError::Damaged(_) | LogError::InconsistentTopicId { .. } => {
             tracing::warn!(
                 partition = %partition.name, dir = %directory.path, %error,
                 "Unexpected error when cleaning log. Marking its partition as uncleanable"
             );
-            storage.cleaner.state().uncleanable.insert(partition.id, directory.path.clone());
+            let is_damaged = partition.locate_damage(error) && !partition.damage().is_empty();
+            let mut state = storage.cleaner.state();
+            state.uncleanable.insert(partition.id, directory.path.clone());
+            if is_damaged {
+                state.awaiting_repair.insert(partition.id);
+            }
         }
     }
 }

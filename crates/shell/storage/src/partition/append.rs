@@ -365,7 +365,9 @@ impl Partition {
         if options.acks == Acks::All && state.leading.as_ref().is_some_and(Leading::is_under_min_isr) {
             return (Err(Refused::code(ErrorCode::NotEnoughReplicas).at(log_start_offset)), Wakes::default());
         }
-        if options.acks == Acks::Leader && state.is_draining() {
+        if options.acks == Acks::Leader
+            && (state.is_draining() || state.handover.is_draining(context.leader_epoch))
+        {
             return (Err(Refused::code(ErrorCode::NotLeaderOrFollower)), Wakes::default());
         }
         if !self.directory().take_room(batch.len() as u64) {
@@ -375,7 +377,9 @@ impl Partition {
             Ok(Append::Appended(place)) => (place, batch.len() as u64, log_append_time_ms),
             // The original batch's timestamp. The reference gives it also where the topic keeps the producer's times.
             Ok(Append::Duplicate(place)) => (place, 0, place.max_timestamp),
-            Err(error) => return (Err(self.append_failed(error).at(log_start_offset)), Wakes::default()),
+            Err(error) => {
+                return (Err(self.append_failed(error, batch.len()).at(log_start_offset)), Wakes::default());
+            }
         };
         if let Some(transaction) = transaction {
             state.verifications.written(transaction);
@@ -420,18 +424,19 @@ impl Partition {
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
+        if settings.planted == PlantedBug::FlushForCommit && flush && acks == Acks::All {
+            return (Some(state.waiters.wait_for_flush(end)), wakes);
+        }
         let ticket = match acks {
-            Acks::All if flush && settings.planted != PlantedBug::FlushForCommit => {
-                Some(state.waiters.wait_for_flush_and_commit(end, waiter))
-            }
-            Acks::All | Acks::Leader if flush => Some(state.waiters.wait_for_flush(end)),
+            Acks::All if flush => Some(state.waiters.wait_for_flush_and_commit(end, waiter)),
+            Acks::Leader if flush => Some(state.waiters.wait_for_flush(end)),
             Acks::All => (end > state.high_watermark).then(|| state.waiters.wait_for(end, waiter)),
             Acks::Leader | Acks::None => None,
         };
         (ticket, wakes)
     }
 
-    fn append_failed(&self, error: AppendError) -> Refused {
+    fn append_failed(&self, error: AppendError, bytes: usize) -> Refused {
         let name = self.name.to_string();
         let (code, why) = match &error {
             AppendError::Producer(error) => (producer_code(error), error.message(&name)),
@@ -441,6 +446,9 @@ impl Partition {
             }
             AppendError::TooLarge { .. } => (ErrorCode::RecordListTooLarge, error.to_string()),
             AppendError::Log(failure) => {
+                if failure.is_no_space() {
+                    self.directory().out_of_space(bytes as u64);
+                }
                 if !failure.is_passing() {
                     self.directory().fail(&format!("{name}: an append failed: {failure}"));
                 }

@@ -23,10 +23,10 @@ impl Partition {
         self.settings.load().compaction_terms()
     }
 
-    /// A compaction ends with the partition, and with the settings that it was begun for.
+    /// A compaction ends with the partition, with the settings that it was begun for, and when damage is found.
     fn check_terms(&self, terms: &CompactionTerms) -> Result<(), LogError> {
         let is_open = self.state().check_open(self).is_ok();
-        if is_open && self.compaction_terms() == *terms {
+        if is_open && self.damage().is_empty() && self.compaction_terms() == *terms {
             Ok(())
         } else {
             Err(LogError::Replaced(self.name.to_string()))
@@ -46,7 +46,8 @@ impl Partition {
     pub fn cleanable(&self, checkpoint: Option<Offset>, now_ms: i64) -> Result<Option<Cleanable>, LogError> {
         let extent = {
             let state = self.state();
-            if state.check_open(self).is_err() {
+            // Compaction would turn a damaged range into a gap that looks legal.
+            if state.check_open(self).is_err() || !state.log.damage().is_empty() {
                 return Ok(None);
             }
             state.log.extent(state.high_watermark)

@@ -76,6 +76,8 @@ pub struct PartitionStats {
     pub strength: Option<Strength>,
     /// How many committed records are missing here, where this node follows another one.
     pub lag: Option<i64>,
+    /// It has damage or files that were set aside; see [`Partition::damage`] and [`Partition::truncated_committed`].
+    pub has_findings: bool,
 }
 
 impl Partition {
@@ -139,6 +141,7 @@ impl Partition {
             online: state.check_open(self).is_ok(),
             strength: state.strength(),
             lag: state.lag(),
+            has_findings: !state.log.set_aside().is_empty() || !state.log.damage().is_empty(),
         }
     }
 }

@@ -9,12 +9,11 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, Offset, PlantedBug};
-use headwater_log::{AppendError, Log, LogError};
+use headwater_log::{AppendError, AsideKind, Log, LogError};
 use headwater_records::{BatchError, batches};
-use headwater_replica::{LogEnd, unproven_from};
 use headwater_runtime::sync::{lock, oneshot};
 
-use super::{Committed, Partition, Role, State, Wakes};
+use super::{Committed, Partition, Refetch, Role, State, Wakes};
 use crate::committer::Urgency;
 
 /// Where a leader's log begins, and up to where it is committed.
@@ -42,9 +41,11 @@ pub struct FollowerPosition {
 pub enum Following {
     /// It can fetch from here on.
     From(FollowerPosition),
+    /// It fetches below its log end first.
+    Below(Refetch),
     /// Not all that it has is on disk; this tells when that changes.
     Syncing(oneshot::Receiver<Committed>),
-    /// It does not follow in this epoch, or not any more, or its log is being cut.
+    /// It does not follow in this epoch, or not any more, or its log is being cut, or its disk is full.
     Ended,
 }
 
@@ -53,7 +54,9 @@ pub enum Following {
 pub enum FollowError {
     /// The role has changed, or the log is not where the fetch has found it.
     Outdated,
-    /// The log has no room, or is being moved: later.
+    /// The disk is full. The directory has logged that.
+    NoSpace,
+    /// The log is being moved, or a resource is exhausted: later.
     NotNow(String),
     /// The records are damaged, or do not continue the log.
     Corrupt(String),
@@ -65,6 +68,7 @@ impl fmt::Display for FollowError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             FollowError::Outdated => f.write_str("the partition has another role by now"),
+            FollowError::NoSpace => f.write_str("the disk is full"),
             FollowError::NotNow(why) | FollowError::Corrupt(why) | FollowError::Storage(why) => {
                 f.write_str(why)
             }
@@ -81,19 +85,20 @@ impl Partition {
         }
         let log_end_offset = state.log.log_end_offset();
         let settings = self.settings.load();
-        let waits = settings.acks_on_disk() && settings.planted != PlantedBug::FetchesBeforeSync;
-        if waits && state.log.durable_offset() < log_end_offset {
+        let last_epoch = state.log.latest_epoch().unwrap_or(LeaderEpoch::NONE);
+        let position =
+            FollowerPosition { log_start_offset: state.log.log_start_offset(), log_end_offset, last_epoch };
+        if settings.planted == PlantedBug::FetchesBeforeSync {
+            return self.refetch(&state, epoch).unwrap_or(Following::From(position));
+        }
+        if settings.acks_on_disk() && state.log.durable_offset() < log_end_offset {
             state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Urgent);
             return Following::Syncing(state.waiters.wait_for_flush(log_end_offset));
         }
-        Following::From(FollowerPosition {
-            log_start_offset: state.log.log_start_offset(),
-            log_end_offset,
-            last_epoch: match settings.planted {
-                PlantedBug::EpochUnsaid => LeaderEpoch::NONE,
-                _ => state.log.latest_epoch().unwrap_or(LeaderEpoch::NONE),
-            },
-        })
+        if settings.planted == PlantedBug::EpochUnsaid {
+            return Following::From(FollowerPosition { last_epoch: LeaderEpoch::NONE, ..position });
+        }
+        self.refetch(&state, epoch).unwrap_or(Following::From(position))
     }
 
     /// How many committed records are missing here; none where this node does not follow.
@@ -106,37 +111,6 @@ impl Partition {
     #[must_use]
     pub fn end_of_known_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.state().log.end_offset_for_epoch(epoch)
-    }
-
-    /// See [`unproven_from`]; none unless the topic is compacted. A deletion of records can leave the high watermark inside a batch.
-    /// That batch is committed, and stays.
-    ///
-    /// # Errors
-    /// The disk's.
-    pub fn unproven_from(
-        &self,
-        epoch: LeaderEpoch,
-        leader: LeaderOffsets,
-    ) -> Result<Option<Offset>, FollowError> {
-        if !self.settings.load().topic.cleanup_compact {
-            return Ok(None);
-        }
-        let (boundary, end) = {
-            let state = self.state();
-            let offset = state.log.log_end_offset();
-            let unproven = state.log.latest_epoch().and_then(|last| {
-                unproven_from(
-                    LogEnd { offset, epoch: last },
-                    state.high_watermark,
-                    epoch,
-                    leader.high_watermark,
-                )
-            });
-            let Some(from) = unproven else { return Ok(None) };
-            (state.log.batch_boundary(from), offset)
-        };
-        let boundary = boundary.map_err(|error| self.disk_failed("a read", &error))?;
-        Ok((boundary < end).then_some(boundary))
     }
 
     /// Appends what was fetched from offset `from` on in `epoch`. A batch that was cut off is left out, and so is everything from the
@@ -153,7 +127,7 @@ impl Partition {
         now_ms: i64,
     ) -> Result<(), FollowError> {
         let most = self.log_config().segment_bytes as usize;
-        let pieces = pieces(fetched, epoch, most).map_err(|error| FollowError::Corrupt(error.to_string()))?;
+        let pieces = pieces(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
         let (outcome, wakes) = {
             self.check_at_rest()?;
@@ -166,22 +140,24 @@ impl Partition {
                 return Err(FollowError::Outdated);
             }
             if bytes > 0 && !self.directory().take_room(bytes) {
-                return Err(FollowError::NotNow("the disk has no room".to_owned()));
+                return Err(FollowError::NoSpace);
             }
             let appended = |piece| {
                 state.log.append_as_follower(piece, now_ms).map(|_| state.verifications.replicated(piece))
             };
             let outcome = pieces.into_iter().try_for_each(appended);
-            state.leader = Some(match self.settings.load().planted {
-                PlantedBug::FollowerCommitsAlone => {
-                    LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader }
-                }
-                _ => leader,
-            });
+            state.leader = Some(leader);
+            if self.settings.load().planted == PlantedBug::FollowerCommitsAlone {
+                state.leader = Some(LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader });
+            }
             (outcome, self.start_sync(&mut state, bytes, now_ms))
         };
         wakes.wake();
         outcome.map_err(|error| match error {
+            AppendError::Log(error) if error.is_no_space() => {
+                self.directory().out_of_space(bytes);
+                FollowError::NoSpace
+            }
             AppendError::Log(error) => self.disk_failed("an append", &error),
             error => FollowError::Corrupt(error.to_string()),
         })
@@ -204,6 +180,9 @@ impl Partition {
 
     /// Cuts the log at `offset`, where it parts from that of the leader in `epoch`.
     ///
+    /// Below the high watermark, the leader has lost committed records and this may be their last copy, so they are set aside. A log
+    /// that would become empty is set aside too: after a crash its high watermark is that of the last checkpoint.
+    ///
     /// # Errors
     /// See [`FollowError`].
     pub fn truncate_as_follower(
@@ -212,7 +191,32 @@ impl Partition {
         offset: Offset,
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        self.cut(epoch, offset, |log| log.truncate_to(offset, now_ms))
+        let (high_watermark, start, end) = {
+            let state = self.state();
+            (state.high_watermark, state.log.log_start_offset(), state.log.log_end_offset())
+        };
+        let kind = if offset.max(start) < high_watermark {
+            AsideKind::Committed
+        } else if offset <= start && start < end {
+            AsideKind::Uncommitted
+        } else {
+            return self.cut(epoch, offset, |log| log.truncate_to(offset, now_ms));
+        };
+        self.cut(epoch, offset, |log| {
+            let known = log.set_aside().len();
+            log.truncate_and_set_aside(offset, kind, now_ms)?;
+            let directory = self.directory();
+            let files: Vec<&str> = log.set_aside()[known..].iter().map(|aside| aside.file.as_str()).collect();
+            if kind == AsideKind::Committed {
+                directory.counters.committed_truncations.add_shared(1);
+                tracing::error!(partition = %self.name, dir = %directory.path, %offset, %high_watermark, leader_epoch = %epoch, ?files,
+                    "truncated committed records because the leader lacks them; they are set aside for seven days");
+            } else {
+                tracing::warn!(partition = %self.name, dir = %directory.path, %offset, log_end = %end, leader_epoch = %epoch, ?files,
+                    "truncated the whole log because the leader lacks its records; they are set aside for seven days");
+            }
+            Ok(())
+        })
     }
 
     /// Drops the whole log and begins it anew at `offset`, where that of the leader in `epoch` begins.
@@ -244,6 +248,7 @@ impl Partition {
                 state.verifications.end_all();
             }
             state.cuts += 1;
+            state.reconciliation.forget_proof();
             state.log.lend(offset)
         };
         let done = cut(&mut log);
@@ -260,12 +265,15 @@ impl Partition {
     }
 
     /// Nothing else changes the log: it is not about to change its directory.
-    fn check_at_rest(&self) -> Result<(), FollowError> {
+    pub(super) fn check_at_rest(&self) -> Result<(), FollowError> {
         let is_moving = lock(&self.queue).worker_running;
         if is_moving { Err(FollowError::NotNow("the log is being moved".to_owned())) } else { Ok(()) }
     }
 
-    fn disk_failed(&self, what: &str, error: &LogError) -> FollowError {
+    pub(super) fn disk_failed(&self, what: &str, error: &LogError) -> FollowError {
+        if self.locate_damage(error) {
+            return FollowError::Corrupt(error.to_string());
+        }
         if error.is_passing() {
             return FollowError::NotNow(error.to_string());
         }
@@ -275,7 +283,7 @@ impl Partition {
 }
 
 impl State {
-    fn check_follows(&self, partition: &Partition, epoch: LeaderEpoch) -> Result<(), FollowError> {
+    pub(super) fn check_follows(&self, partition: &Partition, epoch: LeaderEpoch) -> Result<(), FollowError> {
         match self.role {
             Role::Follower { epoch: known, .. } if known == epoch && self.check_open(partition).is_ok() => {
                 Ok(())
@@ -312,15 +320,23 @@ impl State {
 }
 
 /// Whole, undamaged batches up to `epoch`, in pieces that fit into a segment of `most` bytes.
-fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, BatchError> {
+fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, String> {
     let (mut pieces, mut begin, mut end) = (Vec::new(), 0, 0);
     for batch in batches(fetched) {
         let batch = match batch {
             Ok(batch) if batch.header().leader_epoch <= epoch => batch,
+            Ok(batch) if end == 0 => {
+                let (offset, found) = (batch.header().base_offset, batch.header().leader_epoch);
+                return Err(format!(
+                    "the batch at offset {offset} has leader epoch {found}, but the current one is {epoch}"
+                ));
+            }
             Ok(_) | Err(BatchError::Truncated { .. }) => break,
-            Err(error) => return Err(error),
+            Err(error) => return Err(format!("no batch at byte {end} of the response: {error}")),
         };
-        batch.verify_crc()?;
+        batch
+            .verify_crc()
+            .map_err(|error| format!("the batch at offset {}: {error}", batch.header().base_offset))?;
         let size = batch.bytes().len();
         if end > begin && end - begin + size > most {
             pieces.push(&fetched[begin..end]);

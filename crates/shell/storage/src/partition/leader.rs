@@ -132,7 +132,8 @@ impl Partition {
         if !leading.rules.fetched(node, progress, now_ms) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        let held = leading.held;
+        let (held, log_end_offset) = (leading.held, state.log.log_end_offset());
+        state.stalls.fetched(node, progress.end_offset, log_end_offset);
         let mut wakes = state.advance_to(held);
         state.starts_moved(&mut wakes);
         Ok(wakes)

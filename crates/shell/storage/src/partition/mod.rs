@@ -14,10 +14,13 @@ mod append;
 mod compaction;
 mod counts;
 mod follower;
+mod handover;
+mod integrity;
 mod leader;
 mod lifecycle;
 mod moving;
 mod read;
+mod refetch;
 mod retention;
 mod role;
 pub mod sample;
@@ -42,9 +45,12 @@ pub use crate::checkpoints::Stopped;
 pub use append::{Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceTerms, Refused};
 pub use counts::{Counts, PartitionStats};
 pub use follower::{FollowError, FollowerPosition, Following, LeaderOffsets};
+pub use handover::{HandoverOutcome, Impairment};
+pub use integrity::SegmentScrub;
 pub use leader::EligibleBrokers;
 pub use moving::{Copied, Swapped};
 pub use read::{FetchBound, NotCached, PartitionRead, ReadRequest, Timed};
+pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
 pub use role::Role;
 pub use settings::{CompactionTerms, PartitionSettings};
@@ -52,7 +58,10 @@ pub use transactions::{TransactionalBatch, Verification};
 pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
 
 use append::AppendQueue;
+use handover::Handover;
+use integrity::Stalls;
 use leader::Leading;
+use refetch::Reconciliation;
 use transactions::Verifications;
 use waiters::Waiters;
 
@@ -98,6 +107,9 @@ struct State {
     waiters: Waiters,
     /// Transactions that begin here as soon as the coordinator has said yes.
     verifications: Verifications,
+    reconciliation: Reconciliation,
+    handover: Handover,
+    stalls: Stalls,
     counts: Counts,
 }
 
@@ -129,10 +141,10 @@ impl Partition {
         if settings.planted == PlantedBug::TruncatesToWatermark {
             log.truncate_to(high_watermark, 0).expect("it is planted on disks without faults");
         }
-        let high_watermark = match settings.planted {
-            PlantedBug::RestartCommitsAll => log.log_end_offset(),
-            _ => high_watermark,
-        };
+        if settings.planted == PlantedBug::RestartCommitsAll {
+            let log_end_offset = log.log_end_offset();
+            return Self::with_committed(name, id, directory, log, settings, Some(log_end_offset));
+        }
         Self::with_committed(name, id, directory, log, settings, Some(high_watermark))
     }
 
@@ -160,6 +172,9 @@ impl Partition {
             unflushed_since_ms: None,
             waiters: Waiters::default(),
             verifications: Verifications::default(),
+            reconciliation: Reconciliation::default(),
+            handover: Handover::default(),
+            stalls: Stalls::default(),
             counts: Counts::default(),
         };
         let partition = Arc::new(Self {
@@ -206,6 +221,11 @@ impl Partition {
     /// Waits for a sync that is under way, and keeps others away. Of a closed partition none begins afterwards.
     pub(crate) fn syncing(&self) -> MutexGuard<'_, ()> {
         lock(&self.syncing)
+    }
+
+    /// Monotonic time in milliseconds.
+    fn now_ms(&self) -> u64 {
+        self.directory.load().committer.now().as_millis()
     }
 
     /// A panic anywhere stops the process, so a poisoned lock is never seen by a survivor.

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::{Log, LogError, ReadError, ReadMode, ReadPlan};
+use headwater_log::{Log, LogError, ReadError, ReadMode, ReadPlan, Verification};
 use headwater_replica::LogEnd;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::lock;
@@ -66,7 +66,7 @@ impl Partition {
             }
             let end = state.log.log_end_offset();
             match state.log.plan_read(from, end) {
-                Ok(Some(plan)) => (plan, state.cuts),
+                Ok(Some(plan)) => (plan.verifying(Verification::ByAge), state.cuts),
                 Ok(None) => return Ok(Copied::Nothing),
                 Err(ReadError::OffsetOutOfRange { log_start_offset, .. }) if from < log_start_offset => {
                     return Ok(Copied::BeginsAt(log_start_offset));

@@ -8,7 +8,7 @@ use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_log::producer::ProducerState;
 use headwater_log::{
     AbortedTransaction, Found, LogError, LogSlice, ReadError, ReadMode, ReadPlan, SyncKind, TimeSearch,
-    TimestampOffset,
+    TimestampOffset, Verification,
 };
 use headwater_runtime::sync::oneshot;
 
@@ -144,9 +144,9 @@ impl Partition {
         request: &ReadRequest,
         park: Option<&Arc<ParkedFetch>>,
     ) -> Result<PartitionRead, NotCached> {
-        let mut park = park;
+        let (mut park, mut inspected) = (park, false);
         for _ in 0..MAX_LOOKS {
-            if let Some(read) = self.try_read(mode, request, park.take())? {
+            if let Some(read) = self.try_read(mode, request, park.take(), &mut inspected)? {
                 return Ok(read);
             }
         }
@@ -154,12 +154,14 @@ impl Partition {
         Ok(PartitionRead::error(ErrorCode::KafkaStorageError))
     }
 
-    /// `None` when the segment was replaced, or has left the log, since the read was planned.
+    /// `None` when the segment was replaced, or has left the log, since the read was planned, and after it was `inspected` for damage,
+    /// which happens once per read.
     fn try_read(
         self: &Arc<Self>,
         mode: ReadMode,
         request: &ReadRequest,
         park: Option<&Arc<ParkedFetch>>,
+        inspected: &mut bool,
     ) -> Result<Option<PartitionRead>, NotCached> {
         let directory = self.directory();
         let (mut read, plan, cuts) = {
@@ -213,6 +215,8 @@ impl Partition {
             Err(_) if self.state().log.log_start_offset() > request.from => {
                 Some(PartitionRead::error(ErrorCode::OffsetOutOfRange))
             }
+            Err(LogError::Corrupt { .. }) if mode == ReadMode::CachedOnly => return Err(NotCached),
+            Err(error) if !std::mem::replace(inspected, true) && self.locate_damage(&error) => None,
             Err(error) => Some(PartitionRead::error(self.read_failed(&error.into()))),
         })
     }
@@ -299,6 +303,7 @@ impl Partition {
         &self,
         find: impl Fn(&TimeSearch) -> Result<Timed, LogError>,
     ) -> Result<Timed, ErrorCode> {
+        let mut inspected = false;
         for _ in 0..MAX_LOOKS {
             let directory = self.directory();
             let search = {
@@ -306,17 +311,31 @@ impl Partition {
                 state.check_leads(self)?;
                 state.log.plan_time_search()
             };
-            match find(&search) {
+            match find(&search).and_then(|found| self.verify_timed(found)) {
                 Ok(found) => return Ok(found),
                 // A segment was replaced, the log was moved, or its oldest records have left it: there is a new one to ask.
                 Err(LogError::Replaced(_)) => {}
                 Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => {}
                 Err(_) if self.state().log.log_start_offset() > search.from() => {}
+                Err(error) if !std::mem::replace(&mut inspected, true) && self.locate_damage(&error) => {}
                 Err(error) => return Err(self.read_failed(&error.into())),
             }
         }
         tracing::error!(partition = %self.name, "segments are replaced faster than they can be searched");
         Err(ErrorCode::KafkaStorageError)
+    }
+
+    /// The CRC does not cover the base offset of the batch that a search found, so the offset is read as a fetch would read it.
+    fn verify_timed(&self, found: Timed) -> Result<Timed, LogError> {
+        let Some((TimestampOffset { offset, .. }, _)) = found else { return Ok(None) };
+        let planned = {
+            let log = &self.state().log;
+            log.plan_read(offset, log.log_end_offset())
+        };
+        if let Ok(Some(plan)) = planned {
+            plan.verifying(Verification::ByAge).resolve(0, true, ReadMode::MayWait)?;
+        }
+        Ok(found)
     }
 
     /// The epoch of the record at or before an offset; −1 in an empty log.
@@ -366,6 +385,11 @@ impl Partition {
     fn read_failed(&self, error: &ReadError) -> ErrorCode {
         match error {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
+            // It was logged when it was found.
+            ReadError::Log(LogError::Damaged(_)) => {
+                self.count_failed_fetch();
+                self.state().damage_error()
+            }
             ReadError::Log(error) => {
                 self.count_failed_fetch();
                 tracing::error!(partition = %self.name, %error, "cannot read the log");
@@ -418,6 +442,9 @@ impl State {
                 Some(_) => {}
             }
         }
-        self.log.plan_read(request.from, upper).map(|plan| (read, plan))
+        let verification = self.stalls.verification(request.from);
+        self.log
+            .plan_read(request.from, upper)
+            .map(|plan| (read, plan.map(|plan| plan.verifying(verification))))
     }
 }

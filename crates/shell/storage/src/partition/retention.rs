@@ -65,11 +65,11 @@ impl Partition {
         for SetAside { file, bytes, .. } in old {
             match directory.disk.remove_file(&file) {
                 Ok(()) => {
-                    tracing::info!(dir = %directory.path, %file, bytes, "deleted a file that recovery had set aside")
+                    tracing::info!(dir = %directory.path, %file, bytes, "deleted a file that was set aside")
                 }
                 // It goes at the next start.
                 Err(error) => {
-                    tracing::warn!(dir = %directory.path, %file, %error, "cannot delete a file that recovery had set aside")
+                    tracing::warn!(dir = %directory.path, %file, %error, "cannot delete a file that was set aside")
                 }
             }
         }

@@ -6,13 +6,14 @@ use headwater_base::{
     ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicIdPartition,
     TopicPartition, Uuid,
 };
-use headwater_log::{AppendContext, Log};
+use headwater_log::disk::read_whole;
+use headwater_log::{AppendContext, Disk, Log};
 use headwater_metadata::Partition as Registration;
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_storage::partition::{
-    Acks, FollowError, FollowerPosition, Following, LeaderOffsets, Partition, ProduceTerms, ReadRequest,
-    TransactionalBatch, sample,
+    Acks, FollowError, FollowerPosition, Following, Impairment, LeaderOffsets, Partition, ProduceTerms,
+    Purpose, ReadRequest, TransactionalBatch, sample,
 };
 
 use crate::support::{One, fetch, now, records, with_one};
@@ -68,7 +69,7 @@ async fn position(partition: &Arc<Partition>, epoch: i32) -> FollowerPosition {
         match partition.following(LeaderEpoch(epoch)) {
             Following::From(position) => return position,
             Following::Syncing(synced) => synced.await.expect("an answer").expect("synced"),
-            Following::Ended => panic!("it does not follow"),
+            other => panic!("it does not fetch from its end: {other:?}"),
         }
     }
 }
@@ -318,9 +319,92 @@ fn a_compacted_log_keeps_the_batch_in_which_its_high_watermark_lies() {
         (0..3).for_each(|_| first.append(1, None, Some(b"value"), &[]));
         append(&one, 2, 0, &[first.build(), fetched(3, &[1])].concat(), said(1, 1)).expect("appended");
         position(&one.partition, 2).await;
-        let unproven = || one.partition.unproven_from(LeaderEpoch(2), said(9, 1)).expect("read");
-        assert_eq!((high_watermark(&one.partition), unproven()), (1, Some(Offset(3))));
-        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(3), 1).expect("cut");
-        assert_eq!((high_watermark(&one.partition), unproven()), (1, None));
+        let reconcile =
+            |from| one.partition.reconcile(LeaderEpoch(2), Offset(from), &fetched(8, &[2]), said(9, 1), 1);
+        assert!(!reconcile(4).expect("truncated"));
+        assert_eq!((high_watermark(&one.partition), one.partition.extent().1), (1, Offset(3)));
+        assert!(reconcile(3).expect("nothing is left to prove"));
+    });
+}
+
+#[test]
+fn uncommitted_records_of_a_compacted_log_stay_only_if_the_leader_has_the_last() {
+    for (probed, is_proven, end) in [(fetched(2, &[1, 2]), true, 3), (fetched(3, &[2]), false, 1)] {
+        with_one(&[("cleanup.policy", "compact")], |one| async move {
+            follow(&one.partition, 1);
+            append(&one, 1, 0, &fetched(0, &[1, 1, 1]), said(1, 0)).expect("appended");
+            position(&one.partition, 1).await;
+            follow(&one.partition, 3);
+            let reconcile = |from, records: &[u8]| {
+                one.partition.reconcile(LeaderEpoch(3), Offset(from), records, said(0, 0), 1).expect("judged")
+            };
+            assert!(!reconcile(3, &fetched(3, &[2])));
+            let probe = one.partition.following(LeaderEpoch(3));
+            assert!(
+                matches!(probe, Following::Below(it) if (it.purpose, it.offset) == (Purpose::Probe, Offset(2)))
+            );
+            assert_eq!(reconcile(2, &probed), is_proven);
+            assert_eq!(position(&one.partition, 3).await.log_end_offset, Offset(end));
+        });
+    }
+}
+
+#[test]
+fn records_below_the_high_watermark_are_set_aside_and_counted() {
+    with_one(&[], |one| async move {
+        follow(&one.partition, 2);
+        append(&one, 2, 0, &fetched(0, &[2; 6]), said(4, 0)).expect("appended");
+        position(&one.partition, 2).await;
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(4), 1).expect("cut");
+        assert!(one.partition.truncated_committed().is_empty(), "nothing was committed there");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("cut");
+        let [aside] = &one.partition.truncated_committed()[..] else { panic!("one file") };
+        assert_eq!(read_whole(&one.disk, &aside.file, u64::MAX).expect("read"), Some(fetched(1, &[2; 3])));
+        assert_eq!(one.directory.counters.committed_truncations.get(), 1);
+        one.disk.remove_file(&aside.file).expect("removed");
+        assert!(one.partition.truncated_committed().is_empty(), "the operator has seen it");
+    });
+}
+
+#[test]
+fn a_log_that_would_become_empty_is_set_aside_whatever_its_high_watermark_is() {
+    with_one(&[], |one| async move {
+        follow(&one.partition, 2);
+        append(&one, 2, 0, &fetched(0, &[2; 6]), said(0, 0)).expect("appended");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
+        let aside =
+            read_whole(&one.disk, "t-0/headwater-aside-00000000000000000000-1", u64::MAX).expect("read");
+        assert_eq!(aside, Some(fetched(0, &[2; 6])));
+    });
+}
+
+#[test]
+fn a_first_batch_of_an_unknown_epoch_is_an_error_that_names_it() {
+    with_one(&[], |one| async move {
+        follow(&one.partition, 2);
+        let error = append(&one, 2, 0, &fetched(0, &[66]), said(1, 0)).expect_err("no progress");
+        assert_eq!(error.to_string(), "the batch at offset 0 has leader epoch 66, but the current one is 2");
+    });
+}
+
+#[test]
+fn d6_a_follower_on_a_full_disk_only_follows_deletions_until_there_is_space() {
+    with_one(&[], |one| async move {
+        follow(&one.partition, 2);
+        append(&one, 2, 0, &fetched(0, &[2; 6]), said(4, 0)).expect("appended");
+        position(&one.partition, 2).await;
+        one.disk.set_capacity(one.disk.used());
+        let refused = append(&one, 2, 6, &fetched(6, &[2; 100]), said(4, 0));
+        assert!(matches!(refused, Err(FollowError::NoSpace)), "{refused:?}");
+        assert_eq!(one.partition.impairment(), Some(Impairment::DiskFull));
+        let next = one.partition.following(LeaderEpoch(2));
+        assert!(
+            matches!(next, Following::Below(it) if (it.purpose, it.offset) == (Purpose::LogStart, Offset(3)))
+        );
+        one.partition.follow_leader_log_start(LeaderEpoch(2), Offset(2)).expect("follows");
+        one.disk.set_capacity(u64::MAX);
+        one.directory.check_space();
+        let position = position(&one.partition, 2).await;
+        assert_eq!((position.log_start_offset, position.log_end_offset), (Offset(2), Offset(6)));
     });
 }

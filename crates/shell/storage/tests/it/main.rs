@@ -10,4 +10,5 @@ mod moves;
 mod reads;
 mod replicas;
 mod roles;
+mod scrub;
 mod support;

@@ -189,3 +189,22 @@ fn a_partition_that_no_checkpoint_lists_is_new() {
         assert_eq!(node.storage.prepare_registration(&Image::default(), Uuid(5)).await.lost, []);
     });
 }
+
+#[test]
+fn d6_a_topic_that_is_deleted_from_a_full_disk_frees_its_space_at_once() {
+    for is_full_before in [true, false] {
+        with_node(&[], |mut node| async move {
+            let directory = node.create_topic(&[]).await.directory();
+            node.write("key", "value").await.unwrap();
+            if is_full_before {
+                directory.out_of_space(100);
+            }
+            node.delete_topic().await;
+            node.runtime.sleep(Duration::from_secs(1)).await;
+            assert_eq!(node.folders("/a").is_empty(), is_full_before, "file.delete.delay.ms holds otherwise");
+            directory.out_of_space(100);
+            node.runtime.sleep(Duration::from_secs(1)).await;
+            assert!(node.folders("/a").is_empty());
+        });
+    }
+}

@@ -65,10 +65,10 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
 
 #[test]
 fn d9_a_damaged_record_takes_no_commit_back() {
-    check(|bytes, batch| bytes[batch + 61 + 40] ^= 0x10, "batch at offset 300: stored checksum");
+    check(|bytes, batch| bytes[batch + 61 + 40] ^= 0x10, "are damaged: stored checksum");
 }
 
 #[test]
 fn d9_a_damaged_length_takes_no_commit_back() {
-    check(|bytes, batch| bytes[batch + 8] ^= 0x10, "KAFKA_STORAGE_ERROR");
+    check(|bytes, batch| bytes[batch + 8] ^= 0x10, "offsets 300 to 399");
 }

@@ -55,6 +55,13 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen, look: &mu
     family(name, "directory", "Bytes that can still be written there.", &|directory| {
         space(directory).map(|space| space.usable)
     });
+    let name = "headwater_log_directory_full";
+    family(
+        name,
+        "directory",
+        "1 for a log directory that has refused records and still lacks space.",
+        &|directory| Some(directory.is_full().into()),
+    );
     let name = "headwater_log_directory_unsynced_partitions";
     family(name, "directory", "Partitions that wait for a sync.", &|directory| {
         let (urgent, lazy) = directory.committer.waiting();

@@ -3,6 +3,7 @@
 
 mod directories;
 mod groups;
+mod integrity;
 mod lag;
 mod node;
 mod process;
@@ -78,6 +79,7 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
         node::write(&mut out.text, broker, &seen);
         process::write(&mut out.text, broker, &mut look);
         directories::write(&mut out.text, observed, &seen, &mut look);
+        integrity::write(&mut out.text, observed, &seen);
         groups::write(&mut out.text, broker, &counts, &mut look);
         transactions::write(&mut out.text, &open);
         quotas::write(&mut out.text, broker);

@@ -414,6 +414,18 @@ impl NodeConfig {
         u64::try_from(self.values.long("headwater.log.dir.reserve.bytes")).ok()
     }
 
+    /// Bytes per second that the scrub reads from each log directory; `None` if the scrub is off.
+    #[must_use]
+    pub fn log_scrub_bytes_per_second(&self) -> Option<u64> {
+        u64::try_from(self.values.long("headwater.log.scrub.bytes.per.second")).ok().filter(|rate| *rate > 0)
+    }
+
+    /// Time between the starts of two scrubs of a log directory.
+    #[must_use]
+    pub fn log_scrub_interval_ms(&self) -> u64 {
+        self.values.long("headwater.log.scrub.interval.ms").unsigned_abs()
+    }
+
     /// Idle time after which a producer's sequence numbers are forgotten.
     #[must_use]
     pub fn producer_id_expiration_ms(&self) -> i64 {

@@ -24,6 +24,10 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Features of the cluster that are lowered to level 0 at the start where this build does not implement their level. Without it a node refuses such a cluster."),
     list("headwater.not.enforced", is("")).maybe_empty_list_of(&["client.quotas"]).used()
         .doc("Restrictions in the cluster's metadata that this node does not enforce. They stay in the metadata."),
+    long("headwater.log.scrub.bytes.per.second", is("8388608")).at_least(0.0).cluster_wide().used()
+        .doc("Bytes per second that the background scrub reads from each log directory to check closed segments; 0 turns it off."),
+    long("headwater.log.scrub.interval.ms", is("86400000")).at_least(1.0).cluster_wide().used()
+        .doc("Time from the start of one scrub of a log directory to the start of the next. The first starts after log.initial.task.delay.ms."),
     long("headwater.log.dir.reserve.bytes", is("-1")).at_least(-1.0).used()
         .doc("Bytes of each log directory's file system that records leave free, for metadata, indexes and deletions; -1 takes 64 MiB, or a twentieth of a small file system."),
 ];

@@ -1,0 +1,77 @@
+//! A node whose disk is full leaves its partitions to the other replicas, and returns when there is space.
+
+use std::time::Duration;
+
+use headwater_base::PlantedBug;
+use headwater_log::disk::Space;
+use headwater_sim::server::Server;
+
+use crate::three::Three;
+
+const TOTAL: u64 = 1 << 30;
+
+fn set_free(node: &Server, free: u64) {
+    node.disks()[0].report_space(Space { total: TOTAL, free });
+}
+
+/// Three partitions under load. The nodes look at their free space at every append, because little of it is left.
+fn nearly_full(planted: PlantedBug) -> Three {
+    let three = Three::with_bug(1, &[], planted);
+    three.nodes.iter().for_each(|node| set_free(node, TOTAL / 20 + 500));
+    three.create_topic();
+    (0..3).for_each(|partition| three.write(partition));
+    three.pause_ms();
+    three
+}
+
+fn partition_epochs(three: &Three) -> Vec<i32> {
+    let image = three.image().unwrap();
+    image
+        .topics
+        .by_name(crate::three::TOPIC)
+        .unwrap()
+        .partitions()
+        .map(|(_, it)| it.partition_epoch)
+        .collect()
+}
+
+#[test]
+fn d6_writes_go_on_without_the_full_node_and_it_returns_with_space() {
+    let three = nearly_full(PlantedBug::Nothing);
+    let full = &three.nodes[0];
+    set_free(full, 0);
+    three.until(|it| it.all_partitions(|partition| !partition.isr.contains(&full.id())));
+    let pause_ms = three.pause_ms();
+    assert!(pause_ms < 2_000, "{pause_ms} ms");
+
+    // Space for a few records is not enough to return.
+    set_free(full, TOTAL / 20 + 500);
+    let epochs = partition_epochs(&three);
+    three.sim.run_for(Duration::from_secs(12));
+    assert_eq!(partition_epochs(&three), epochs, "the ISR does not flap");
+    assert!(three.pause_ms() < 500);
+
+    set_free(full, TOTAL / 2);
+    assert!(three.until(Three::all_in_sync) < 5_000);
+}
+
+#[test]
+fn without_the_handover_a_partition_takes_no_writes() {
+    let three = nearly_full(PlantedBug::FullDiskStaysInIsr);
+    set_free(&three.nodes[0], 0);
+    three.sim.run_for(Duration::from_secs(1));
+    let before = three.acknowledged();
+    three.sim.run_for(Duration::from_secs(10));
+    assert_eq!(three.acknowledged(), before);
+}
+
+#[test]
+fn d6_with_all_disks_full_every_partition_keeps_a_leader() {
+    let three = nearly_full(PlantedBug::Nothing);
+    three.nodes.iter().for_each(|node| set_free(node, 0));
+    three.sim.run_for(Duration::from_secs(10));
+    assert!(three.all_partitions(|partition| partition.isr.contains(&partition.leader)));
+    three.nodes.iter().for_each(|node| set_free(node, TOTAL / 2));
+    three.until(Three::all_in_sync);
+    three.pause_ms();
+}

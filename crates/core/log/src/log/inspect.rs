@@ -1,0 +1,130 @@
+//! Verification of a whole segment, for the scrub and after a read has failed. It finds the exact extent of any damage.
+
+use std::sync::Arc;
+
+use headwater_base::Offset;
+
+use super::Log;
+use crate::damage::Damage;
+use crate::disk::{Disk, DiskFile};
+use crate::error::LogError;
+use crate::names::FileKind;
+use crate::segment::Segment;
+use crate::segment::scan::HeaderScan;
+use crate::segment::verify::{Bounds, Verifier};
+
+/// Bytes that are read at once.
+const CHUNK_BYTES: usize = 1 << 20;
+
+/// The verification of one segment. It runs in steps, without the log's lock.
+pub struct Inspection {
+    segment: Arc<Segment>,
+    bounds: Bounds,
+    /// The disk, if the page cache is bypassed.
+    uncached: Option<Arc<dyn Disk>>,
+    /// Opened by the first step.
+    reader: Option<(Arc<dyn DiskFile>, Verifier)>,
+    found: Vec<Damage>,
+}
+
+impl Inspection {
+    /// The offset after the segment.
+    #[must_use]
+    pub fn end_offset(&self) -> Offset {
+        self.bounds.end_offset
+    }
+
+    /// Verifies about `max_bytes` more, and returns how many it verified: 0 when the segment is done.
+    ///
+    /// # Errors
+    /// The disk's, or [`LogError::Replaced`] if the segment has left the log.
+    pub fn step(&mut self, max_bytes: u64) -> Result<u64, LogError> {
+        let stepped = self.verify(max_bytes);
+        if self.segment.is_retired() {
+            return Err(LogError::Replaced(self.segment.path(FileKind::Log)));
+        }
+        stepped
+    }
+
+    /// Has the segment's indexes rebuilt at their next use.
+    pub fn distrust_indexes(&self) {
+        self.segment.distrust_indexes();
+    }
+
+    fn verify(&mut self, max_bytes: u64) -> Result<u64, LogError> {
+        let path = self.segment.path(FileKind::Log);
+        if self.reader.is_none() {
+            let file = match &self.uncached {
+                Some(disk) => disk.open_uncached(&path).map_err(LogError::io(&path))?,
+                None => self.segment.file()?,
+            };
+            let scan = HeaderScan::new(file.clone(), 0, self.bounds.size, CHUNK_BYTES);
+            let (base, known) = (self.segment.base(), self.segment.damage());
+            self.reader = Some((file, Verifier::new(scan, base, self.bounds.clone(), known)));
+        }
+        let (file, verifier) = self.reader.as_mut().expect("opened above");
+        let start = verifier.position();
+        while verifier.position() - start < max_bytes {
+            match verifier.next(true).map_err(LogError::io(&path))? {
+                None => break,
+                Some(Ok(_)) => {}
+                Some(Err(fault)) => {
+                    self.found.push(verifier.skip(fault, file, path.clone()).map_err(LogError::io(&path))?);
+                }
+            }
+        }
+        Ok(verifier.position() - start)
+    }
+}
+
+impl Log {
+    /// Plans the scrub of the first closed segment that ends after `from`. It bypasses the page cache.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn plan_scrub(&self, from: Offset) -> Result<Option<Inspection>, LogError> {
+        let index = self.segment_for(from.max(self.log_start_offset));
+        if index + 1 >= self.segments.len() {
+            return Ok(None);
+        }
+        self.inspection(index, Some(self.disk.clone())).map(Some)
+    }
+
+    /// Plans the inspection of the segment that a [`LogError::Corrupt`] names; `None` if it has left the log.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn plan_inspection(&self, file: &str) -> Result<Option<Inspection>, LogError> {
+        let index = self.segments.iter().position(|segment| segment.path(FileKind::Log) == file);
+        index.map(|index| self.inspection(index, None)).transpose()
+    }
+
+    fn inspection(&self, index: usize, uncached: Option<Arc<dyn Disk>>) -> Result<Inspection, LogError> {
+        let segment = self.segments[index].clone();
+        let end_offset = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+        let bounds = Bounds { size: segment.size()?, end_offset, epochs: self.epochs.clone() };
+        Ok(Inspection { segment, bounds, uncached, reader: None, found: Vec::new() })
+    }
+
+    /// Records what an inspection has found so far, and returns what was not known. The log must not have been truncated since the
+    /// inspection was planned.
+    pub fn record_damage(&mut self, inspection: &mut Inspection) -> Vec<Damage> {
+        let mut found = std::mem::take(&mut inspection.found);
+        let segment = &inspection.segment;
+        let is_in_log = !found.is_empty() && self.segments.iter().any(|known| Arc::ptr_eq(known, segment));
+        found.retain(|damage| is_in_log && segment.add_damage(damage.clone()));
+        self.may_be_damaged |= !found.is_empty();
+        found
+    }
+
+    /// The known damage that makes records unreadable, in offset order.
+    #[must_use]
+    pub fn damage(&self) -> Vec<Damage> {
+        if !self.may_be_damaged {
+            return Vec::new();
+        }
+        let has_records =
+            |damage: &Damage| damage.offsets.end > damage.offsets.start.max(self.log_start_offset);
+        self.segments.iter().flat_map(|segment| segment.damage()).filter(has_records).collect()
+    }
+}

@@ -1,0 +1,213 @@
+//! Replacing a damaged range with the batches of another replica. No valid batch is touched, so a replica can stay in the ISR.
+//!
+//! | fetched batches | repair | after a crash |
+//! |---|---|---|
+//! | fill the range exactly, or start it and leave bytes over | written in place | the range is damaged, partly repaired or repaired |
+//! | have another size, because the replicas were compacted differently | the segment is copied with them, then renamed | the old or the new file |
+
+use std::io;
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_base::Offset;
+use headwater_records::{BatchError, batches};
+
+use super::Log;
+use super::compacted::note_compacted;
+use crate::compact::WithLog;
+use crate::damage::Damage;
+use crate::disk::{Disk, DiskFile, OpenMode};
+use crate::error::LogError;
+use crate::names::FileKind;
+use crate::segment::Segment;
+
+/// Bytes that are copied at once.
+const CHUNK_BYTES: u64 = 1 << 20;
+
+/// The repair of one damaged range.
+pub struct Repair {
+    disk: Arc<dyn Disk>,
+    dir: Arc<str>,
+    segment: Arc<Segment>,
+    damage: Damage,
+    /// The offset after the segment, if the segment is closed and before the recovery point. Only then can it be replaced.
+    replaceable_to: Option<Offset>,
+    compacted_to: Offset,
+}
+
+/// The result of a repair.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Repaired {
+    /// The range is valid again.
+    Completely,
+    /// The start of the range is valid again; the rest has to be fetched.
+    Partly,
+    /// Nothing changed, for this reason.
+    Not(String),
+}
+
+/// The fetched batches that belong in a damaged range.
+struct Patch<'a> {
+    bytes: &'a [u8],
+    /// The offset after them, if the other replica may have more in the range.
+    continues_at: Option<Offset>,
+}
+
+impl<'a> Patch<'a> {
+    fn select(fetched: &'a [u8], offsets: &Range<Offset>) -> Result<Patch<'a>, String> {
+        let (mut len, mut expected, mut is_complete) = (0, offsets.start, false);
+        for batch in batches(fetched) {
+            let batch = match batch {
+                Err(BatchError::Truncated { .. }) => break,
+                batch => batch.map_err(|error| error.to_string())?,
+            };
+            batch.verify_crc().map_err(|error| error.to_string())?;
+            let (base, next) = (batch.header().base_offset, batch.next_offset());
+            if base < offsets.end {
+                if base < expected || next <= base || next > offsets.end {
+                    return Err(format!("the fetched batch at offset {base} does not fit into the range"));
+                }
+                (len, expected) = (len + batch.bytes().len(), next);
+            }
+            is_complete = next >= offsets.end;
+            if is_complete {
+                break;
+            }
+        }
+        if len == 0 && !is_complete {
+            return Err("no batch was fetched".to_owned());
+        }
+        Ok(Patch { bytes: &fetched[..len], continues_at: (!is_complete).then_some(expected) })
+    }
+}
+
+impl Log {
+    /// Plans the repair of the known damage that contains `offset`.
+    #[must_use]
+    pub fn plan_repair(&self, offset: Offset) -> Option<Repair> {
+        let index = self.segment_for(offset);
+        let segment = self.segments.get(index)?.clone();
+        let damage = segment.damage().into_iter().find(|damage| damage.offsets.contains(&offset))?;
+        let next_base = self.segments.get(index + 1).map(|next| next.base());
+        Some(Repair {
+            disk: self.disk.clone(),
+            dir: self.dir.clone(),
+            segment,
+            damage,
+            replaceable_to: next_base.filter(|end| *end <= self.recovery_point()),
+            compacted_to: self.compacted_to,
+        })
+    }
+
+    /// Gives the file `copy` the name of `old`. Readers of the old segment plan again.
+    fn install_copy(&mut self, old: &Arc<Segment>, copy: &str, damage: Vec<Damage>) -> Result<(), LogError> {
+        self.check_poison()?;
+        old.retire();
+        let path = old.path(FileKind::Log);
+        let indexes = [FileKind::Index, FileKind::TimeIndex];
+        let removed = indexes.into_iter().try_for_each(|kind| self.remove_if_there(&old.path(kind)));
+        if let Err(error) = removed.and_then(|()| self.disk.rename(copy, &path).map_err(LogError::io(&path)))
+        {
+            self.poison(&error.to_string());
+            return Err(LogError::Poisoned(error.to_string()));
+        }
+        let interval = self.config.index_interval_bytes;
+        let new = Arc::new(Segment::new(self.disk.clone(), self.dir.clone(), old.base(), interval));
+        new.set_damage(damage);
+        self.replace_segments(std::slice::from_ref(old), &new);
+        Ok(())
+    }
+}
+
+impl Repair {
+    /// The damage to be repaired.
+    #[must_use]
+    pub fn damage(&self) -> &Damage {
+        &self.damage
+    }
+
+    /// Repairs the range durably with what another replica returned for a fetch from its start. The caller keeps truncation,
+    /// retention, compaction and syncs away from the log since it planned the repair.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn run(&self, fetched: &[u8], with_log: WithLog<'_>) -> Result<Repaired, LogError> {
+        let patch = match Patch::select(fetched, &self.damage.offsets) {
+            Ok(patch) => patch,
+            Err(why) => return Ok(Repaired::Not(why)),
+        };
+        let Range { start, end } = self.damage.bytes;
+        let patch_end = start + patch.bytes.len() as u64;
+        let fits = if patch.continues_at.is_some() { patch_end < end } else { patch_end == end };
+        if fits {
+            let file = self.segment.file()?;
+            let written = file.write_at(patch.bytes, start).and_then(|()| file.sync_data());
+            written.map_err(LogError::io(&self.damage.file))?;
+            with_log(&mut |_| self.segment.set_damage(self.remaining(&patch, end)));
+        } else if let Some(end_offset) = self.replaceable_to {
+            self.replace(&patch, end_offset, with_log)?;
+        } else {
+            return Ok(Repaired::Not("the segment must be closed and checkpointed first".to_owned()));
+        }
+        Ok(if patch.continues_at.is_some() { Repaired::Partly } else { Repaired::Completely })
+    }
+
+    /// The damage of the segment after the patch, when the bytes that followed the range start at `new_end`.
+    fn remaining(&self, patch: &Patch<'_>, new_end: u64) -> Vec<Damage> {
+        let Range { start, end } = self.damage.bytes;
+        let after_patch = |mut damage: Damage| {
+            if damage.bytes.start == start {
+                damage.offsets.start = patch.continues_at?;
+                damage.bytes = start + patch.bytes.len() as u64..damage.bytes.end - end + new_end;
+            } else if damage.bytes.start >= end {
+                damage.bytes = damage.bytes.start - end + new_end..damage.bytes.end - end + new_end;
+            }
+            Some(damage)
+        };
+        self.segment.damage().into_iter().filter_map(after_patch).collect()
+    }
+
+    fn replace(&self, patch: &Patch<'_>, end_offset: Offset, with_log: WithLog<'_>) -> Result<(), LogError> {
+        if end_offset > self.compacted_to {
+            // The other replica may have left gaps.
+            note_compacted(self.disk.as_ref(), &self.dir, end_offset)?;
+            with_log(&mut |log| log.set_compacted_to(end_offset));
+        }
+        let Range { start, end } = self.damage.bytes;
+        // An incomplete patch goes before the damaged bytes, which continue to stand for the missing offsets.
+        let rest = if patch.continues_at.is_some() { start } else { end };
+        let (source, size) = (self.segment.file()?, self.segment.size()?);
+        let path = format!("{}.tmp", self.damage.file);
+        let patch_end = start + patch.bytes.len() as u64;
+        let copied = self.disk.open(&path, OpenMode::Create).and_then(|target| {
+            target.truncate(0)?;
+            copy(&*source, 0..start, &*target, 0)?;
+            target.write_at(patch.bytes, start)?;
+            copy(&*source, rest..size, &*target, patch_end)?;
+            target.sync_data()
+        });
+        if let Err(source) = copied {
+            // The next start removes it if this fails.
+            let _ = self.disk.remove_file(&path);
+            return Err(LogError::Io { path, source });
+        }
+        let mut installed = Ok(());
+        with_log(&mut |log| {
+            installed = log.install_copy(&self.segment, &path, self.remaining(patch, patch_end + end - rest));
+        });
+        installed?;
+        self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
+    }
+}
+
+fn copy(source: &dyn DiskFile, bytes: Range<u64>, target: &dyn DiskFile, to: u64) -> io::Result<()> {
+    let mut buffer = vec![0; CHUNK_BYTES.min(bytes.end - bytes.start) as usize];
+    for position in bytes.clone().step_by(CHUNK_BYTES as usize) {
+        let chunk = &mut buffer[..CHUNK_BYTES.min(bytes.end - position) as usize];
+        if source.read_at(chunk, position)? < chunk.len() {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        target.write_at(chunk, to + position - bytes.start)?;
+    }
+    Ok(())
+}

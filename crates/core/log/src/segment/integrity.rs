@@ -1,0 +1,146 @@
+//! Known damage of a segment, and the verification of a range before it is served.
+//!
+//! | range | verified |
+//! |---|---|
+//! | appended to the active segment since its file was opened | nothing: this is the hot path |
+//! | large, in the page cache, and in a segment that this process wrote | headers |
+//! | any other | headers and CRCs |
+//!
+//! Lookups and index rebuilds skip known damage, so the batches around it stay readable.
+
+use std::ops::Range;
+
+use headwater_base::Offset;
+
+use super::scan::HeaderScan;
+use super::verify::{Bounds, Verifier};
+use super::{Segment, State};
+use crate::damage::Damage;
+use crate::disk::ReadMode;
+use crate::error::LogError;
+use crate::names::FileKind;
+
+/// Up to this size, a range is verified completely even by a read that must not wait.
+const SMALL_RANGE_BYTES: u64 = 64 << 10;
+/// From this size on, batches are skipped with one read per header.
+const SPARSE_BATCH_BYTES: usize = 4 << 10;
+const CHUNK_BYTES: u64 = 256 << 10;
+
+/// How much of a range is verified before it is served.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verification {
+    /// Nothing: the reader verifies the batches.
+    None,
+    /// More for older bytes, and nothing for recent appends.
+    ByAge,
+    /// Headers and CRCs.
+    Full,
+}
+
+/// What a read has to know about the state of a segment's bytes.
+pub(crate) struct Integrity {
+    /// The first known damage that the read would reach.
+    pub(crate) damage: Option<Damage>,
+    /// See [`State::fresh_from`].
+    pub(crate) fresh_from: Option<u64>,
+}
+
+impl Segment {
+    /// The state of the bytes that a read from `from` covers.
+    pub(crate) fn integrity(&self, from: Offset) -> Integrity {
+        let state = self.lock();
+        let damage = state.damage.iter().find(|damage| damage.offsets.end > from).cloned();
+        Integrity { damage, fresh_from: state.fresh_from }
+    }
+
+    /// The known damage, in file order.
+    pub(crate) fn damage(&self) -> Vec<Damage> {
+        self.lock().damage.clone()
+    }
+
+    /// Adds damage, merged with known damage that it overlaps. False if all of it was known.
+    pub(crate) fn add_damage(&self, mut new: Damage) -> bool {
+        let mut state = self.lock();
+        let overlaps =
+            |known: &Damage| known.bytes.start < new.bytes.end && new.bytes.start < known.bytes.end;
+        let (merged, mut kept): (Vec<_>, Vec<_>) = state.damage.iter().cloned().partition(overlaps);
+        for known in &merged {
+            new.bytes = new.bytes.start.min(known.bytes.start)..new.bytes.end.max(known.bytes.end);
+            new.offsets = new.offsets.start.min(known.offsets.start)..new.offsets.end.max(known.offsets.end);
+        }
+        if merged.iter().any(|known| known.bytes == new.bytes) {
+            return false;
+        }
+        kept.push(new);
+        kept.sort_by_key(|damage| damage.bytes.start);
+        state.set_damage(kept);
+        true
+    }
+
+    /// Replaces the known damage after a repair.
+    pub(crate) fn set_damage(&self, damage: Vec<Damage>) {
+        self.lock().set_damage(damage);
+    }
+
+    /// Has the indexes rebuilt at their next use.
+    pub(crate) fn distrust_indexes(&self) {
+        self.lock().distrust_indexes();
+    }
+
+    /// Verifies the batches in `bytes`, which a lookup found. `gap` goes from the offset that was looked up to the first one found.
+    ///
+    /// The batches that the lookup passed and the header after the range are verified too: damage there can hide records or misplace
+    /// the end of the range.
+    pub(crate) fn verify(
+        &self,
+        gap: Range<Offset>,
+        bytes: Range<u64>,
+        bounds: Bounds,
+        (verification, mode): (Verification, ReadMode),
+    ) -> Result<(), LogError> {
+        let (file, start, known, is_own) = {
+            let mut state = self.lock();
+            self.load_tail(&mut state, mode)?;
+            let start =
+                self.floor_entry(&mut state, gap.start + -1, mode)?.map_or(0, |entry| entry.position.into());
+            (self.log_file(&mut state)?, start.min(bytes.start), state.damage.clone(), state.is_own)
+        };
+        let is_large = mode == ReadMode::CachedOnly && bytes.end - bytes.start > SMALL_RANGE_BYTES;
+        if is_large && (!is_own || verification == Verification::Full) {
+            return Err(LogError::not_cached(&self.path(FileKind::Log)));
+        }
+        let chunk = (bytes.end - start + SPARSE_BATCH_BYTES as u64).min(CHUNK_BYTES) as usize;
+        let mut scan = HeaderScan::new(file, start, bounds.size, chunk).reading(mode);
+        if is_large {
+            scan = scan.sparse_from(SPARSE_BATCH_BYTES);
+        }
+        let mut verifier = Verifier::new(scan, self.base, bounds, known);
+        while verifier.position() <= bytes.end {
+            let position = verifier.position();
+            // A gap may come from a damaged record count in the batch before it.
+            let with_crc =
+                if position < bytes.start { !gap.is_empty() } else { !is_large && position < bytes.end };
+            match verifier.next(with_crc).map_err(self.failed(FileKind::Log))? {
+                None => break,
+                Some(Ok(_)) => {}
+                Some(Err(fault)) => {
+                    return Err(self.damaged(fault.position, fault.offset, "a valid batch", fault.cause));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    /// The indexes may describe batches that are now skipped, or lack repaired ones, so their next use rebuilds them.
+    fn set_damage(&mut self, damage: Vec<Damage>) {
+        self.damage = damage;
+        self.distrust_indexes();
+    }
+
+    fn distrust_indexes(&mut self) {
+        self.forget_indexes();
+        self.indexes_outdated = true;
+    }
+}

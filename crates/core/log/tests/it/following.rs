@@ -1,0 +1,81 @@
+//! What only a follower does with its log.
+
+use headwater_base::Offset;
+use headwater_log::aside::KEPT_MS;
+use headwater_log::disk::read_whole;
+use headwater_log::{AppendError, AsideKind, Log, MemDisk, OpenContext, Origin, SyncKind};
+use headwater_records::{batches, patch};
+
+use crate::support::*;
+
+#[test]
+fn a_batch_that_is_larger_than_a_segment_gets_its_own() {
+    let disk = MemDisk::new();
+    let mut log = create(&disk, small());
+    for (offset, value_len) in [(0, 2_000), (1, 20), (2, 2_000), (3, 20)] {
+        let mut bytes = records(1).long(value_len).bytes();
+        patch::set_base_offset(&mut bytes, Offset(offset));
+        log.append_as_follower(&bytes, NOW).unwrap();
+    }
+    assert_eq!(log.segment_bases().map(|base| base.0).collect::<Vec<_>>(), [0, 1, 2, 3]);
+    assert_eq!(contents(&log).len(), 4);
+    let produced = try_append(&mut log, records(1).long(2_000).bytes(), Origin::Client);
+    assert!(matches!(produced, Err(AppendError::TooLarge { .. })));
+}
+
+/// Three segments of ten batches with three records each.
+fn filled(disk: &MemDisk) -> Log {
+    let mut log = create(disk, small());
+    for _ in 0..30 {
+        append(&mut log, records(3));
+    }
+    sync(&mut log, disk, SyncKind::Checkpoint);
+    log
+}
+
+/// The batches of the log and of the files that were set aside, in offset order, each once.
+fn everywhere(disk: &MemDisk, log: &Log) -> Vec<u8> {
+    let aside = log.set_aside().iter().map(|aside| read_whole(disk, &aside.file, u64::MAX).unwrap().unwrap());
+    let files: Vec<Vec<u8>> = aside.chain([read_all(log)]).collect();
+    let all = files.iter().flat_map(|file| batches(file).map_while(Result::ok));
+    let mut all: Vec<&[u8]> =
+        all.filter(|batch| batch.verify_crc().is_ok()).map(|batch| batch.bytes()).collect();
+    all.sort_unstable();
+    all.dedup();
+    all.concat()
+}
+
+#[test]
+fn d16_committed_records_survive_a_truncation_and_a_crash_at_any_step_of_it() {
+    for offset in [0, 7, 30, 88] {
+        for changes in 0.. {
+            let disk = MemDisk::new();
+            let mut log = filled(&disk);
+            let before = read_all(&log);
+            disk.fail_after_changes(changes);
+            let is_done = log.truncate_and_set_aside(Offset(offset), AsideKind::Committed, NOW).is_ok();
+            disk.power_loss(changes);
+            let (mut log, _) = open(&disk, small(), OpenContext::unclean(Offset(90), true, NOW));
+            assert!(everywhere(&disk, &log) == before, "to {offset}, after {changes} changes");
+            if is_done {
+                assert_eq!(log.log_end_offset().0, offset / 3 * 3);
+                assert!(log.set_aside().iter().all(|aside| aside.kind == AsideKind::Committed));
+                assert!(log.take_old_set_aside(NOW + KEPT_MS - 1).is_empty());
+                assert_eq!(log.take_old_set_aside(NOW + KEPT_MS).len() as i64, 3 - offset / 30);
+                break;
+            }
+        }
+    }
+}
+
+#[test]
+fn without_room_for_the_copy_nothing_is_truncated() {
+    let disk = MemDisk::new();
+    let mut log = filled(&disk);
+    disk.set_capacity(disk.used());
+    assert!(log.truncate_and_set_aside(Offset(7), AsideKind::Committed, NOW).unwrap_err().is_no_space());
+    assert_eq!(contents(&log).len(), 30);
+    disk.set_capacity(u64::MAX);
+    log.truncate_and_set_aside(Offset(7), AsideKind::Committed, NOW).unwrap();
+    assert_eq!(contents(&log).len(), 2);
+}

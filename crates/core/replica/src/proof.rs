@@ -1,0 +1,137 @@
+//! Whether the leader also has the records that a follower holds above its own high watermark.
+//!
+//! Normally the leader says where the logs diverge (KIP-101). A leader that copied a compacted log cannot: it takes the first
+//! remaining batch of an epoch for the start of that epoch, and misses a divergence before it. So the follower appends nothing, and
+//! keeps its high watermark, until a fetched batch decides.
+//!
+//! | first batch of a response without divergence | conclusion |
+//! |---|---|
+//! | has the epoch of the follower's last batch | proven: one leader wrote both, in this order |
+//! | starts at the follower's end, in the current epoch | proven: the leader's log ended there when it was elected |
+//! | starts after the offset that was fetched | the leader has compacted that offset: fetch again from the high watermark |
+//! | any other, or none | fetch the follower's last offset, to see whether the leader has it |
+//!
+//! Fetching again drops records, which an in-sync replica must not do. The follower is not in sync in that case: compaction keeps the
+//! last batch of the range that it cleans, so a gap at the follower's end means that a later record is committed.
+
+use headwater_base::{LeaderEpoch, Offset, PlantedBug};
+
+use crate::LogEnd;
+
+/// A follower's log.
+#[derive(Clone, Copy, Debug)]
+pub struct Tail {
+    /// Where it ends.
+    pub end: LogEnd,
+    /// Its own high watermark.
+    pub high_watermark: Offset,
+    /// Whether the topic is compacted. A topic that was compacted earlier shows only by its gaps.
+    pub is_compacted: bool,
+}
+
+/// A fetch response that reports no divergence.
+#[derive(Clone, Copy, Debug)]
+pub struct Evidence {
+    /// The fetch offset: the follower's log end, or the offset before it after [`Proof::Probe`].
+    pub from: Offset,
+    /// Base offset and epoch of the first batch.
+    pub first_batch: Option<(Offset, LeaderEpoch)>,
+    /// The current leader epoch.
+    pub leader_epoch: LeaderEpoch,
+    /// The leader's log start offset.
+    pub log_start_offset: Offset,
+    /// The leader's high watermark.
+    pub high_watermark: Offset,
+}
+
+/// What a response shows about a follower's log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Proof {
+    /// The log is a prefix of the leader's, for the rest of this leader epoch.
+    Proven,
+    /// Not known yet: fetch the last offset of the log.
+    Probe,
+    /// Truncate to the high watermark and fetch from there.
+    Refetch,
+}
+
+impl Tail {
+    /// Applies the table above.
+    #[must_use]
+    pub fn judge(&self, evidence: &Evidence, planted: PlantedBug) -> Proof {
+        let Tail { end, high_watermark, is_compacted } = *self;
+        if end.offset <= high_watermark.max(evidence.log_start_offset) || end.epoch >= evidence.leader_epoch {
+            return Proof::Proven;
+        }
+        if planted == PlantedBug::UnprovenRecordsKept {
+            return if is_compacted && end.offset < evidence.high_watermark {
+                Proof::Refetch
+            } else {
+                Proof::Proven
+            };
+        }
+        match evidence.first_batch {
+            Some((_, epoch)) if epoch == end.epoch => Proof::Proven,
+            Some((base, _)) if base > evidence.from || evidence.from < end.offset => Proof::Refetch,
+            Some((_, epoch)) if epoch == evidence.leader_epoch => Proof::Proven,
+            _ if is_compacted => Proof::Probe,
+            _ => Proof::Proven,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The follower has offsets 0 to 9 of epoch 1, of which 4 are committed, and follows in epoch 5.
+    const TAIL: Tail = Tail {
+        end: LogEnd { offset: Offset(10), epoch: LeaderEpoch(1) },
+        high_watermark: Offset(4),
+        is_compacted: true,
+    };
+
+    fn evidence(from: i64, first_batch: Option<(i64, i32)>) -> Evidence {
+        Evidence {
+            from: Offset(from),
+            first_batch: first_batch.map(|(base, epoch)| (Offset(base), LeaderEpoch(epoch))),
+            leader_epoch: LeaderEpoch(5),
+            log_start_offset: Offset(0),
+            high_watermark: Offset(0),
+        }
+    }
+
+    #[test]
+    fn the_first_fetched_batch_decides() {
+        for (from, first_batch, compacted, other) in [
+            (10, Some((10, 1)), Proof::Proven, Proof::Proven),
+            (10, Some((20, 1)), Proof::Proven, Proof::Proven),
+            (10, Some((10, 5)), Proof::Proven, Proof::Proven),
+            (10, Some((20, 3)), Proof::Refetch, Proof::Refetch),
+            (10, Some((20, 5)), Proof::Refetch, Proof::Refetch),
+            (10, Some((10, 3)), Proof::Probe, Proof::Proven),
+            (10, None, Proof::Probe, Proof::Proven),
+            (9, Some((7, 1)), Proof::Proven, Proof::Proven),
+            (9, Some((10, 3)), Proof::Refetch, Proof::Refetch),
+            (9, None, Proof::Probe, Proof::Proven),
+        ] {
+            let judge = |is_compacted| {
+                Tail { is_compacted, ..TAIL }.judge(&evidence(from, first_batch), PlantedBug::Nothing)
+            };
+            assert_eq!((judge(true), judge(false)), (compacted, other), "from {from}: {first_batch:?}");
+        }
+    }
+
+    #[test]
+    fn committed_deleted_and_current_records_need_no_proof() {
+        let gap = evidence(10, Some((20, 3)));
+        let committed = Tail { high_watermark: Offset(10), ..TAIL };
+        assert_eq!(committed.judge(&gap, PlantedBug::Nothing), Proof::Proven);
+        for evidence in [
+            Evidence { log_start_offset: Offset(10), ..gap },
+            Evidence { leader_epoch: LeaderEpoch(1), ..gap },
+        ] {
+            assert_eq!(TAIL.judge(&evidence, PlantedBug::Nothing), Proof::Proven);
+        }
+    }
+}

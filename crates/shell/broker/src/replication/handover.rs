@@ -1,0 +1,143 @@
+//! Asks the controller to remove this node's impaired replicas from their ISRs: those on a full disk, and damaged leaders.
+//!
+//! The request is an AlterPartition in which the sender has [`LEAVING_EPOCH`]. Apache Kafka's controller refuses it. It is kept
+//! apart from a leader's own proposals (`isr.rs`), because followers send it too. The leader counts all replicas until the metadata
+//! change, and the partition epoch orders the two kinds of request.
+
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use headwater_base::{ErrorCode, NodeId, Offset, Uuid};
+use headwater_controller::LEAVING_EPOCH;
+use headwater_protocol::messages::alter_partition_request as request;
+use headwater_storage::housekeeping::partitions_in;
+use headwater_storage::log_directory::LogDirectory;
+use headwater_storage::partition::{HandoverOutcome, Impairment, Partition};
+
+use crate::broker::Broker;
+
+/// Time between two rounds while a directory has impaired replicas.
+const INTERVAL: Duration = Duration::from_millis(500);
+/// How long a leader waits for its followers to copy the records that it acknowledged alone.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+const DRAIN_POLL: Duration = Duration::from_millis(10);
+
+struct Leaving {
+    partition: Arc<Partition>,
+    impairment: Impairment,
+    log_end_offset: Offset,
+}
+
+/// Runs as long as the node does.
+pub(crate) async fn run(broker: Arc<Broker>) {
+    let directories = broker.storage.data.all();
+    let mut watches: Vec<_> = directories.map(|directory| Box::pin(watch(&broker, directory))).collect();
+    poll_fn(|context| {
+        let has_ended = watches.iter_mut().any(|watch| watch.as_mut().poll(context).is_ready());
+        if has_ended { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+}
+
+async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
+    loop {
+        directory.impaired.notified().await;
+        while round(broker, directory).await || directory.is_full() {
+            broker.runtime.sleep(INTERVAL).await;
+        }
+    }
+}
+
+/// Returns whether a replica of the directory is impaired.
+async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
+    let (mut is_impaired, mut leaving) = (false, Vec::new());
+    for partition in partitions_in(&broker.storage, directory) {
+        let Some(impairment) = partition.impairment() else { continue };
+        is_impaired = true;
+        if leave_request(broker, &partition).is_some()
+            && let Some(log_end_offset) = partition.begin_handover(impairment)
+        {
+            leaving.push(Leaving { partition, impairment, log_end_offset });
+        }
+    }
+    if leaving.is_empty() {
+        return is_impaired;
+    }
+    let deadline = broker.runtime.now() + DRAIN_TIMEOUT;
+    let is_drained = |it: &Leaving| it.partition.is_replicated_to(it.log_end_offset);
+    while !leaving.iter().all(is_drained) && broker.runtime.now() < deadline {
+        broker.runtime.sleep(DRAIN_POLL).await;
+    }
+    let outcomes = leave(broker, &leaving).await;
+    let mut counts: BTreeMap<(Impairment, HandoverOutcome), usize> = BTreeMap::new();
+    for Leaving { partition, impairment, .. } in leaving {
+        let outcome = outcomes.get(&(partition.id.topic_id, partition.id.partition.0));
+        let outcome = outcome.copied().unwrap_or(HandoverOutcome::Retry);
+        partition.end_handover(impairment, outcome);
+        *counts.entry((impairment, outcome)).or_default() += 1;
+    }
+    for ((cause, outcome), partitions) in counts {
+        let dir = &directory.path;
+        match outcome {
+            HandoverOutcome::Accepted => {
+                tracing::warn!(%dir, ?cause, partitions, "replicas left their ISRs; other replicas lead");
+            }
+            HandoverOutcome::Unsupported => {
+                tracing::warn!(%dir, ?cause, partitions, "the controller does not let a replica leave its ISR; move leadership manually");
+            }
+            HandoverOutcome::Retry => {}
+        }
+    }
+    true
+}
+
+/// The request for one partition, if this node is in its ISR and a broker that can lead remains.
+fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::PartitionData> {
+    let image = broker.image();
+    let known = image.topics.partition(partition.id.topic_id, partition.id.partition)?;
+    let member = |node: &NodeId| {
+        // No replica joins, so no other broker epoch has to be compared.
+        request::BrokerState {
+            broker_id: node.0,
+            broker_epoch: if *node == broker.node_id { LEAVING_EPOCH } else { -1 },
+        }
+    };
+    let mut others = known.isr.iter().filter(|node| **node != broker.node_id);
+    let may_leave = known.isr.contains(&broker.node_id) && others.any(|node| image.cluster.is_active(*node));
+    may_leave.then(|| request::PartitionData {
+        partition_index: partition.id.partition.0,
+        leader_epoch: known.leader_epoch.0,
+        partition_epoch: known.partition_epoch,
+        new_isr_with_epochs: known.isr.iter().map(member).collect(),
+        ..request::PartitionData::default()
+    })
+}
+
+/// Sends one request for all. The result is by topic id and partition index.
+async fn leave(broker: &Broker, leaving: &[Leaving]) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
+    let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
+    for Leaving { partition, .. } in leaving {
+        topics.entry(partition.id.topic_id).or_default().extend(leave_request(broker, partition));
+    }
+    let topics = topics.into_iter().map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
+    let request = request::AlterPartitionRequest {
+        broker_id: broker.node_id.0,
+        broker_epoch: broker.broker_epoch(),
+        topics: topics.collect(),
+    };
+    let mut outcomes = BTreeMap::new();
+    for topic in broker.quorum.ask(request).await.map(|response| response.topics).unwrap_or_default() {
+        for partition in topic.partitions {
+            let outcome = match ErrorCode::from_code(partition.error_code) {
+                ErrorCode::None | ErrorCode::NewLeaderElected => HandoverOutcome::Accepted,
+                ErrorCode::InvalidRequest | ErrorCode::IneligibleReplica => HandoverOutcome::Unsupported,
+                _ => HandoverOutcome::Retry,
+            };
+            outcomes.insert((topic.topic_id, partition.partition_index), outcome);
+        }
+    }
+    outcomes
+}

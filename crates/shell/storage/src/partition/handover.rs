@@ -1,0 +1,129 @@
+//! When a replica asks the controller to remove it from the ISR. For a leader, that hands the partition to another in-sync replica.
+//!
+//! | impairment | leader | follower |
+//! |---|---|---|
+//! | the disk is full | leaves | leaves, and rejoins by fetching when there is space |
+//! | the log is damaged | leaves, and rejoins at once as a follower | stays, and repairs the range |
+
+use headwater_base::error_code::ErrorCode;
+use headwater_base::{LeaderEpoch, Offset, PlantedBug};
+
+use super::{Partition, Role, State};
+
+/// Pause after the first handover of a damaged log. It doubles, because every replica may be damaged at the same offset.
+const FIRST_BACKOFF_MS: u64 = 60_000;
+const MAX_DOUBLINGS: u32 = 6;
+/// How long a damaged follower leads if it is elected. The previous leader may need that time to repair another range from it.
+const MIN_TENURE_MS: u64 = 3_000;
+
+/// Why a replica should leave the ISR.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Impairment {
+    /// It cannot append.
+    DiskFull,
+    /// It leads and cannot serve some records.
+    Damaged,
+}
+
+/// What became of a request to leave the ISR.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum HandoverOutcome {
+    /// The replica has left.
+    Accepted,
+    /// The controller does not support the request: it is Apache Kafka's, or of an earlier release.
+    Unsupported,
+    /// The partition changed meanwhile, or there was no response.
+    Retry,
+}
+
+#[derive(Default)]
+pub(super) struct Handover {
+    /// The leader epoch that is being given up.
+    draining: Option<LeaderEpoch>,
+    /// Attempts that did not end the impairment.
+    attempts: u32,
+    /// Monotonic time before which a damaged leader does not try again.
+    not_before_ms: u64,
+    /// Monotonic time before which the controller is not asked at all.
+    unsupported_until_ms: u64,
+}
+
+impl Handover {
+    /// Whether the leader of `epoch` refuses acks=1, because the next leader would not have the record.
+    pub(super) fn is_draining(&self, epoch: LeaderEpoch) -> bool {
+        self.draining == Some(epoch)
+    }
+
+    pub(super) fn reset_backoff(&mut self) {
+        (self.attempts, self.not_before_ms) = (0, 0);
+    }
+}
+
+impl Partition {
+    /// Whether the replica has to stay out of the ISR for lack of disk space.
+    pub(super) fn is_out_of_space(&self) -> bool {
+        if self.settings.load().planted == PlantedBug::FullDiskStaysInIsr {
+            return false;
+        }
+        self.directory.load().is_full()
+    }
+
+    /// Why this replica should not be in the ISR, or not lead.
+    #[must_use]
+    pub fn impairment(&self) -> Option<Impairment> {
+        let state = self.state();
+        state.check_open(self).ok()?;
+        if self.is_out_of_space() {
+            return Some(Impairment::DiskFull);
+        }
+        (!state.log.damage().is_empty()).then_some(Impairment::Damaged)
+    }
+
+    /// Starts to leave the ISR, if that is due. A leader refuses acks=1 from now on. Returns the log end offset, which the followers
+    /// should reach first.
+    #[must_use]
+    pub fn begin_handover(&self, impairment: Impairment) -> Option<Offset> {
+        let (mut state, now_ms) = (self.state(), self.now_ms());
+        let led = if let Role::Leader { epoch, .. } = state.role { Some(epoch) } else { None };
+        if led.is_none() && impairment == Impairment::Damaged {
+            state.handover.not_before_ms = state.handover.not_before_ms.max(now_ms + MIN_TENURE_MS);
+        }
+        let is_due = match impairment {
+            Impairment::DiskFull => true,
+            Impairment::Damaged => led.is_some() && now_ms >= state.handover.not_before_ms,
+        };
+        (is_due && now_ms >= state.handover.unsupported_until_ms).then(|| {
+            state.handover.draining = led;
+            state.log.log_end_offset()
+        })
+    }
+
+    /// Ends what [`Partition::begin_handover`] started.
+    pub fn end_handover(&self, impairment: Impairment, outcome: HandoverOutcome) {
+        let (mut state, now_ms) = (self.state(), self.now_ms());
+        let handover = &mut state.handover;
+        if outcome != HandoverOutcome::Accepted {
+            handover.draining = None;
+        }
+        if outcome == HandoverOutcome::Unsupported {
+            handover.unsupported_until_ms = now_ms + FIRST_BACKOFF_MS;
+        }
+        if impairment == Impairment::Damaged && outcome != HandoverOutcome::Retry {
+            handover.not_before_ms = now_ms + (FIRST_BACKOFF_MS << handover.attempts.min(MAX_DOUBLINGS));
+            handover.attempts = handover.attempts.saturating_add(1);
+        }
+    }
+}
+
+impl State {
+    /// The error for a read of a damaged range: retriable while another replica may serve it, and final otherwise.
+    pub(super) fn damage_error(&self) -> ErrorCode {
+        let Role::Leader { epoch, .. } = self.role else { return ErrorCode::KafkaStorageError };
+        let has_successor = self.leading.as_ref().is_some_and(|leading| leading.strength().in_sync > 1);
+        if self.handover.is_draining(epoch) || (has_successor && self.handover.attempts == 0) {
+            ErrorCode::KafkaStorageError
+        } else {
+            ErrorCode::CorruptMessage
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! Finding damage in a partition's log: after a failed read, by the scrub, and when a follower makes no progress.
+//!
+//! Known damage is never served. A leader then hands the partition over (`handover.rs`), and a follower repairs it (`refetch.rs`).
+
+use headwater_base::{NodeId, Offset};
+use headwater_log::{AsideKind, Damage, Inspection, LogError, SetAside, Verification};
+
+use super::Partition;
+
+/// Bytes that an inspection verifies between two looks at the partition, when a reader waits for it.
+const STEP_BYTES: u64 = 16 << 20;
+
+/// The scrub of one closed segment.
+pub struct SegmentScrub {
+    inspection: Inspection,
+    /// The partition's count of truncations when it was planned.
+    cuts: u64,
+}
+
+impl SegmentScrub {
+    /// The offset after the segment.
+    #[must_use]
+    pub fn end_offset(&self) -> Offset {
+        self.inspection.end_offset()
+    }
+}
+
+/// Followers that repeat a fetch although the leader has more. The protocol has no other way for a follower to report that it cannot
+/// append what it got.
+#[derive(Default)]
+pub(super) struct Stalls(Vec<(NodeId, Offset, u32)>);
+
+impl Stalls {
+    pub(super) fn fetched(&mut self, node: NodeId, offset: Offset, log_end_offset: Offset) {
+        let known =
+            self.0.iter().position(|(follower, ..)| *follower == node).map(|at| self.0.swap_remove(at));
+        if offset < log_end_offset {
+            let repeats = known
+                .filter(|(_, last, _)| *last == offset)
+                .map_or(0, |(.., repeats)| repeats.saturating_add(1));
+            self.0.push((node, offset, repeats));
+        }
+    }
+
+    /// The read after the first repetition is verified completely, however recent its bytes are.
+    pub(super) fn verification(&self, from: Offset) -> Verification {
+        let is_suspect = self.0.iter().any(|(_, offset, repeats)| *offset == from && *repeats == 1);
+        if is_suspect { Verification::Full } else { Verification::ByAge }
+    }
+}
+
+impl Partition {
+    /// The known damage that makes records unreadable.
+    #[must_use]
+    pub fn damage(&self) -> Vec<Damage> {
+        self.state().log.damage()
+    }
+
+    /// The files with committed records that this replica has truncated. An operator acknowledges the loss by removing them.
+    #[must_use]
+    pub fn truncated_committed(&self) -> Vec<SetAside> {
+        let mut files = self.state().log.set_aside().to_vec();
+        let disk = &self.directory().disk;
+        files.retain(|aside| aside.kind == AsideKind::Committed && disk.exists(&aside.file).unwrap_or(true));
+        files
+    }
+
+    /// Whether the scrub has anything to read.
+    #[must_use]
+    pub fn has_closed_segments(&self) -> bool {
+        self.state().log.segment_count() > 1
+    }
+
+    /// Plans the scrub of the first closed segment that ends after `from`.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn plan_scrub(&self, from: Offset) -> Result<Option<SegmentScrub>, LogError> {
+        let state = self.state();
+        if state.check_open(self).is_err() {
+            return Ok(None);
+        }
+        Ok(state.log.plan_scrub(from)?.map(|inspection| SegmentScrub { inspection, cuts: state.cuts }))
+    }
+
+    /// Verifies about `max_bytes` more of a segment, and returns how many: 0 when it is done or no longer part of the log. Runs on an
+    /// I/O thread.
+    ///
+    /// # Errors
+    /// The disk's.
+    pub fn scrub(&self, scrub: &mut SegmentScrub, max_bytes: u64) -> Result<u64, LogError> {
+        let stepped = scrub.inspection.step(max_bytes);
+        let found = {
+            let mut state = self.state();
+            let is_outdated = state.cuts != scrub.cuts || matches!(stepped, Err(LogError::Replaced(_)));
+            if is_outdated || state.check_open(self).is_err() {
+                return Ok(0);
+            }
+            state.log.record_damage(&mut scrub.inspection)
+        };
+        let directory = self.directory();
+        for damage in found.iter().filter(|damage| !damage.offsets.is_empty()) {
+            directory.counters.damaged_ranges.add_shared(1);
+            tracing::error!(partition = %self.name, dir = %directory.path, %damage,
+                "the log is damaged; the range is not served until it is repaired from another replica");
+            directory.impaired.notify_one();
+        }
+        stepped
+    }
+
+    /// If `error` reports new damage, inspects that segment so that later reads work around the damage. Returns whether it did; then
+    /// the failed operation can be tried again. It reads a whole segment, and takes the partition's lock.
+    pub(crate) fn locate_damage(&self, error: &LogError) -> bool {
+        let LogError::Corrupt { file, .. } = error else { return false };
+        let planned = {
+            let state = self.state();
+            state
+                .log
+                .plan_inspection(file)
+                .map(|plan| plan.map(|inspection| SegmentScrub { inspection, cuts: state.cuts }))
+        };
+        let Ok(Some(mut scrub)) = planned else { return false };
+        loop {
+            match self.scrub(&mut scrub, STEP_BYTES) {
+                Ok(0) => break,
+                Ok(_) => {}
+                Err(_) => return false,
+            }
+        }
+        // If the batches are valid, an index has pointed between them.
+        scrub.inspection.distrust_indexes();
+        true
+    }
+}

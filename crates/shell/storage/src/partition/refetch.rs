@@ -1,0 +1,182 @@
+//! Fetches of a follower that start below its log end.
+//!
+//! The leader takes the fetch offset for the follower's log end, so such a fetch understates what the follower holds. That can
+//! delay the high watermark for one round, and never adds the follower to the ISR.
+
+use std::sync::Arc;
+
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_log::Repaired;
+use headwater_records::BatchHeader;
+use headwater_replica::{Evidence, LogEnd, Proof, Tail};
+
+use super::{FollowError, Following, LeaderOffsets, Partition, State};
+
+/// Pause after a refetch that achieved nothing, and between two requests for the leader's log start offset.
+const RETRY_MS: u64 = 5_000;
+/// Pause between two parts of a repair. It lets a normal fetch through, which keeps the follower in the ISR.
+const CONTINUE_MS: u64 = 50;
+
+/// Why a follower fetches below its log end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// To see whether the leader has the follower's last record; see [`Proof::Probe`].
+    Probe,
+    /// To replace a damaged range.
+    Repair,
+    /// The disk is full. The follower stays out of the ISR and only learns which records the leader has deleted.
+    LogStart,
+}
+
+/// A fetch below the log end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Refetch {
+    /// What the response is for.
+    pub purpose: Purpose,
+    /// The fetch offset.
+    pub offset: Offset,
+    /// The follower's log start offset.
+    pub log_start_offset: Offset,
+}
+
+/// What a follower has established in one leader epoch.
+#[derive(Default)]
+pub(super) struct Reconciliation {
+    /// `None` until the leader has responded without a divergence.
+    proof: Option<(LeaderEpoch, Proof)>,
+    /// No repair or log start fetch is due before this monotonic time.
+    not_before_ms: u64,
+}
+
+impl Reconciliation {
+    fn proof(&self, epoch: LeaderEpoch) -> Option<Proof> {
+        self.proof.filter(|(known, _)| *known == epoch).map(|(_, proof)| proof)
+    }
+
+    /// The log was truncated, so it has to be compared again.
+    pub(super) fn forget_proof(&mut self) {
+        self.proof = None;
+    }
+}
+
+impl Partition {
+    /// What the follower does instead of fetching from its log end, if anything.
+    pub(super) fn refetch(&self, state: &State, epoch: LeaderEpoch) -> Option<Following> {
+        let log_start_offset = state.log.log_start_offset();
+        let below = |purpose, offset| Following::Below(Refetch { purpose, offset, log_start_offset });
+        let is_due = || self.now_ms() >= state.reconciliation.not_before_ms;
+        if self.is_out_of_space() {
+            let has_records = state.high_watermark > log_start_offset;
+            let fetch = below(Purpose::LogStart, state.high_watermark + -1);
+            return Some(if has_records && is_due() { fetch } else { Following::Ended });
+        }
+        match state.reconciliation.proof(epoch)? {
+            Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
+            // Only a log that is a prefix of the leader's can take batches from it.
+            Proof::Proven => {
+                let first = state.log.damage().first()?.offsets.start;
+                is_due().then(|| below(Purpose::Repair, first.max(log_start_offset)))
+            }
+            Proof::Refetch => None,
+        }
+    }
+
+    /// Judges the log by a response without divergence to a fetch from `from`. Returns whether records may be appended.
+    ///
+    /// # Errors
+    /// See [`FollowError`].
+    pub fn reconcile(
+        self: &Arc<Self>,
+        epoch: LeaderEpoch,
+        from: Offset,
+        fetched: &[u8],
+        leader: LeaderOffsets,
+        now_ms: i64,
+    ) -> Result<bool, FollowError> {
+        let mut state = self.state();
+        state.check_follows(self, epoch)?;
+        if state.reconciliation.proof(epoch) == Some(Proof::Proven) {
+            return Ok(true);
+        }
+        let settings = self.settings.load();
+        let end =
+            LogEnd { offset: state.log.log_end_offset(), epoch: state.log.latest_epoch().unwrap_or(epoch) };
+        let tail =
+            Tail { end, high_watermark: state.high_watermark, is_compacted: settings.topic.cleanup_compact };
+        let first = BatchHeader::parse(fetched).ok().filter(|header| header.leader_epoch <= epoch);
+        let evidence = Evidence {
+            from,
+            first_batch: first.map(|header| (header.base_offset, header.leader_epoch)),
+            leader_epoch: epoch,
+            log_start_offset: leader.log_start_offset,
+            high_watermark: leader.high_watermark,
+        };
+        let proof = tail.judge(&evidence, settings.planted);
+        if proof != Proof::Refetch {
+            state.reconciliation.proof = Some((epoch, proof));
+            return Ok(proof == Proof::Proven);
+        }
+        // DeleteRecords can leave the high watermark inside a batch. That batch is committed, and stays.
+        let boundary = state.log.batch_boundary(tail.high_watermark);
+        if boundary.as_ref().is_ok_and(|boundary| *boundary >= end.offset) {
+            state.reconciliation.proof = Some((epoch, Proof::Proven));
+            return Ok(true);
+        }
+        drop(state);
+        let offset = boundary.map_err(|error| self.disk_failed("a read", &error))?;
+        tracing::info!(partition = %self.name, %offset, log_end = %end.offset, leader_epoch = %epoch,
+            "log truncated: a compacted log is fetched again from its high watermark");
+        self.truncate_as_follower(epoch, offset, now_ms).map(|()| false)
+    }
+
+    /// Deletes the records that the leader has deleted, as far as they are committed here.
+    ///
+    /// # Errors
+    /// [`FollowError::Outdated`].
+    pub fn follow_leader_log_start(&self, epoch: LeaderEpoch, offset: Offset) -> Result<(), FollowError> {
+        let mut state = self.state();
+        state.check_follows(self, epoch)?;
+        if let Some(leader) = &mut state.leader {
+            leader.log_start_offset = offset;
+        }
+        state.follow_log_start();
+        if state.reconciliation.proof(epoch) == Some(Proof::Probe) {
+            // The leader may have deleted the offset that was to be probed.
+            state.reconciliation.forget_proof();
+        }
+        Ok(())
+    }
+
+    /// Delays the next repair or log start fetch.
+    pub fn postpone_refetch(&self) {
+        self.state().reconciliation.not_before_ms = self.now_ms() + RETRY_MS;
+    }
+
+    /// Repairs the damage at `from` with what the leader returned for that offset. Runs on an I/O thread.
+    ///
+    /// # Errors
+    /// See [`FollowError`].
+    pub fn repair(&self, epoch: LeaderEpoch, from: Offset, fetched: &[u8]) -> Result<(), FollowError> {
+        let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
+        self.check_at_rest()?;
+        let repair = {
+            let state = self.state();
+            state.check_follows(self, epoch)?;
+            state.log.plan_repair(from).ok_or(FollowError::Outdated)?
+        };
+        let repaired = repair.run(fetched, &mut |change| change(&mut self.state().log));
+        match repaired.map_err(|error| self.disk_failed("a repair", &error))? {
+            Repaired::Not(why) => return Err(FollowError::Corrupt(format!("cannot repair the log: {why}"))),
+            Repaired::Partly => {}
+            Repaired::Completely => {
+                let directory = self.directory();
+                directory.counters.repairs.add_shared(1);
+                tracing::warn!(partition = %self.name, dir = %directory.path, damage = %repair.damage(),
+                    "repaired a damaged range with the leader's records");
+                self.state().handover.reset_backoff();
+            }
+        }
+        self.state().reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;
+        Ok(())
+    }
+}
