@@ -6,6 +6,7 @@ use super::rows::cluster::Cluster;
 use super::rows::connections::Connections;
 use super::rows::directories::Directory;
 use super::rows::groups::Groups;
+use super::rows::integrity::Integrity;
 use super::rows::latency::Latency;
 use super::rows::leaderless::Leaderless;
 use super::rows::nodes::Nodes;
@@ -46,6 +47,7 @@ pub struct Health {
     /// What is measured, and its times.
     pub latencies: Vec<(String, Latency)>,
     pub directories: Vec<Directory>,
+    pub integrity: Integrity,
     pub connections: Connections,
     pub process: Option<Process>,
     pub services: Option<Services>,

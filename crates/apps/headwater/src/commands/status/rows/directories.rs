@@ -84,6 +84,11 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
             Some((Severity::Problem, format!("log directory {path} is offline")))
         } else if directory.total_bytes > 0 && free < 0.02 {
             Some((Severity::Problem, format!("{path} is full: {:.1} % are free", free * 100.0)))
+        } else if health.integrity.full.contains(path) {
+            Some((
+                Severity::Problem,
+                format!("{path} is full: records are refused until there is more free space"),
+            ))
         } else if directory.total_bytes > 0 && free < 0.1 {
             Some((Severity::Warning, format!("{path} has {:.0} % free", free * 100.0)))
         } else {

@@ -5,6 +5,7 @@ pub mod cluster;
 pub mod connections;
 pub mod directories;
 pub mod groups;
+pub mod integrity;
 pub mod latency;
 pub mod leaderless;
 pub mod nodes;
@@ -43,6 +44,7 @@ pub const ROWS: &[Row] = &[
     traffic::ROW,
     latency::ROW,
     directories::ROW,
+    integrity::ROW,
     connections::ROW,
     process::ROW,
     services::ROW,
