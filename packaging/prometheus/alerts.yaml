@@ -21,6 +21,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.directory }} on {{ $labels.instance }} is nearly full"}
+      - alert: HeadwaterLogDamaged
+        expr: headwater_damaged_partitions > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $value }} partitions on {{ $labels.instance }} are damaged and not repaired"}
+      - alert: HeadwaterCommittedRecordsTruncated
+        expr: increase(headwater_log_directory_committed_truncations_total[1h]) > 0
+        labels: {severity: critical}
+        annotations: {summary: "a follower on {{ $labels.instance }} truncated committed records and set them aside"}
       - alert: HeadwaterConsumerGroupBehind
         expr: max by (consumergroup, topic) (kafka_consumergroup_lag_seconds) > 300
         for: 5m
