@@ -200,7 +200,7 @@ mod tests {
             room.recover(&disk, "d");
             assert_eq!(room.is_full(), is_full, "{free}");
         }
-        assert!(disk.list("").unwrap().is_empty(), "the probe is removed");
+        assert!(disk.list("").expect("listed").is_empty(), "the probe is removed");
     }
 
     #[test]

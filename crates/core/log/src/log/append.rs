@@ -359,9 +359,8 @@ impl Log {
             _ => now_ms.saturating_sub(self.active_since_ms),
         };
         let limit_ms = self.config.segment_ms - self.config.jitter_ms(&self.dir, active.base().0);
-        let roll = (used > 0 && used + size as u64 > u64::from(self.config.segment_bytes))
-            || (used > 0 && aged > limit_ms)
-            || active.is_full(last_offset, self.config.segment_index_bytes)?;
+        let is_due = used + size as u64 > u64::from(self.config.segment_bytes) || aged > limit_ms;
+        let roll = (used > 0 && is_due) || active.is_full(last_offset, self.config.segment_index_bytes)?;
         if !roll {
             return Ok(active);
         }

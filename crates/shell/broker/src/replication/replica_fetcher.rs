@@ -224,16 +224,9 @@ impl ReplicaFetcher {
         if matches!(purpose, Some(Purpose::Repair | Purpose::LogStart)) {
             partition.postpone_refetch();
         }
-        if matches!(error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) {
-            self.log_error(
-                &partition.name,
-                position.offset,
-                &format_args!("the leader cannot read its log: {}", error.name()),
-            );
-            if purpose == Some(Purpose::Repair) {
-                // The end of the log is still replicated without a pause.
-                return None;
-            }
+        // After a failed repair, the end of the log is still replicated without a pause.
+        if self.report_unreadable(&partition, position.offset, error) && purpose == Some(Purpose::Repair) {
+            return None;
         }
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => {
@@ -334,6 +327,16 @@ impl ReplicaFetcher {
                 self.log_error(&name, offset, &error);
             }
         }
+    }
+
+    /// Logs an error that says that the leader cannot read its log. False for any other.
+    fn report_unreadable(&self, partition: &Partition, offset: Offset, error: ErrorCode) -> bool {
+        let is_unreadable = matches!(error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError);
+        if is_unreadable {
+            let cause = format!("the leader cannot read its log: {}", error.name());
+            self.log_error(&partition.name, offset, &cause);
+        }
+        is_unreadable
     }
 
     fn log_error(&self, partition: &TopicPartition, offset: Offset, error: &dyn Display) {

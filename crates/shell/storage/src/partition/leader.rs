@@ -42,10 +42,10 @@ impl Leading {
         self.held = self.held.max(held);
         self.rules.appended(log_end, self.held);
         self.rules.advance(&self.eligible, self.now_ms);
-        match self.planted {
-            PlantedBug::CommitsAlone => self.held,
-            _ => self.rules.high_watermark(),
+        if self.planted == PlantedBug::CommitsAlone {
+            return self.held;
         }
+        self.rules.high_watermark()
     }
 
     pub(super) fn strength(&self) -> Strength {

@@ -359,6 +359,7 @@ fn records_below_the_high_watermark_are_set_aside_and_counted() {
         assert!(one.partition.truncated_committed().is_empty(), "nothing was committed there");
         one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("cut");
         let [aside] = &one.partition.truncated_committed()[..] else { panic!("one file") };
+        assert_eq!(aside.file, "t-0/headwater-truncated-00000000000000000001-1");
         assert_eq!(read_whole(&one.disk, &aside.file, u64::MAX).expect("read"), Some(fetched(1, &[2; 3])));
         assert_eq!(one.directory.counters.committed_truncations.get(), 1);
         one.disk.remove_file(&aside.file).expect("removed");

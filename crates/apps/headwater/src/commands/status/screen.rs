@@ -57,6 +57,7 @@ mod tests {
     use crate::commands::status::rows::connections::Connections;
     use crate::commands::status::rows::directories::Directory;
     use crate::commands::status::rows::groups::{Groups, Lag};
+    use crate::commands::status::rows::integrity::Integrity;
     use crate::commands::status::rows::latency::Latency;
     use crate::commands::status::rows::process::Process;
     use crate::commands::status::rows::quorum::Quorum;
@@ -124,6 +125,7 @@ mod tests {
                 total_bytes: 100 << 30,
                 available_bytes: 48 << 30,
             }],
+            integrity: Integrity::default(),
             connections: Connections {
                 by_listener: vec![("PLAINTEXT".to_owned(), 23), ("CONTROLLER".to_owned(), 0)],
                 ..Connections::default()
