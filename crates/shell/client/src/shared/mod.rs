@@ -58,7 +58,7 @@ pub use group_member::{GroupMember, GroupMemberBuilder};
 pub use headwater_records::Codec;
 pub use producer::{Acks, ProducerBuilder, SharedDelivery, SharedProducer, TryEnqueueError};
 pub use records::{ConsumerRecord, ConsumerRecords};
-pub use topic_log::{LogEntry, TopicLog, TopicLogBuilder, TopicLogWriter};
+pub use topic_log::{ExclusiveWriter, LogEntry, TopicLog, TopicLogBuilder, TopicLogWriter};
 pub use transactions::{SharedTransaction, SharedTransactionalProducer};
 
 pub use crate::config::{Credentials, SaslMechanism};

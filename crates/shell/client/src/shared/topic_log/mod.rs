@@ -6,8 +6,10 @@
 //! | `topic.rs` | finds, creates and verifies the topic |
 //! | `reader.rs` | follows the topic on the client thread, and waits for offsets |
 //! | `writer.rs` | transactional writes |
+//! | `exclusive.rs` | fenced writes without transactions |
 
 mod builder;
+mod exclusive;
 mod reader;
 mod topic;
 mod writer;
@@ -17,6 +19,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 pub use builder::TopicLogBuilder;
+pub use exclusive::ExclusiveWriter;
 pub use writer::TopicLogWriter;
 
 use super::remote::Remote;

@@ -158,6 +158,10 @@ impl Log {
         outcome.map_err(|error| error.with_written(true))
     }
 
+    pub(super) fn admin(&self) -> &Admin {
+        &self.admin
+    }
+
     pub(super) fn close(&self) {
         self.stop(Error::closed());
     }
