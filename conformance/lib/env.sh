@@ -16,6 +16,7 @@ java_classes=$HEADWATER_CACHE/java-$(source_hash "$conformance"/{clients/java,cl
 application_libs=$HEADWATER_CACHE/applications-$kafka_version
 application_classes=$HEADWATER_CACHE/applications-$(source_hash "$conformance"/scenarios/streams/*.java)
 go_checks=$HEADWATER_CACHE/go-$(source_hash "$conformance"/clients/*/*.go "$conformance"/clients/*/go.sum "$conformance"/lib/frame/*.go)
+serializers=$HEADWATER_CACHE/serializers-$(source_hash "$conformance"/services/registry/requirements.txt)
 monitoring=$HEADWATER_CACHE/monitoring-$(source_hash "$conformance"/scenarios/packages/monitoring/*)
 headwater_binary=${HEADWATER_BINARY:-${CARGO_TARGET_DIR:-$repository/target}/release/headwater}
 

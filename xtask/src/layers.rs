@@ -73,6 +73,8 @@ const LAYERS: &[Row] = &[
     },
     // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
     Row { folder: "crates/core/schema", ours: &[], others: &["base64", "md-5", "regex", "serde_json"] },
+    // The records of `_schemas` are JSON.
+    Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },
     Row {
         folder: "crates/shell/runtime",
         ours: &["base", "disk"],
@@ -166,6 +168,11 @@ const LAYERS: &[Row] = &[
         ],
     },
     Row {
+        folder: "crates/services/registry",
+        ours: &["subjects", "client", "host"],
+        others: &["axum", "serde", "serde_json", "tokio", "tracing"],
+    },
+    Row {
         folder: "crates/apps/sim",
         ours: &[
             "base",
@@ -212,6 +219,7 @@ const LAYERS: &[Row] = &[
             "broker",
             "client",
             "host",
+            "registry",
             "tools",
         ],
         others: &[
@@ -230,6 +238,8 @@ const LAYERS: &[Row] = &[
     Row { folder: "crates/apps/hostile", ours: &["base", "protocol", "records"], others: &["rustls"] },
     // The load generator shares nothing with what it measures.
     Row { folder: "crates/apps/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
+    // For tests only; dev-dependencies may point to any floor.
+    Row { folder: "crates/apps/testkit", ours: &[], others: &[] },
     Row { folder: "xtask", ours: &["base"], others: &["flate2", "serde_json"] },
 ];
 

@@ -178,6 +178,8 @@ mod tests {
             ("crates/core/log/tests/it/model.rs", "lint unit tidy", "simulation kills processes"),
             ("crates/apps/sim/tests/it/seeds.rs", "lint simulation", "kills conformance"),
             ("crates/apps/tools/src/lib.rs", "unit command-line", "simulation"),
+            ("crates/services/host/src/lib.rs", "unit docs processes registry", "simulation"),
+            ("crates/core/subjects/src/lib.rs", "unit registry docs", "simulation kills"),
             ("conformance/scenarios/kills/kills.py", "kills lint-others", "unit streams reference"),
             ("conformance/oracles/log/Compact.java", "reference", "kills"),
             ("conformance/lib/harness/broker.py", "kills streams mixed", "simulation unit"),

@@ -134,6 +134,15 @@ const AREAS: &[Area] = &[
         parts: Parts::Named { names: &["headwater"], run: "conformance/scenarios/groups/run $part" },
     },
     Area {
+        name: "registry",
+        what: "Schema Registry: 30 kills of its leader and its broker, and the same checks in front of Apache Kafka",
+        build: RELEASE,
+        parts: Parts::Named {
+            names: &["headwater", "apache"],
+            run: "KILLS=$([ $part = apache ] && echo 4 || echo 30) conformance/services/registry/run $part",
+        },
+    },
+    Area {
         name: "databases",
         what: "the harness's database servers: started, killed and restarted",
         build: "true",
@@ -165,6 +174,7 @@ const AREAS: &[Area] = &[
                 "security",
                 "quota",
                 "schema",
+                "subjects",
                 "client",
                 "broker",
             ],

@@ -282,8 +282,16 @@ pub const RINGS: &[Ring] = &[
     },
     Ring { name: "acls", budget_s: 90, run: "conformance/oracles/acls/run headwater", ..RING },
     // The pages' commands as they stand, in a home and a network of their own.
-    Ring { name: "docs", run: "conformance/scenarios/docs/run", ..RING },
+    Ring { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..RING },
     Ring { name: "flights", budget_s: 60, run: "conformance/scenarios/flights/run headwater", ..RING },
+    Ring {
+        name: "registry",
+        budget_s: 120,
+        load: Load::Cores(70),
+        crates: Crates::Programs(&[BINARY, "crates/services/registry"]),
+        run: "conformance/services/registry/run headwater",
+        ..RING
+    },
     Ring {
         name: "streams",
         budget_s: 150,

@@ -2,7 +2,7 @@
 
 use headwater_host::Service;
 
-const SERVICES: &[&Service] = &[];
+const SERVICES: &[&Service] = &[&headwater_registry::REGISTRY];
 
 /// All services of this build.
 pub fn table() -> Vec<&'static Service> {

@@ -1,0 +1,5 @@
+//! What the tests of all crates share. It depends on nothing, so every crate can have it as a dev-dependency.
+
+mod random;
+
+pub use random::{Random, seeds};

@@ -1,0 +1,40 @@
+//! Seeds, and random numbers that a seed reproduces.
+
+use std::ops::Range;
+
+/// The seeds of a seeded test: `HEADWATER_SEEDS` of them, by default `count`.
+pub fn seeds(count: u64) -> Range<u64> {
+    let given = std::env::var("HEADWATER_SEEDS").ok();
+    0..given.map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
+}
+
+/// A SplitMix64 generator.
+#[derive(Clone, Debug)]
+pub struct Random(u64);
+
+impl Random {
+    pub fn new(seed: u64) -> Self {
+        Self(seed)
+    }
+
+    pub fn next_u64(&mut self) -> u64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut z = self.0;
+        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        z ^ (z >> 31)
+    }
+
+    /// A number from 0 to `end - 1`.
+    pub fn below(&mut self, end: usize) -> usize {
+        (self.next_u64() % end as u64) as usize
+    }
+
+    pub fn one_in(&mut self, count: usize) -> bool {
+        self.below(count) == 0
+    }
+
+    pub fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
+        &items[self.below(items.len())]
+    }
+}

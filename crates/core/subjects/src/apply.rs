@@ -1,0 +1,190 @@
+//! Applies the records of `_schemas`. It accepts what other registries write: members in any order, unknown members and key types,
+//! schemas that no longer parse.
+
+use std::sync::Arc;
+
+use serde::Deserialize;
+
+use crate::metadata::or_default;
+use crate::record::{DeleteSubjectValue, Key, MAX_ID_SUBJECT, ModeValue};
+use crate::state::Ids;
+use crate::{
+    Association, Config, Context, Definition, Entry, Metadata, Reference, Registry, RuleSet, SchemaRequest,
+    Subject, VersionSelector,
+};
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct SchemaValue {
+    id: i32,
+    schema: String,
+    schema_type: Option<String>,
+    #[serde(default, deserialize_with = "or_default")]
+    references: Vec<Reference>,
+    metadata: Option<Metadata>,
+    rule_set: Option<RuleSet>,
+    #[serde(default, deserialize_with = "or_default")]
+    deleted: bool,
+}
+
+fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
+    serde_json::from_slice(bytes).map_err(|error| error.to_string())
+}
+
+impl Registry {
+    /// Applies the next record. An error says why the record was skipped; the state is then unchanged.
+    pub fn apply(&mut self, key_bytes: &[u8], value: Option<&[u8]>, timestamp_ms: i64) -> Result<(), String> {
+        let key: Key = decode(key_bytes).map_err(|error| format!("invalid key: {error}"))?;
+        match value {
+            Some(value) => self.put(&key, key_bytes, value, timestamp_ms)?,
+            None => self.remove(&key, key_bytes),
+        }
+        if !matches!(key, Key::Assoc {} | Key::Unknown) {
+            self.track_spelling(key, key_bytes, value.is_some());
+        }
+        Ok(())
+    }
+
+    fn put(&mut self, key: &Key, key_bytes: &[u8], value: &[u8], timestamp_ms: i64) -> Result<(), String> {
+        match key {
+            Key::Schema { subject, version } => {
+                self.put_version(subject, *version, decode(value)?, timestamp_ms)?
+            }
+            Key::Config { subject } if subject.unqualified() == MAX_ID_SUBJECT => {
+                let max = decode::<Config>(value)?.compatibility_group.and_then(|text| text.parse().ok());
+                let ids = self.ids_mut(subject);
+                ids.max = ids.max.max(max.unwrap_or(0));
+            }
+            Key::Config { subject } => drop(self.configs.insert(subject.clone(), Arc::new(decode(value)?))),
+            Key::Mode { subject } => {
+                self.modes.insert(subject.clone(), decode::<ModeValue>(value)?.mode);
+            }
+            Key::DeleteSubject { subject } => {
+                let last = decode::<DeleteSubjectValue>(value)?.version;
+                let live: Vec<Entry> =
+                    self.live_entries(subject).filter(|entry| entry.version <= last).cloned().collect();
+                for entry in live {
+                    self.insert(Entry { deleted: true, ..entry });
+                }
+            }
+            Key::ClearSubject { subject } => {
+                let deleted: Vec<Entry> =
+                    self.entries_in(subject).filter(|entry| entry.deleted).cloned().collect();
+                for entry in deleted {
+                    self.remove_version(&entry.subject, entry.version);
+                }
+            }
+            Key::Context { context, .. } => drop(self.contexts.insert(Context::new(context))),
+            Key::Assoc {} => {
+                let association = Association { update_ts: timestamp_ms, ..decode(value)? };
+                self.associations.insert(key_bytes.to_vec(), association);
+            }
+            Key::Noop {} | Key::Unknown => {}
+        }
+        Ok(())
+    }
+
+    fn remove(&mut self, key: &Key, key_bytes: &[u8]) {
+        match key {
+            Key::Schema { subject, version } => self.remove_version(subject, *version),
+            Key::Config { subject } => drop(self.configs.remove(subject)),
+            Key::Mode { subject } => _ = self.modes.remove(subject),
+            Key::Context { context, .. } => drop(self.contexts.remove(&Context::new(context))),
+            Key::Assoc {} => drop(self.associations.remove(key_bytes)),
+            Key::DeleteSubject { .. } | Key::ClearSubject { .. } | Key::Noop {} | Key::Unknown => {}
+        }
+    }
+
+    fn put_version(
+        &mut self,
+        subject: &Subject,
+        version: i32,
+        value: SchemaValue,
+        timestamp_ms: i64,
+    ) -> Result<(), String> {
+        let SchemaValue { id, schema, schema_type, references, metadata, rule_set, deleted } = value;
+        let definition = Definition::from(SchemaRequest {
+            schema,
+            schema_type,
+            references,
+            metadata,
+            rule_set,
+            id: None,
+            version,
+        });
+        let (definition, guid) = match self.entries_with_id(subject.context(), id).next() {
+            // Of two schemas with one id the first wins, as in Confluent's registry: records may already carry that id.
+            Some(first) if first.definition.schema != definition.schema => {
+                return Err(format!(
+                    "id {id} already names version {} of '{}'",
+                    first.version, first.subject
+                ));
+            }
+            Some(first) if *first.definition == definition => (first.definition.clone(), first.guid),
+            _ => {
+                let guid = definition.guid();
+                (Arc::new(definition), guid)
+            }
+        };
+        self.remove_version(subject, version);
+        self.insert(Entry {
+            subject: subject.clone(),
+            version,
+            id,
+            guid,
+            definition,
+            deleted,
+            timestamp_ms: Some(timestamp_ms),
+        });
+        Ok(())
+    }
+
+    /// Adds an entry to every index, or replaces one with the same id and definition.
+    fn insert(&mut self, entry: Entry) {
+        let entry = Arc::new(entry);
+        self.references.extend(reference_pairs(&entry));
+        self.versions.insert((entry.subject.clone(), entry.version), entry.clone());
+        let ids = self.ids_mut(&entry.subject);
+        ids.max = ids.max.max(entry.id);
+        ids.by_guid.insert((entry.guid, entry.id));
+        ids.entries.insert((entry.id, entry.subject.clone(), entry.version), entry);
+    }
+
+    fn remove_version(&mut self, subject: &Subject, version: i32) {
+        // Looking first keeps a miss from copying nodes that a snapshot shares.
+        let Some(entry) = self.entry(subject, VersionSelector::Number(version)).cloned() else { return };
+        self.versions.remove(&(subject.clone(), version));
+        for pair in reference_pairs(&entry) {
+            self.references.remove(&pair);
+        }
+        self.ids_mut(subject).entries.remove(&(entry.id, subject.clone(), version));
+        if self.entries_with_id(subject.context(), entry.id).all(|other| other.guid != entry.guid) {
+            self.ids_mut(subject).by_guid.remove(&(entry.guid, entry.id));
+        }
+    }
+
+    fn ids_mut(&mut self, subject: &Subject) -> &mut Ids {
+        if !self.ids.contains_key(subject.context()) {
+            self.ids.insert(Context::new(subject.context()), Ids::default());
+        }
+        self.ids.get_mut(subject.context()).expect("inserted above")
+    }
+
+    fn track_spelling(&mut self, key: Key, bytes: &[u8], is_live: bool) {
+        if key.encode() == bytes {
+            return;
+        }
+        let mut spellings = self.spellings.remove(&key).unwrap_or_default();
+        spellings.retain(|other| other != bytes);
+        spellings.extend(is_live.then(|| bytes.to_vec()));
+        if !spellings.is_empty() {
+            self.spellings.insert(key, spellings);
+        }
+    }
+}
+
+fn reference_pairs(entry: &Entry) -> impl Iterator<Item = ((Subject, i32), (Subject, i32))> {
+    let references = entry.definition.references.iter();
+    references
+        .map(|it| ((entry.subject.sibling(&it.subject), it.version), (entry.subject.clone(), entry.version)))
+}

@@ -1,0 +1,106 @@
+//! `/compatibility`: checks a schema against the versions that the compatibility level names.
+
+use headwater_schema::{Policy, Schema};
+
+use crate::CompatibilityLevel::{
+    Backward, BackwardTransitive, Forward, ForwardTransitive, Full, FullTransitive,
+};
+use crate::{
+    CompatibilityLevel, Config, Definition, Entry, Error, Registry, SchemaRequest, Subject, VersionSelector,
+};
+
+/// How much of the old schema a message quotes, in bytes.
+const MAX_QUOTED_BYTES: usize = 10 * 1024;
+
+impl Registry {
+    /// The reasons why a schema is incompatible; none if it is compatible. With a `version` only that one is checked, without one all
+    /// that a registration would check.
+    pub fn check(
+        &self,
+        subject: &Subject,
+        version: Option<VersionSelector>,
+        request: &SchemaRequest,
+        normalize: bool,
+    ) -> Result<Vec<String>, Error> {
+        let previous: Vec<&Entry> = match version {
+            None => self.live_entries(subject).rev().collect(),
+            Some(version) => match self.entry(subject, version).filter(|entry| !entry.deleted) {
+                None if version != VersionSelector::Latest => return Err(Error::version_not_found(version)),
+                entry => entry.into_iter().collect(),
+            },
+        };
+        let config = self.effective_config(subject);
+        let mut definition = Definition::from(request.clone());
+        let schema =
+            self.canonicalize(subject, &mut definition, normalize || config.normalize == Some(true))?;
+        if config.validate_new_schemas != Some(false) {
+            schema.validate()?;
+        }
+        Ok(self.incompatibilities(&config, &definition, &schema, previous.into_iter()))
+    }
+
+    /// The reasons for the first of `previous`, newest first, that the new schema is incompatible with.
+    pub(crate) fn incompatibilities<'a>(
+        &self,
+        config: &Config,
+        definition: &Definition,
+        new: &Schema,
+        previous: impl Iterator<Item = &'a Entry>,
+    ) -> Vec<String> {
+        let level = config.compatibility_level.unwrap_or(self.default_level);
+        let count = match level {
+            CompatibilityLevel::None => 0,
+            Backward | Forward | Full => 1,
+            BackwardTransitive | ForwardTransitive | FullTransitive => usize::MAX,
+        };
+        let policy = if config.compatibility_policy.as_deref() == Some("LENIENT") {
+            Policy::Lenient
+        } else {
+            Policy::Strict
+        };
+        let group = group_of(config, definition);
+        for entry in previous.filter(|entry| group_of(config, &entry.definition) == group).take(count) {
+            let mut messages = self.compare(level, policy, new, entry);
+            if !messages.is_empty() {
+                let text = &entry.definition.schema;
+                let quoted = &text[..text.floor_char_boundary(MAX_QUOTED_BYTES)];
+                messages.push(format!("{{oldSchemaVersion: {}}}", entry.version));
+                messages.push(format!(
+                    "{{oldSchema: '{quoted}{}'}}",
+                    if quoted.len() < text.len() { "..." } else { "" }
+                ));
+                messages.push(format!("{{validateFields: 'false', compatibility: '{level}'}}"));
+                return messages;
+            }
+        }
+        Vec::new()
+    }
+
+    fn compare(&self, level: CompatibilityLevel, policy: Policy, new: &Schema, entry: &Entry) -> Vec<String> {
+        const REMEDY: &str = "Use another subject, or set the compatibility level to NONE.";
+        let (old_type, new_type) = (&entry.definition.schema_type, new.kind().as_str());
+        if old_type != new_type {
+            return vec![format!("The old schema is {old_type} and the new one is {new_type}. {REMEDY}")];
+        }
+        let old = match self.parse(&entry.subject, &entry.definition) {
+            Ok(old) => old,
+            Err(error) => return vec![format!("The old schema cannot be parsed. {error} {REMEDY}")],
+        };
+        let mut messages = Vec::new();
+        if !matches!(level, Backward | BackwardTransitive) {
+            messages.extend(
+                old.incompatibilities_with(new, policy).iter().map(|reason| reason.message("old", "new")),
+            );
+        }
+        if !matches!(level, Forward | ForwardTransitive) {
+            messages.extend(
+                new.incompatibilities_with(&old, policy).iter().map(|reason| reason.message("new", "old")),
+            );
+        }
+        messages
+    }
+}
+
+fn group_of<'a>(config: &Config, definition: &'a Definition) -> Option<&'a String> {
+    definition.metadata.as_ref()?.properties.get(config.compatibility_group.as_ref()?)
+}

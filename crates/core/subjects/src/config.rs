@@ -1,0 +1,234 @@
+//! `/config`: the compatibility level and other settings of a subject, a context or the whole registry.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use crate::record::Key;
+use crate::{Context, Decision, Error, ErrorCode, Metadata, Record, Registry, RuleSet, Subject};
+
+/// Which earlier versions a new schema must be compatible with, and in which direction.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum CompatibilityLevel {
+    None,
+    /// The new schema reads data written with the latest version.
+    #[default]
+    Backward,
+    BackwardTransitive,
+    /// The latest version reads data written with the new schema.
+    Forward,
+    ForwardTransitive,
+    Full,
+    FullTransitive,
+}
+
+const LEVELS: [(&str, CompatibilityLevel); 7] = [
+    ("NONE", CompatibilityLevel::None),
+    ("BACKWARD", CompatibilityLevel::Backward),
+    ("BACKWARD_TRANSITIVE", CompatibilityLevel::BackwardTransitive),
+    ("FORWARD", CompatibilityLevel::Forward),
+    ("FORWARD_TRANSITIVE", CompatibilityLevel::ForwardTransitive),
+    ("FULL", CompatibilityLevel::Full),
+    ("FULL_TRANSITIVE", CompatibilityLevel::FullTransitive),
+];
+
+impl FromStr for CompatibilityLevel {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self, Error> {
+        LEVELS.iter().find(|(name, _)| name.eq_ignore_ascii_case(text)).map(|(_, level)| *level).ok_or_else(
+            || {
+                let names = LEVELS.map(|(name, _)| name).join(", ");
+                Error::new(
+                    ErrorCode::InvalidCompatibility,
+                    format!("The compatibility level '{text}' is invalid: use one of {names}."),
+                )
+            },
+        )
+    }
+}
+
+impl fmt::Display for CompatibilityLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(LEVELS[*self as usize].0)
+    }
+}
+
+/// Declares [`Config`] and the inheritance of its members from one list. The order is that of the stored record.
+macro_rules! config {
+    ($($(#[$doc:meta])* $name:ident: $type:ty,)*) => {
+        /// The settings of one scope. A member that is `None` is not set there.
+        #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(default, rename_all = "camelCase")]
+        pub struct Config {
+            $($(#[$doc])* #[serde(skip_serializing_if = "Option::is_none")] pub $name: Option<$type>,)*
+        }
+
+        impl Config {
+            fn or(self, fallback: &Self) -> Self {
+                Self { $($name: self.$name.or_else(|| fallback.$name.clone()),)* }
+            }
+        }
+    };
+}
+
+config! {
+    /// Requests for this subject go to the named one.
+    alias: String,
+    alias_for_deks: String,
+    normalize: bool,
+    validate_fields: bool,
+    /// If false, a registration accepts every schema that parses.
+    validate_new_schemas: bool,
+    validate_rules: bool,
+    compatibility_level: CompatibilityLevel,
+    compatibility_policy: String,
+    /// A metadata property. Only versions with the same value of it are checked against each other.
+    compatibility_group: String,
+    default_metadata: Metadata,
+    override_metadata: Metadata,
+    default_rule_set: RuleSet,
+    override_rule_set: RuleSet,
+}
+
+impl Config {
+    /// The form of requests and of the response to one, which names the level `compatibility`.
+    pub fn to_update(&self) -> Map<String, Value> {
+        let Ok(Value::Object(mut members)) = serde_json::to_value(self) else {
+            unreachable!("a struct with string keys")
+        };
+        if let Some(level) = members.remove("compatibilityLevel") {
+            members.insert("compatibility".to_owned(), level);
+        }
+        members
+    }
+
+    /// Sets the members that `update` names; `null` unsets one.
+    fn updated(&self, update: &Map<String, Value>) -> Result<Self, Error> {
+        let invalid = |message: String| Error::new(ErrorCode::InvalidCompatibility, message);
+        let mut members = self.to_update();
+        members.extend(update.clone());
+        members.remove("compatibilityLevel");
+        let level = match members.remove("compatibility") {
+            None | Some(Value::Null) => None,
+            Some(Value::String(name)) => Some(name.parse()?),
+            Some(other) => Some(other.to_string().parse()?),
+        };
+        let config = Self::deserialize(members)
+            .map_err(|error| invalid(format!("The configuration is invalid: {error}.")))?;
+        // Accepting these would promise checks that are not made.
+        if update
+            .get("compatibilityPolicy")
+            .and_then(Value::as_str)
+            .is_some_and(|policy| !["STRICT", "LENIENT"].contains(&policy.to_uppercase().as_str()))
+        {
+            return Err(invalid("The compatibilityPolicy must be STRICT or LENIENT.".to_owned()));
+        }
+        if update.get("validateFields") == Some(&Value::Bool(true)) {
+            return Err(invalid(
+                "validateFields is not supported: reserved fields are not checked.".to_owned(),
+            ));
+        }
+        [&config.default_rule_set, &config.override_rule_set]
+            .into_iter()
+            .flatten()
+            .try_for_each(RuleSet::validate)?;
+        let compatibility_policy = config.compatibility_policy.as_ref().map(|policy| policy.to_uppercase());
+        Ok(Self { compatibility_level: level, compatibility_policy, ..config })
+    }
+
+    pub(crate) fn changes_metadata_or_rules(&self) -> bool {
+        self.default_metadata.is_some()
+            || self.override_metadata.is_some()
+            || self.default_rule_set.is_some()
+            || self.override_rule_set.is_some()
+    }
+}
+
+/// The scopes whose setting applies to a subject without one of its own, nearest first.
+pub(crate) fn enclosing(subject: &Subject) -> [Subject; 2] {
+    [subject.sibling(""), Context::new(Context::GLOBAL).subject("")]
+}
+
+/// The scopes that always have a setting, by default.
+pub(crate) fn is_top_level(scope: &Subject) -> bool {
+    scope.as_str().is_empty() || scope.context() == Context::GLOBAL
+}
+
+impl Registry {
+    /// As in Confluent's registry, a scope that has settings but no level has the default level, not the global one.
+    fn with_level(&self, config: Option<&Config>) -> Config {
+        let config = config.cloned().unwrap_or_default();
+        Config { compatibility_level: config.compatibility_level.or(Some(self.default_level)), ..config }
+    }
+
+    fn stored_config(&self, scope: &Subject) -> Option<&Config> {
+        self.configs.get(scope).map(|config| &**config)
+    }
+
+    /// The settings of this very scope.
+    pub fn config(&self, scope: &Subject) -> Result<Config, Error> {
+        match self.stored_config(scope) {
+            None if !is_top_level(scope) => Err(Error::new(
+                ErrorCode::ConfigNotSet,
+                format!("Subject '{scope}' does not have subject-level compatibility configured"),
+            )),
+            stored => Ok(self.with_level(stored)),
+        }
+    }
+
+    /// The settings that apply to a scope.
+    pub fn effective_config(&self, scope: &Subject) -> Config {
+        match self.stored_config(scope) {
+            Some(own) => {
+                self.with_level(Some(own)).or(&self.with_level(self.stored_config(&Subject::default())))
+            }
+            None => self.with_level(enclosing(scope).iter().find_map(|scope| self.stored_config(scope))),
+        }
+    }
+
+    /// The subject that requests for `subject` go to. An alias of an alias is not followed.
+    pub fn resolve_alias(&self, subject: Subject) -> Subject {
+        let alias = self.stored_config(&subject).and_then(|config| config.alias.as_deref());
+        alias
+            .filter(|alias| !alias.is_empty() && !subject.is_context())
+            .map_or(subject.clone(), |alias| subject.sibling(alias))
+    }
+
+    /// Responds with the scope's settings after the change.
+    pub fn update_config(
+        &self,
+        scope: &Subject,
+        update: &Map<String, Value>,
+    ) -> Result<Decision<Config>, Error> {
+        let config = self.stored_config(scope).unwrap_or(&Config::default()).updated(update)?;
+        scope.validate()?;
+        self.require_writable(scope)?;
+        Ok(Decision { records: vec![Record::config(scope, &config)], response: config })
+    }
+
+    /// Responds with the settings that the scope had.
+    pub fn delete_config(&self, scope: &Subject) -> Result<Decision<Config>, Error> {
+        let config = self.config(scope).map_err(|_| Error::subject_not_found(scope))?;
+        self.require_writable(scope)?;
+        Ok(Decision {
+            records: self.tombstones(&Key::Config { subject: scope.clone() }).collect(),
+            response: config,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn levels_have_one_name_in_messages_and_in_json() {
+        for (name, level) in LEVELS {
+            assert_eq!((level.to_string().as_str(), serde_json::json!(level)), (name, name.into()));
+        }
+    }
+}

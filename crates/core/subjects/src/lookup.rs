@@ -1,0 +1,108 @@
+//! `POST /subjects/{subject}`: finds the version of a subject that has a given schema.
+
+use crate::metadata::layered;
+use crate::{
+    Config, Definition, Entry, Error, ErrorCode, Metadata, Registry, RuleSet, SchemaRequest, Subject,
+    VersionSelector,
+};
+
+impl Registry {
+    /// With `deleted`, soft-deleted versions are found too.
+    pub fn lookup(
+        &self,
+        subject: &Subject,
+        request: &SchemaRequest,
+        normalize: bool,
+        deleted: bool,
+    ) -> Result<Entry, Error> {
+        let mut error = None;
+        for candidate in self.candidates(subject) {
+            if self.entries(&candidate).any(|entry| deleted || !entry.deleted) {
+                match self.lookup_in(&candidate, request, normalize, deleted) {
+                    Ok(entry) => return Ok(entry),
+                    Err(first) => error = error.or(Some(first)),
+                }
+            }
+        }
+        Err(error.unwrap_or_else(|| Error::subject_not_found(subject)))
+    }
+
+    fn lookup_in(
+        &self,
+        subject: &Subject,
+        request: &SchemaRequest,
+        normalize: bool,
+        deleted: bool,
+    ) -> Result<Entry, Error> {
+        let not_found = || Error::new(ErrorCode::SchemaNotFound, "Schema not found");
+        if request.schema.trim().is_empty() {
+            return Err(not_found());
+        }
+        let config = self.effective_config(subject);
+        let mut definition = Definition::from(request.clone());
+        self.canonicalize(subject, &mut definition, normalize || config.normalize == Some(true))?;
+        let entries = || self.entries(subject).rev().filter(|entry| deleted || !entry.deleted);
+        if let Some(entry) = self.find(&definition, entries) {
+            return Ok(entry);
+        }
+        // A registration of this request would have inherited metadata and rules.
+        let inherited = inherit(&config, definition.clone(), self.entry(subject, VersionSelector::Latest));
+        (inherited != definition).then(|| self.find(&inherited, entries)).flatten().ok_or_else(not_found)
+    }
+
+    /// The first of `entries` that has this canonical definition, or else an equivalent one.
+    pub(crate) fn find<'a, I: Iterator<Item = &'a Entry>>(
+        &self,
+        definition: &Definition,
+        entries: impl Fn() -> I,
+    ) -> Option<Entry> {
+        let same = entries()
+            .find(|entry| *entry.definition == *definition)
+            .map(|entry| Entry { timestamp_ms: None, ..entry.clone() });
+        same.or_else(|| entries().find(|entry| self.is_equivalent(definition, entry)).cloned())
+    }
+
+    pub(crate) fn is_equivalent(&self, wanted: &Definition, entry: &Entry) -> bool {
+        let stored = &*entry.definition;
+        let is_inlined = wanted.references.is_empty() && !stored.references.is_empty();
+        if wanted.schema_type != stored.schema_type
+            || wanted.references != stored.references && !is_inlined
+            || wanted.rule_set != stored.rule_set
+            || !same_metadata(wanted, entry)
+        {
+            return false;
+        }
+        // The stored text may come from a registry that printed differently, and the request may spell out the referenced types.
+        wanted.schema == stored.schema
+            || self.parse(&entry.subject, stored).is_ok_and(|schema| {
+                schema.canonical() == &*wanted.schema
+                    || is_inlined && schema.formatted("resolved").as_deref() == Some(&wanted.schema)
+            })
+    }
+}
+
+/// Compares metadata; the version property only has to agree with the entry where the request has it.
+fn same_metadata(wanted: &Definition, entry: &Entry) -> bool {
+    let of = |definition: &Definition| definition.metadata.as_deref().cloned().unwrap_or_default();
+    let (wanted, stored) = (of(wanted), of(&entry.definition));
+    let version = stored.version().map_or_else(|| entry.version.to_string(), str::to_owned);
+    wanted.version().is_none_or(|wanted| wanted == version)
+        && wanted.with_version(None) == stored.with_version(None)
+}
+
+/// A schema without metadata or a rule set of its own takes those of the previous version. The configured defaults lie below both, and
+/// the overrides above.
+pub(crate) fn inherit(config: &Config, definition: Definition, previous: Option<&Entry>) -> Definition {
+    let previous = previous.map(|entry| &*entry.definition);
+    let metadata = definition.metadata.as_deref().or(previous.and_then(|it| it.metadata.as_deref()));
+    let rule_set = definition.rule_set.as_deref().or(previous.and_then(|it| it.rule_set.as_deref()));
+    let metadata = layered(
+        [config.default_metadata.as_ref(), metadata, config.override_metadata.as_ref()],
+        Metadata::merge,
+    );
+    let rule_set = layered(
+        [config.default_rule_set.as_ref(), rule_set, config.override_rule_set.as_ref()],
+        RuleSet::merge,
+    );
+    Definition { metadata: metadata.map(Box::new), rule_set: rule_set.map(Box::new), ..definition }
+}

@@ -1,0 +1,171 @@
+//! The records of `_schemas`, in Confluent's format: JSON without spaces. Compaction compares the bytes of keys, so the order of a
+//! key's members is part of the format.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Config, Definition, Mode, Registry, Subject};
+
+/// The configuration of this subject records the highest id of its context, in `compatibilityGroup`. It is written when the last
+/// version with that id is deleted permanently: after compaction the id would otherwise be assigned again. To Confluent's registry it is
+/// the configuration of a subject that does not exist.
+pub(crate) const MAX_ID_SUBJECT: &str = "__headwater.max.id";
+
+/// Only Confluent Cloud has other tenants.
+const TENANT: &str = "default";
+
+/// One record to append. A value of `None` is a tombstone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Record {
+    pub key: Vec<u8>,
+    pub value: Option<Vec<u8>>,
+}
+
+impl Record {
+    /// The record that changes nothing. A new leader writes it to find the end of the log.
+    pub fn noop() -> Self {
+        Self { key: Key::Noop {}.encode(), value: None }
+    }
+
+    pub(crate) fn new(key: &Key, value: &impl Serialize) -> Self {
+        Self { key: key.encode(), value: Some(json(value)) }
+    }
+
+    pub(crate) fn schema(
+        subject: &Subject,
+        version: i32,
+        id: i32,
+        definition: &Definition,
+        deleted: bool,
+    ) -> Self {
+        #[derive(Serialize)]
+        struct Value<'a> {
+            subject: &'a Subject,
+            version: i32,
+            id: i32,
+            #[serde(flatten)]
+            definition: &'a Definition,
+            deleted: bool,
+        }
+        Self::new(
+            &Key::Schema { subject: subject.clone(), version },
+            &Value { subject, version, id, definition, deleted },
+        )
+    }
+
+    pub(crate) fn config(subject: &Subject, config: &Config) -> Self {
+        Self::new(
+            &Key::Config { subject: subject.clone() },
+            &Scoped { subject: subject.clone(), value: config },
+        )
+    }
+
+    pub(crate) fn context(context: &str) -> Self {
+        #[derive(Serialize)]
+        struct Value<'a> {
+            tenant: &'a str,
+            context: &'a str,
+        }
+        Self::new(&Key::context(context), &Value { tenant: TENANT, context })
+    }
+
+    pub(crate) fn mode(subject: &Subject, mode: Mode) -> Self {
+        Self::new(
+            &Key::Mode { subject: subject.clone() },
+            &Scoped { subject: subject.clone(), value: ModeValue { mode } },
+        )
+    }
+}
+
+/// The outcome of a write operation. The response holds once the records are in the log, directly after the state that decided them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Decision<T> {
+    pub records: Vec<Record>,
+    pub response: T,
+}
+
+/// The key of a record. Confluent's registry stops reading at a key type that it does not know, so there must never be one of our own.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(tag = "keytype", rename_all = "SCREAMING_SNAKE_CASE")]
+pub(crate) enum Key {
+    Schema {
+        subject: Subject,
+        version: i32,
+    },
+    Config {
+        #[serde(default, skip_serializing_if = "is_global")]
+        subject: Subject,
+    },
+    Mode {
+        #[serde(default, skip_serializing_if = "is_global")]
+        subject: Subject,
+    },
+    DeleteSubject {
+        subject: Subject,
+    },
+    ClearSubject {
+        #[serde(default, skip_serializing_if = "is_global")]
+        subject: Subject,
+    },
+    Context {
+        #[serde(default)]
+        tenant: String,
+        context: String,
+    },
+    Noop {},
+    /// Read, never written.
+    Assoc {},
+    #[serde(other)]
+    Unknown,
+}
+
+impl Key {
+    pub(crate) fn context(context: &str) -> Self {
+        Self::Context { tenant: TENANT.to_owned(), context: context.to_owned() }
+    }
+
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        #[derive(Serialize)]
+        struct WithMagic<'a> {
+            #[serde(flatten)]
+            key: &'a Key,
+            magic: u8,
+        }
+        json(&WithMagic { key: self, magic: u8::from(matches!(self, Self::Schema { .. })) })
+    }
+}
+
+fn is_global(subject: &Subject) -> bool {
+    subject.as_str().is_empty()
+}
+
+fn json(value: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(value).expect("records have only strings as map keys")
+}
+
+/// A value that repeats the subject of its key.
+#[derive(Serialize)]
+pub(crate) struct Scoped<T> {
+    #[serde(skip_serializing_if = "is_global")]
+    pub subject: Subject,
+    #[serde(flatten)]
+    pub value: T,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct ModeValue {
+    pub mode: Mode,
+}
+
+/// The value of `DELETE_SUBJECT`: every version up to this one is soft-deleted.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct DeleteSubjectValue {
+    pub version: i32,
+}
+
+impl Registry {
+    /// Tombstones for a key, in every spelling that the log has used for it. Other registries order the members differently.
+    pub(crate) fn tombstones(&self, key: &Key) -> impl Iterator<Item = Record> + use<> {
+        let others = self.spellings.get(key).cloned().unwrap_or_default();
+        others.into_iter().chain([key.encode()]).map(|key| Record { key, value: None })
+    }
+}

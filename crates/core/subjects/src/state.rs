@@ -1,0 +1,130 @@
+//! The state that the records of `_schemas` add up to.
+
+use std::sync::Arc;
+
+use imbl::{OrdMap, OrdSet};
+
+use crate::record::Key;
+use crate::{
+    Association, CompatibilityLevel, Config, Context, Definition, Guid, Mode, Subject, VersionSelector,
+};
+
+/// One version of a subject.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    pub subject: Subject,
+    pub version: i32,
+    pub id: i32,
+    pub guid: Guid,
+    /// Shared by all versions with this id.
+    pub definition: Arc<Definition>,
+    /// Soft-deleted: its id still resolves.
+    pub deleted: bool,
+    /// The timestamp of its record. A response to a registration or a lookup has none if the request's own text matched.
+    pub timestamp_ms: Option<i64>,
+}
+
+/// The ids of one context. Each index maps to entries, so that a lookup is one search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Ids {
+    pub entries: OrdMap<(i32, Subject, i32), Arc<Entry>>,
+    pub by_guid: OrdSet<(Guid, i32)>,
+    /// The highest id ever assigned.
+    pub max: i32,
+}
+
+/// Subjects, versions, ids and settings as of one offset of `_schemas`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Registry {
+    pub(crate) default_level: CompatibilityLevel,
+    pub(crate) versions: OrdMap<(Subject, i32), Arc<Entry>>,
+    pub(crate) ids: OrdMap<Context, Ids>,
+    /// Pairs of a referenced version and a version that references it.
+    pub(crate) references: OrdSet<((Subject, i32), (Subject, i32))>,
+    /// The contexts other than the default one.
+    pub(crate) contexts: OrdSet<Context>,
+    pub(crate) configs: OrdMap<Subject, Arc<Config>>,
+    pub(crate) modes: OrdMap<Subject, Mode>,
+    /// By the bytes of their keys.
+    pub(crate) associations: OrdMap<Vec<u8>, Association>,
+    /// Spellings of live keys that differ from ours.
+    pub(crate) spellings: OrdMap<Key, Vec<Vec<u8>>>,
+}
+
+impl Registry {
+    /// An empty registry. `default_level` applies where no compatibility level is configured.
+    pub fn new(default_level: CompatibilityLevel) -> Self {
+        Self { default_level, ..Self::default() }
+    }
+
+    /// The number of versions, soft-deleted ones included.
+    pub fn version_count(&self) -> usize {
+        self.versions.len()
+    }
+
+    /// A subject's versions in ascending order, soft-deleted ones included.
+    pub(crate) fn entries(&self, subject: &Subject) -> impl DoubleEndedIterator<Item = &Entry> + use<'_> {
+        self.versions
+            .range((subject.clone(), i32::MIN)..=(subject.clone(), i32::MAX))
+            .map(|(_, entry)| &**entry)
+    }
+
+    pub(crate) fn live_entries(
+        &self,
+        subject: &Subject,
+    ) -> impl DoubleEndedIterator<Item = &Entry> + use<'_> {
+        self.entries(subject).filter(|entry| !entry.deleted)
+    }
+
+    /// A numbered version may be soft-deleted; the latest never is.
+    pub(crate) fn entry(&self, subject: &Subject, version: VersionSelector) -> Option<&Entry> {
+        match version {
+            VersionSelector::Latest => self.live_entries(subject).next_back(),
+            VersionSelector::Number(number) => {
+                self.versions.get(&(subject.clone(), number)).map(|entry| &**entry)
+            }
+        }
+    }
+
+    /// The versions of a subject, or of all subjects of a context.
+    pub(crate) fn entries_in<'a>(&'a self, scope: &'a Subject) -> Box<dyn Iterator<Item = &'a Entry> + 'a> {
+        if !scope.is_context() {
+            return Box::new(self.entries(scope));
+        }
+        Box::new(self.versions.values().map(|entry| &**entry).filter(|entry| scope.contains(&entry.subject)))
+    }
+
+    /// The versions that have an id, ordered by subject.
+    pub(crate) fn entries_with_id(&self, context: &str, id: i32) -> impl Iterator<Item = &Entry> + use<'_> {
+        let from = self.ids.get(context).map(|ids| ids.entries.range((id, Subject::default(), i32::MIN)..));
+        from.into_iter().flatten().map(|(_, entry)| &**entry).take_while(move |entry| entry.id == id)
+    }
+
+    /// The ids that have a GUID. Imports can give one schema several ids.
+    pub(crate) fn ids_with_guid(&self, context: &str, guid: Guid) -> impl Iterator<Item = i32> + use<'_> {
+        let range = self.ids.get(context).map(|ids| ids.by_guid.range((guid, i32::MIN)..=(guid, i32::MAX)));
+        range.into_iter().flatten().map(|(_, id)| *id)
+    }
+
+    /// The versions that reference this one.
+    pub(crate) fn referrers(&self, entry: &Entry) -> impl Iterator<Item = &Entry> + use<'_> {
+        let referenced = (entry.subject.clone(), entry.version);
+        let pairs = self.references.range((referenced.clone(), (Subject::default(), i32::MIN))..);
+        pairs
+            .take_while(move |pair| pair.0 == referenced)
+            .filter_map(|pair| self.versions.get(&pair.1).map(|entry| &**entry))
+    }
+
+    /// The highest id ever assigned in a context.
+    pub fn max_id(&self, context: &str) -> i32 {
+        self.ids.get(context).map_or(0, |ids| ids.max)
+    }
+
+    /// The subject itself and, if it is in the default context, the same name in each other context. A client that knows nothing of
+    /// contexts then still finds a schema that was imported into one.
+    pub(crate) fn candidates<'a>(&'a self, subject: &'a Subject) -> impl Iterator<Item = Subject> + 'a {
+        let others =
+            (subject.context() == Context::DEFAULT).then(|| self.contexts.iter()).into_iter().flatten();
+        [subject.clone()].into_iter().chain(others.map(|context| context.subject(subject.unqualified())))
+    }
+}

@@ -1,0 +1,45 @@
+//! The registry as a machine over its log. The recordings of Confluent's registry are replayed in `headwater-registry`.
+
+mod rules;
+mod seeded;
+
+use headwater_subjects::{Decision, Error, Record, Registry, SchemaRequest};
+
+/// A registry with the log that it has written.
+#[derive(Default)]
+struct Logged {
+    state: Registry,
+    log: Vec<Record>,
+}
+
+impl Logged {
+    fn append(&mut self, record: Record) -> Result<(), String> {
+        let outcome = self.state.apply(&record.key, record.value.as_deref(), 0);
+        self.log.push(record);
+        outcome
+    }
+
+    fn write<T>(&mut self, decide: impl FnOnce(&Registry) -> Result<Decision<T>, Error>) -> Result<T, Error> {
+        let decision = decide(&self.state)?;
+        decision.records.into_iter().for_each(|record| self.append(record).unwrap());
+        Ok(decision.response)
+    }
+
+    /// What a new instance has after compaction has kept only the last record of each key, and no tombstone.
+    fn compacted(&self) -> Self {
+        let mut compacted = Self::default();
+        for (index, record) in self.log.iter().enumerate() {
+            if record.value.is_some() && self.log[index + 1..].iter().all(|later| later.key != record.key) {
+                compacted.append(record.clone()).unwrap();
+            }
+        }
+        compacted
+    }
+}
+
+/// An Avro record with one optional field. Any two are compatible.
+fn request(field: &str) -> SchemaRequest {
+    let schema =
+        format!(r#"{{"type":"record","name":"R","fields":[{{"name":"{field}","type":"int","default":0}}]}}"#);
+    SchemaRequest { schema, ..SchemaRequest::default() }
+}

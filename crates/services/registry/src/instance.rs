@@ -1,0 +1,195 @@
+//! One instance of the registry. It serves reads from its own state, and makes a write if it is the leader or else forwards it.
+
+use std::sync::{Arc, OnceLock, PoisonError, RwLock};
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::http::{Method, Request, Response, StatusCode, header};
+use headwater_host::Context;
+use headwater_host::metrics_text::Kind;
+use headwater_subjects::{Decision, Error, Registry};
+use tokio::sync::{Mutex, Semaphore, watch};
+use tokio::time::{Instant, timeout_at};
+
+use crate::election;
+use crate::failure::Failure;
+use crate::machine::Leader;
+use crate::store::Store;
+
+/// How long a write waits for a leader. It covers the session timeout of a leader that was killed, and a rebalance.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(20);
+/// The pause before a write is forwarded again to a leader that did not respond.
+const RETRY_INTERVAL: Duration = Duration::from_millis(250);
+/// Marks a forwarded request, which is not forwarded again.
+const FORWARDED: &str = "x-forward";
+
+/// How a write was served.
+pub(crate) enum Written<T> {
+    Here(T),
+    /// The leader's response.
+    Forwarded(Response<Bytes>),
+}
+
+pub(crate) struct Instance {
+    pub context: Context,
+    store: Arc<RwLock<Option<Arc<Store>>>>,
+    opening: Arc<Mutex<()>>,
+    leader: Arc<OnceLock<watch::Receiver<Leader>>>,
+    /// Bounds the threads, and so the memory, of parsing and comparing schemas.
+    workers: Arc<Semaphore>,
+}
+
+impl Instance {
+    pub(crate) fn new(context: Context) -> Self {
+        let workers = Arc::new(Semaphore::new(
+            std::thread::available_parallelism().map_or(2, |cores| cores.get().max(2)),
+        ));
+        let instance =
+            Self { context, store: Arc::default(), opening: Arc::default(), leader: Arc::default(), workers };
+        let (store, leader) = (Arc::downgrade(&instance.store), Arc::downgrade(&instance.leader));
+        instance.context.add_metrics(move |text| {
+            let versions = store
+                .upgrade()
+                .and_then(|slot| current(&slot))
+                .map_or(0, |store| store.snapshot().version_count());
+            let is_leader = leader
+                .upgrade()
+                .is_some_and(|it| it.get().is_some_and(|leader| *leader.borrow() == Leader::This));
+            text.single(
+                "headwater_registry_versions",
+                Kind::Gauge,
+                "Versions of all subjects, soft-deleted ones included.",
+                versions,
+            );
+            text.single(
+                "headwater_registry_leader",
+                Kind::Gauge,
+                "Whether this instance is the leader.",
+                is_leader,
+            );
+        });
+        instance
+    }
+
+    pub(crate) async fn store(&self) -> Result<Arc<Store>, Failure> {
+        if let Some(store) = current(&self.store) {
+            return Ok(store);
+        }
+        // In a task, so that a large topic is read once even if the request that began it times out.
+        let (context, slot, opening) =
+            (self.context.clone(), Arc::clone(&self.store), Arc::clone(&self.opening).lock_owned().await);
+        let open = tokio::spawn(async move {
+            let _opening = opening;
+            if let Some(store) = current(&slot) {
+                return Ok(store);
+            }
+            let store = Arc::new(Store::open(&context).await?);
+            *slot.write().unwrap_or_else(PoisonError::into_inner) = Some(Arc::clone(&store));
+            Ok(store)
+        });
+        open.await.map_err(internal)?
+    }
+
+    /// Runs work that may parse schemas, away from the threads that serve connections.
+    pub(crate) async fn compute<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Failure> {
+        let permit = Arc::clone(&self.workers).acquire_owned().await.map_err(internal)?;
+        tokio::task::spawn_blocking(move || (work(), permit).0).await.map_err(internal)
+    }
+
+    /// Serves a write that `decide` describes. `state` is recent: a request that it refuses, or that changes nothing, needs no leader.
+    pub(crate) async fn write<T: Send + 'static>(
+        &self,
+        request: &Request<Bytes>,
+        mut state: Arc<Registry>,
+        decide: impl Fn(&Registry) -> Result<Decision<T>, Error> + Send + Sync + 'static,
+    ) -> Result<Written<T>, Failure> {
+        let decide = Arc::new(decide);
+        let decide_on = |state: &Arc<Registry>| {
+            let (decide, state) = (Arc::clone(&decide), Arc::clone(state));
+            self.compute(move || decide(&state))
+        };
+        let mut decision = decide_on(&state).await??;
+        let (store, deadline) = (self.store().await?, Instant::now() + LEADER_TIMEOUT);
+        while !decision.records.is_empty() {
+            if let Some(response) = self.forward_unless_leader(request, deadline).await? {
+                // The caller's next read here has to see its write.
+                store.refreshed().await;
+                return Ok(Written::Forwarded(response));
+            }
+            let lock = store.lock().await?;
+            let latest = store.snapshot();
+            if !Arc::ptr_eq(&latest, &state) {
+                state = latest;
+                decision = decide_on(&state).await??;
+            }
+            if decision.records.is_empty() || lock.append(decision.records.clone()).await? {
+                break;
+            }
+            if Instant::now() >= deadline {
+                return Err(Failure::timeout(
+                    "Another instance keeps writing to the schemas topic. Do both use one schema.registry.group.id?",
+                ));
+            }
+        }
+        Ok(Written::Here(decision.response))
+    }
+
+    /// The leader's response, or `None` once this instance is the leader.
+    async fn forward_unless_leader(
+        &self,
+        request: &Request<Bytes>,
+        deadline: Instant,
+    ) -> Result<Option<Response<Bytes>>, Failure> {
+        let mut leader = self.leader.get_or_init(|| election::start(&self.context)).clone();
+        loop {
+            let known = leader.borrow_and_update().clone();
+            let (failure, next_try) = match known {
+                Leader::This => return Ok(None),
+                Leader::Unknown(reason) => (Failure::unknown_leader(&reason), deadline),
+                // The sender is ahead of this instance or behind it. In the first case the next heartbeat tells.
+                Leader::Other(_) if request.headers().contains_key(FORWARDED) => {
+                    (Failure::unknown_leader("the instances disagree on it"), deadline)
+                }
+                Leader::Other(url) => match self.context.peers().send(forwarded(request, &url)?).await {
+                    Ok(response) => return Ok(Some(response)),
+                    // The leader may have made the write. Repeating a DELETE of the latest version would delete another.
+                    Err(error) if request.method() == Method::DELETE => {
+                        return Err(Failure::forwarding(&error));
+                    }
+                    Err(error) => (Failure::forwarding(&error), Instant::now() + RETRY_INTERVAL),
+                },
+            };
+            let has_ended = matches!(timeout_at(next_try, leader.changed()).await, Ok(Err(_)));
+            if has_ended || Instant::now() >= deadline {
+                return Err(failure);
+            }
+        }
+    }
+}
+
+fn current(slot: &RwLock<Option<Arc<Store>>>) -> Option<Arc<Store>> {
+    slot.read().unwrap_or_else(PoisonError::into_inner).clone().filter(|store| !store.is_obsolete())
+}
+
+/// The same request to the leader, with the caller's credentials.
+fn forwarded(request: &Request<Bytes>, leader: &str) -> Result<Request<Bytes>, Failure> {
+    let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
+    let mut builder =
+        Request::builder().method(request.method()).uri(format!("{leader}{path}")).header(FORWARDED, "true");
+    for name in [header::AUTHORIZATION, header::ACCEPT, header::CONTENT_TYPE] {
+        if let Some(value) = request.headers().get(&name) {
+            builder = builder.header(name, value);
+        }
+    }
+    builder
+        .body(request.body().clone())
+        .map_err(|error| Failure::unknown_leader(&format!("its address {leader} is invalid: {error}")))
+}
+
+fn internal(error: impl std::fmt::Display) -> Failure {
+    tracing::error!(%error, "a request to the registry failed");
+    Failure::http(StatusCode::INTERNAL_SERVER_ERROR, "Internal error. The services' log has the cause.")
+}

@@ -1,0 +1,40 @@
+//! Schema Registry: Confluent's REST API at version 8, as a row of the service host.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `rest/` | one file per resource: request, authorization, response |
+//! | `instance.rs` | where a request is served: reads here, writes at the leader |
+//! | `store.rs` | the state, following `_schemas`, and fenced writes to that topic |
+//! | `election.rs` | membership in the group that elects the leader; `machine/` has its protocol |
+//!
+//! **Invariants.** A write is acknowledged only after its records were read back from the topic. Safety does not depend on the election:
+//! each writer fences the previous one at the broker, and then decides on the whole log. No connection, topic or group exists before the
+//! first request, and neither topic nor group before the first write.
+//!
+//! **It does not know** the rules of subjects and schemas (`headwater-subjects`), or the broker other than through the client.
+
+mod election;
+mod failure;
+mod instance;
+mod machine;
+mod rest;
+mod settings;
+mod store;
+
+use std::sync::Arc;
+
+use headwater_host::Service;
+
+/// The service's row.
+pub static REGISTRY: Service = Service {
+    usual_port: Some(8081),
+    url_variable: Some("SCHEMA_REGISTRY_URL"),
+    settings: settings::ROWS,
+    media_types: rest::REQUEST_TYPES,
+    error_response: failure::host_error_response,
+    // The election names the leader by host and port, without a path.
+    root_paths: &["/subjects", "/config", "/mode", "/contexts"],
+    ..Service::new("registry", "/registry", |context| {
+        rest::router(Arc::new(instance::Instance::new(context)))
+    })
+};

@@ -1,0 +1,27 @@
+//! `/compatibility`.
+
+use headwater_subjects::{ErrorCode, SchemaRequest};
+use serde_json::json;
+
+use super::Reply;
+use super::call::Call;
+
+pub(super) async fn check(call: Call) -> Reply {
+    let request: SchemaRequest = call.body()?;
+    let version = call.path("version").map(str::parse).transpose()?;
+    let state = call.latest().await?;
+    let subject = call.readable_subject(&state).await?;
+    call.require_references(&subject, &request.references).await?;
+    let (normalize, verbose) = (call.flag("normalize"), call.flag("verbose"));
+    let messages =
+        match call.instance.compute(move || state.check(&subject, version, &request, normalize)).await? {
+            Err(error) if verbose && error.code == ErrorCode::InvalidSchema => vec![error.message],
+            outcome => outcome?,
+        };
+    let is_compatible = messages.is_empty();
+    call.json(&if verbose {
+        json!({"is_compatible": is_compatible, "messages": messages})
+    } else {
+        json!({"is_compatible": is_compatible})
+    })
+}

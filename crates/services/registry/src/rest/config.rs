@@ -1,0 +1,83 @@
+//! `/config` and `/mode`. An alias is not followed here: it is itself a setting of the subject.
+
+use headwater_subjects::{ErrorCode, Mode, Subject};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::Reply;
+use super::call::Call;
+use crate::failure::Failure;
+
+pub(super) async fn get_config(call: Call) -> Reply {
+    let (scope, state) = (call.scope(), call.latest().await?);
+    call.require_read(&scope).await?;
+    call.json(&if call.flag("defaultToGlobal") {
+        state.effective_config(&scope)
+    } else {
+        state.config(&scope)?
+    })
+}
+
+pub(super) async fn put_config(call: Call) -> Reply {
+    let (scope, update) = (call.scope(), call.body()?);
+    call.require_change(&scope).await?;
+    call.write(
+        call.latest().await?,
+        move |state| state.update_config(&scope, &update),
+        async |config| call.json(&config.to_update()),
+    )
+    .await
+}
+
+pub(super) async fn delete_config(call: Call) -> Reply {
+    let scope = call.scope();
+    call.require_change(&scope).await?;
+    call.write(
+        call.latest().await?,
+        move |state| state.delete_config(&scope),
+        async |config| call.json(&config),
+    )
+    .await
+}
+
+pub(super) async fn get_mode(call: Call) -> Reply {
+    let (scope, state) = (call.scope(), call.latest().await?);
+    call.require_read(&scope).await?;
+    call.json(&json!({"mode": if call.flag("defaultToGlobal") { state.effective_mode(&scope) } else { state.mode(&scope)? }}))
+}
+
+pub(super) async fn put_mode(call: Call) -> Reply {
+    #[derive(Deserialize)]
+    struct Update {
+        mode: Option<String>,
+    }
+    let mode: Mode = call.body::<Update>()?.mode.unwrap_or_default().parse()?;
+    let (scope, force) = (mode_scope(&call).await?, call.flag("force"));
+    call.write(
+        call.latest().await?,
+        move |state| state.set_mode(&scope, mode, force),
+        async |mode| call.json(&json!({"mode": mode})),
+    )
+    .await
+}
+
+pub(super) async fn delete_mode(call: Call) -> Reply {
+    let (scope, recursive) = (mode_scope(&call).await?, call.flag("recursive"));
+    call.write(
+        call.latest().await?,
+        move |state| state.delete_mode(&scope, recursive),
+        async |mode| call.json(&json!({"mode": mode})),
+    )
+    .await
+}
+
+/// The scope whose mode the request changes. A subject's own mode could lift the registry's, so every mode is a global setting.
+async fn mode_scope(call: &Call) -> Result<Subject, Failure> {
+    if !call.instance.context.settings().boolean("mode.mutability") {
+        return Err(Failure {
+            code: ErrorCode::NotPermitted as u32,
+            message: "Modes cannot be changed: mode.mutability is false.".to_owned(),
+        });
+    }
+    call.require_cluster_alter().await.map(|()| call.scope())
+}

@@ -1,0 +1,41 @@
+//! `/`, `/contexts` and `/v1/metadata`.
+
+use axum::http::StatusCode;
+use axum::response::IntoResponse;
+use serde_json::json;
+
+use super::Reply;
+use super::call::Call;
+
+/// The version of Confluent's REST API that is implemented.
+const API_VERSION: &str = "8.3.1";
+
+pub(super) async fn index(call: Call) -> Reply {
+    call.json(&json!({}))
+}
+
+pub(super) async fn contexts(call: Call) -> Reply {
+    let (state, prefix) = (call.latest().await?, call.query("contextPrefix").unwrap_or_default());
+    call.json(&call.page(state.contexts().filter(|context| context.starts_with(prefix))))
+}
+
+pub(super) async fn delete_context(call: Call) -> Reply {
+    call.require_cluster_alter().await?;
+    let context = call.context.clone();
+    call.write(
+        call.latest().await?,
+        move |state| state.delete_context(&context),
+        async |()| Ok(StatusCode::NO_CONTENT.into_response()),
+    )
+    .await
+}
+
+pub(super) async fn cluster_id(call: Call) -> Reply {
+    let cluster = call.caller.clients().admin()?.describe_cluster().await?;
+    let group = call.instance.context.settings().text("schema.registry.group.id");
+    call.json(&json!({"scope": {"path": [], "clusters": {"kafka-cluster": cluster.id, "schema-registry-cluster": group}}}))
+}
+
+pub(super) async fn version(call: Call) -> Reply {
+    call.json(&json!({"version": API_VERSION, "commitId": concat!("headwater-", env!("CARGO_PKG_VERSION"))}))
+}

@@ -1,0 +1,165 @@
+//! The registry's state, following the schemas topic, and writes to that topic.
+
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use headwater_client::shared::{ConsumerRecord, ExclusiveWriter, LogEntry, TopicLog};
+use headwater_client::{Error, ErrorKind, Result};
+use headwater_host::Context;
+use headwater_subjects::{Record, Registry};
+use tokio::sync::{Mutex, MutexGuard};
+use tokio::time::Instant;
+
+/// How long one step of reading or writing may take. Shorter than the host's limit for a request, so that the response names the cause.
+const STEP_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a request waits for the end of the topic before it uses the state that it has: reads go on while the brokers are down.
+const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
+/// A writer's fence lasts only while the brokers remember its transactional id and its producer id, by default for days.
+const FENCE_LIFETIME: Duration = Duration::from_secs(600);
+
+/// What the log's callback changes.
+struct Applied {
+    state: RwLock<Arc<Registry>>,
+    /// The offset of the last record that was skipped.
+    skipped: AtomicI64,
+}
+
+impl Applied {
+    fn apply(&self, record: &ConsumerRecord) {
+        let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
+        let key = record.key.as_deref().unwrap_or_default();
+        if let Err(reason) = Arc::make_mut(&mut state).apply(key, record.value.as_deref(), record.timestamp) {
+            self.skipped.store(record.offset, Ordering::Release);
+            tracing::warn!(
+                topic = &*record.topic,
+                offset = record.offset,
+                reason,
+                "skipping a record of the schemas topic"
+            );
+        }
+    }
+}
+
+pub(crate) struct Store {
+    log: TopicLog,
+    applied: Arc<Applied>,
+    transactional_id: String,
+    /// With the time of its fence.
+    writer: Mutex<Option<(ExclusiveWriter, Instant)>>,
+    /// After a refresh has timed out, requests do not wait for the brokers until then.
+    refresh_paused_until: std::sync::Mutex<Instant>,
+    /// The topic was deleted and created again, so the state is of no use.
+    is_obsolete: AtomicBool,
+}
+
+impl Store {
+    /// Reads the topic to its end. A missing topic is empty, and the first write creates it.
+    pub(crate) async fn open(context: &Context) -> Result<Self> {
+        let settings = context.settings();
+        let level = settings
+            .text("schema.compatibility.level")
+            .and_then(|name| name.parse().ok())
+            .unwrap_or_default();
+        let applied = Arc::new(Applied {
+            state: RwLock::new(Arc::new(Registry::new(level))),
+            skipped: AtomicI64::new(-1),
+        });
+        let topic = settings.text("kafkastore.topic").unwrap_or_default();
+        let mut builder = context
+            .clients()
+            .config()?
+            .topic_log(topic)
+            .client_id(crate::election::CLIENT_ID)
+            .timeout(STEP_TIMEOUT);
+        if let Ok(replicas @ 1..) = i16::try_from(settings.integer("kafkastore.topic.replication.factor")) {
+            builder = builder.replication_factor(replicas);
+        }
+        let follower = Arc::clone(&applied);
+        let log = builder.open_lazily(move |record| follower.apply(&record)).await?;
+        let transactional_id = format!("headwater-registry-{topic}");
+        Ok(Self {
+            log,
+            applied,
+            transactional_id,
+            writer: Mutex::new(None),
+            refresh_paused_until: Instant::now().into(),
+            is_obsolete: AtomicBool::new(false),
+        })
+    }
+
+    /// The current state. It is a different allocation after every change.
+    pub(crate) fn snapshot(&self) -> Arc<Registry> {
+        Arc::clone(&self.applied.state.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub(crate) fn is_obsolete(&self) -> bool {
+        self.is_obsolete.load(Ordering::Acquire)
+    }
+
+    /// The state with everything that any instance has acknowledged, or the current one if the brokers do not respond in time.
+    pub(crate) async fn refreshed(&self) -> Arc<Registry> {
+        let paused_until = || self.refresh_paused_until.lock().unwrap_or_else(PoisonError::into_inner);
+        if Instant::now() >= *paused_until() {
+            match tokio::time::timeout(REFRESH_TIMEOUT, self.log.read_to_end()).await {
+                Ok(outcome) => outcome.unwrap_or_else(|error| self.note(&error)),
+                Err(_) => *paused_until() = Instant::now() + REFRESH_TIMEOUT,
+            }
+        }
+        self.snapshot()
+    }
+
+    fn note(&self, error: &Error) {
+        if matches!(error.kind(), ErrorKind::IllegalState) {
+            self.is_obsolete.store(true, Ordering::Release);
+        }
+    }
+
+    /// Waits for this instance's turn to write, and fences all other writers if it has not yet. Afterwards the state is complete.
+    pub(crate) async fn lock(&self) -> Result<WriteLock<'_>> {
+        let mut slot = self.writer.lock().await;
+        let (writer, fenced_at) =
+            match slot.take().filter(|(_, fenced_at)| fenced_at.elapsed() < FENCE_LIFETIME) {
+                Some(current) => current,
+                None => {
+                    let writer =
+                        self.log.exclusive_writer(&self.transactional_id, entry(Record::noop())).await;
+                    (writer.inspect_err(|error| self.note(error))?, Instant::now())
+                }
+            };
+        *slot = Some((writer, fenced_at));
+        Ok(WriteLock { store: self, slot })
+    }
+}
+
+pub(crate) struct WriteLock<'a> {
+    store: &'a Store,
+    slot: MutexGuard<'a, Option<(ExclusiveWriter, Instant)>>,
+}
+
+impl WriteLock<'_> {
+    /// Appends the records atomically and reads them back. False means that they did not take effect because another writer came first.
+    pub(crate) async fn append(mut self, records: Vec<Record>) -> Result<bool> {
+        // The writer is put back only after a success. After an error or a cancellation the outcome is unknown, and the next fence settles it.
+        let (mut writer, fenced_at) = self.slot.take().expect("`lock` has made a writer");
+        match writer.write_all(records.into_iter().map(entry)).await {
+            Ok(base_offset) => {
+                *self.slot = Some((writer, fenced_at));
+                // A deposed leader of another implementation is not fenced, and may have taken the same id first.
+                Ok(self.store.applied.skipped.load(Ordering::Acquire) < base_offset)
+            }
+            Err(error) if error.is_fenced() && !error.may_have_been_written() => Ok(false),
+            Err(error) => {
+                self.store.note(&error);
+                Err(error)
+            }
+        }
+    }
+}
+
+fn entry(record: Record) -> LogEntry {
+    match record.value {
+        Some(value) => LogEntry::put(record.key, value),
+        None => LogEntry::delete(record.key),
+    }
+}
