@@ -110,20 +110,10 @@ fn d6_a_full_disk_refuses_records_and_goes_on_with_the_rest() {
     );
     // An administrator makes room, and that is all there is to do.
     client.delete_topic("ballast");
-    let gone = || {
-        let names = std::fs::read_dir(it.inside("data")).unwrap();
-        names.filter_map(Result::ok).filter(|it| it.file_name().to_string_lossy().contains("-delete")).count()
-    };
-    assert_eq!(gone(), 1);
-    std::fs::remove_dir_all(
-        std::fs::read_dir(it.inside("data"))
-            .unwrap()
-            .filter_map(Result::ok)
-            .find(|it| it.file_name().to_string_lossy().contains("-delete"))
-            .unwrap()
-            .path(),
-    )
-    .unwrap();
+    eventually("the files go without file.delete.delay.ms", || {
+        let mut names = std::fs::read_dir(it.inside("data")).unwrap().filter_map(Result::ok);
+        !names.any(|it| it.file_name().to_string_lossy().starts_with("ballast-"))
+    });
     assert_eq!(client.produce_one("t", batch(&["there is room again"])).error_code, 0);
     assert_eq!(client.read_all("t", 0).len(), taken + 1);
     assert!(log_of(&it.folder).contains("free space is back: records are accepted again"));
