@@ -190,12 +190,11 @@ const LAYERS: &[Row] = &[
         others: &["clap", "tracing", "tracing-subscriber"],
     },
     // Asks clusters through the client only; `log` and what lies below it are for the tools that read a directory.
-    // `comfy-table` lays columns out for a terminal; it takes nothing but tables of Unicode. `pbkdf2` and `sha2` make SCRAM credentials of
-    // passwords, which the protocol wants done by who sets them.
+    // `comfy-table` lays columns out for a terminal; it takes nothing but tables of Unicode.
     Row {
         folder: "crates/apps/tools",
         ours: &["base", "protocol", "records", "log", "login", "group", "runtime", "client"],
-        others: &["comfy-table", "pbkdf2", "sha2", "tracing"],
+        others: &["comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
     Row {

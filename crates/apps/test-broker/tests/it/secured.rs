@@ -1,8 +1,14 @@
 //! The client against a broker that requires authentication.
 
+use std::time::Duration;
+
+use headwater_client::admin::{
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
+    PatternType, Principal, ResourcePattern, ScramAlteration,
+};
 use headwater_client::config::properties;
-use headwater_client::shared::{BaseConfig, Credentials, SaslMechanism};
-use headwater_client::{Error, ErrorCode, Record};
+use headwater_client::shared::{BaseConfig, Credentials, LogEntry, SaslMechanism};
+use headwater_client::{Admin, Error, ErrorCode, Record, Runtime};
 use headwater_test_broker::TestBroker;
 
 /// Quotes, a semicolon and a variable: all of them are syntax in `sasl.jaas.config`.
@@ -71,6 +77,115 @@ fn each_client_of_a_base_configuration_acts_as_its_own_user() {
             let error = visible_topics(&base, wrong).await.unwrap_err();
             assert_eq!(error.code(), Some(ErrorCode::SaslAuthenticationFailed), "{error:#}");
         }
+        Ok::<(), Error>(())
+    })
+    .unwrap();
+}
+
+/// Waits until the broker has applied a change that the controller has acknowledged.
+async fn eventually(runtime: &Runtime, what: &str, holds: impl AsyncFn() -> bool) {
+    let poll = async {
+        while !holds().await {
+            runtime.sleep(Duration::from_millis(20)).await;
+        }
+    };
+    runtime.timeout(Duration::from_secs(60), poll).await.unwrap_or_else(|_| panic!("{what}"));
+}
+
+fn admin_as(runtime: &Runtime, base: &BaseConfig, credentials: Credentials) -> Admin {
+    Admin::new(runtime, base.admin().login(credentials).config().unwrap())
+}
+
+fn alice_may(operation: AclOperation) -> AclBinding {
+    AclBinding {
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name: "t".to_owned(),
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: "User:alice".to_owned(),
+            host: "*".to_owned(),
+            operation,
+            permission_type: AclPermissionType::Allow,
+        },
+    }
+}
+
+#[test]
+fn acls_are_created_described_and_deleted() {
+    let (_broker, base) = start();
+    let all = AclBindingFilter {
+        resource_type: AclResourceType::Any,
+        name: None,
+        pattern_type: PatternType::Any,
+        principal: None,
+        host: None,
+        operation: AclOperation::Any,
+        permission_type: AclPermissionType::Any,
+    };
+    headwater_client::run(async |runtime| {
+        let admin = Admin::new(&runtime, base.admin().config()?);
+        let alice = Credentials::password("alice", ODD_PASSWORD);
+        let log = base.topic_log("t").open(drop).await?;
+        let as_alice = || base.topic_log("t").login(alice.clone()).open(drop);
+        assert_eq!(as_alice().await.unwrap_err().code(), Some(ErrorCode::TopicAuthorizationFailed));
+
+        let (describe, mut invalid) = (alice_may(AclOperation::Describe), alice_may(AclOperation::Read));
+        invalid.entry.principal = "alice".to_owned();
+        let results = admin.create_acls(vec![invalid, describe.clone()]).await?;
+        assert!(results[0].1.is_err() && results[1] == (describe.clone(), Ok(())), "{results:?}");
+        eventually(&runtime, "the ACL", async || {
+            admin.describe_acls(&all).await == Ok(vec![describe.clone()])
+        })
+        .await;
+        log.write(LogEntry::put("k", "v")).await?;
+        let error = as_alice().await.unwrap_err();
+        assert_eq!(error.message(), "Not authorized to access topics: [t]", "a failed read does not wait");
+
+        let error = admin_as(&runtime, &base, alice).describe_acls(&all).await.unwrap_err();
+        assert_eq!(error.code(), Some(ErrorCode::ClusterAuthorizationFailed));
+        let deleted = admin.delete_acls(vec![all.clone()]).await?;
+        assert_eq!(deleted, [(all.clone(), Ok(vec![(describe, Ok(()))]))]);
+        eventually(&runtime, "no ACL", async || admin.describe_acls(&all).await == Ok(Vec::new())).await;
+        Ok::<(), Error>(())
+    })
+    .unwrap();
+}
+
+#[test]
+fn a_scram_user_and_a_delegation_token_authenticate_until_they_are_removed() {
+    const SCRAM: SaslMechanism = SaslMechanism::ScramSha256;
+    let (_broker, base) = start();
+    headwater_client::run(async |runtime| {
+        let admin = Admin::new(&runtime, base.admin().config()?);
+        let works =
+            async |credentials: &Credentials| visible_topics(&base, credentials.clone()).await.is_ok();
+        let upsert = ScramAlteration::upsert("bob", SCRAM, ODD_PASSWORD);
+        let error = admin.alter_user_scram_credentials(vec![upsert.clone().with_iterations(i32::MAX)]).await;
+        assert_eq!(error.unwrap_err().message(), "Too many iterations");
+        let results = admin.alter_user_scram_credentials(vec![upsert.with_iterations(4_097)]).await?;
+        assert_eq!(results, [("bob".to_owned(), Ok(()))]);
+        let bob = Credentials::password("bob", ODD_PASSWORD).with_mechanism(SCRAM);
+        eventually(&runtime, "bob", async || works(&bob).await).await;
+        let users = admin.describe_user_scram_credentials(&["bob".to_owned(), "eve".to_owned()]).await?;
+        let stored = users[0].1.clone()?[0];
+        assert_eq!((stored.mechanism, stored.iterations), (Some(SCRAM), 4_097));
+        assert_eq!(users[1].1.as_ref().unwrap_err().code(), Some(ErrorCode::ResourceNotFound));
+
+        let (owner, renewer) =
+            (Principal::parse("User:bob").unwrap(), Principal::parse("User:alice").unwrap());
+        let token = admin.create_delegation_token(Some(&owner), vec![renewer], 3_600_000).await?;
+        assert_eq!((&token.owner, token.max_ms - token.issued_ms), (&owner, 3_600_000));
+        let by_token = token.credentials().with_mechanism(SCRAM);
+        eventually(&runtime, "the token", async || works(&by_token).await).await;
+        assert_eq!(admin.describe_delegation_tokens(&[owner]).await?, std::slice::from_ref(&token));
+        let alice = admin_as(&runtime, &base, Credentials::password("alice", ODD_PASSWORD));
+        assert_eq!(alice.renew_delegation_token(token.hmac.clone(), 7_200_000).await, Ok(token.max_ms));
+
+        alice.expire_delegation_token(token.hmac, -1).await?;
+        admin.alter_user_scram_credentials(vec![ScramAlteration::delete("bob", SCRAM)]).await?;
+        eventually(&runtime, "both are gone", async || !works(&bob).await && !works(&by_token).await).await;
         Ok::<(), Error>(())
     })
     .unwrap();

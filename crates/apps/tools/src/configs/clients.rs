@@ -1,7 +1,6 @@
 //! What is set for users, clients and addresses: quotas, and users' SCRAM credentials.
 
 use headwater_client::Admin;
-use headwater_runtime::Runtime;
 
 use super::{Changes, quotas, scram};
 use crate::console::{Console, Stop, Thrown};
@@ -54,7 +53,6 @@ pub(super) async fn describe(
 
 /// `--alter`.
 pub(super) async fn alter(
-    runtime: &Runtime,
     admin: &Admin,
     kinds: &[String],
     names: &[String],
@@ -85,7 +83,7 @@ pub(super) async fn alter(
         return Err(Thrown::illegal_argument(message).into());
     }
     let user = names.first().map_or("", String::as_str);
-    scram::alter(runtime, admin, user, &changes.added, &changes.deleted).await
+    scram::alter(admin, user, &changes.added, &changes.deleted).await
 }
 
 fn refused(what: &str, names: &str) -> Stop {

@@ -11,7 +11,6 @@ mod values;
 use headwater_client::Admin;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 use headwater_client::config::providers;
-use headwater_runtime::Runtime;
 
 use crate::cluster::{admin, admin_config, block_on, bootstrap_properties};
 use crate::command_line::help_or_version;
@@ -83,7 +82,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         let outcome = if options.has("describe") {
             show(&admin, &options, &kinds, &names, format, console).await
         } else {
-            change(&runtime, &admin, &options, &kinds, &names, console).await
+            change(&admin, &options, &kinds, &names, console).await
         };
         admin.close();
         outcome
@@ -114,7 +113,6 @@ async fn show(
 }
 
 async fn change(
-    runtime: &Runtime,
     admin: &Admin,
     options: &OptionSet<'_>,
     kinds: &[String],
@@ -127,7 +125,7 @@ async fn change(
     let deleted = options.values("delete-config")?.iter().map(|key| key.trim().to_owned()).collect();
     let changes = Changes { added, deleted };
     if clients::has(kind) {
-        clients::alter(runtime, admin, kinds, names, &changes).await?;
+        clients::alter(admin, kinds, names, &changes).await?;
     } else {
         alter(admin, kind, name, changes).await?;
     }

@@ -1,11 +1,7 @@
 //! Quotas of users, clients and addresses. Their keys are not those of a configuration, and the cluster keeps them elsewhere.
 
-use headwater_base::ErrorCode;
-use headwater_client::{Admin, Error, Target};
-use headwater_protocol::messages::alter_client_quotas_request::{self, AlterClientQuotasRequest, OpData};
-use headwater_protocol::messages::describe_client_quotas_request::{
-    ComponentData, DescribeClientQuotasRequest,
-};
+use headwater_client::admin::{QuotaEntity, QuotaEntityType, QuotaMatch};
+use headwater_client::{Admin, Error};
 use headwater_protocol::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
 
 use super::INVALID_CONFIGURATION;
@@ -19,11 +15,6 @@ const CLIENT_KEYS: [&str; 4] =
 /// What can be limited for addresses.
 const IP_KEYS: [&str; 1] = ["connection_creation_rate"];
 
-/// How a question matches an entity: by its name, the default one, or any of its type.
-const EXACT: i8 = 0;
-const DEFAULT: i8 = 1;
-const ANY: i8 = 2;
-
 /// Whether it is a quota of users and clients.
 pub(super) fn is_client_key(key: &str) -> bool {
     CLIENT_KEYS.contains(&key)
@@ -34,12 +25,12 @@ pub(super) fn is_ip_key(key: &str) -> bool {
     IP_KEYS.contains(&key)
 }
 
-/// What the protocol calls a type of entity.
-fn entity_type(kind: &str) -> Result<&'static str, Thrown> {
+/// The type of entity that the command line names.
+fn entity_type(kind: &str) -> Result<QuotaEntityType, Thrown> {
     match kind {
-        "users" => Ok("user"),
-        "clients" => Ok("client-id"),
-        "ips" => Ok("ip"),
+        "users" => Ok(QuotaEntityType::User),
+        "clients" => Ok(QuotaEntityType::ClientId),
+        "ips" => Ok(QuotaEntityType::Ip),
         _ => Err(Thrown::illegal_argument(format!("Unexpected entity type: {kind}"))),
     }
 }
@@ -49,19 +40,16 @@ pub(super) async fn find(admin: &Admin, kinds: &[String], names: &[String]) -> R
     if names.len() > kinds.len() {
         return Err(Thrown::illegal_argument("More entity names specified than entity types").into());
     }
-    let mut components = Vec::new();
+    let mut filter = Vec::new();
     for (at, kind) in kinds.iter().enumerate() {
-        let (match_type, match_) = match names.get(at) {
-            Some(name) if name.is_empty() => (DEFAULT, None),
-            Some(name) => (EXACT, Some(name.clone())),
-            None => (ANY, None),
+        let wanted = match names.get(at) {
+            Some(name) if name.is_empty() => QuotaMatch::Default,
+            Some(name) => QuotaMatch::Name(name.clone()),
+            None => QuotaMatch::Any,
         };
-        components.push(ComponentData { entity_type: entity_type(kind)?.to_owned(), match_type, match_ });
+        filter.push((entity_type(kind)?, wanted));
     }
-    let request = DescribeClientQuotasRequest { components, strict: true };
-    let found = admin.call(&Target::Any, &request).await.map_err(execution)?;
-    checked(found.error_code, found.error_message)?;
-    let mut entries = found.entries.unwrap_or_default();
+    let mut entries = admin.describe_client_quota_entries(&filter, true).await.map_err(execution)?;
     for entry in &mut entries {
         let values = std::mem::take(&mut entry.values);
         let count = values.len();
@@ -125,38 +113,25 @@ pub(super) async fn alter(
         let message = format!("Invalid config(s): {}", unknown.join(","));
         return Err(Thrown::new(INVALID_CONFIGURATION, message).into());
     }
-    let mut entity = Vec::new();
+    let mut entity = QuotaEntity::new();
     for (kind, name) in kinds.iter().zip(names) {
-        entity.push(alter_client_quotas_request::EntityData {
-            entity_type: entity_type(kind)?.to_owned(),
-            entity_name: Some(name.clone()).filter(|name| !name.is_empty()),
-        });
+        entity.insert(entity_type(kind)?, Some(name.clone()).filter(|name| !name.is_empty()));
     }
     let mut ops = Vec::new();
     for (key, text) in added {
         let value = parse_double(text).ok_or_else(|| {
             Thrown::illegal_argument(format!("Cannot parse quota configuration value for {key}: {text}"))
         })?;
-        ops.push(OpData { key: key.clone(), value, remove: false });
+        ops.push((key.clone(), Some(value)));
     }
-    ops.extend(deleted.iter().map(|key| OpData { key: key.clone(), value: 0.0, remove: true }));
-    let entries = vec![alter_client_quotas_request::EntryData { entity, ops }];
-    let request = AlterClientQuotasRequest { entries, validate_only: false };
-    let answer = admin.call(&Target::Any, &request).await.map_err(execution)?;
-    for entry in answer.entries {
-        checked(entry.error_code, entry.error_message)?;
+    ops.extend(deleted.iter().map(|key| (key.clone(), None)));
+    for (_, result) in admin.alter_client_quotas(vec![(entity, ops)], false).await {
+        result.map_err(execution)?;
     }
     Ok(())
 }
 
-/// A refusal as the reference's futures give it.
-pub(super) fn checked(code: i16, message: Option<String>) -> Result<(), Thrown> {
-    match ErrorCode::from_code(code) {
-        ErrorCode::None => Ok(()),
-        code => Err(execution(Error::api(code, message))),
-    }
-}
-
+/// A failure as the reference's futures give it.
 pub(super) fn execution(error: Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }

@@ -1,117 +1,90 @@
-//! SCRAM credentials of users: what is stored is made here, so that a password never leaves this machine.
+//! SCRAM credentials of users.
 
 use headwater_base::ErrorCode;
-use headwater_client::{Admin, Target};
-use headwater_protocol::messages::alter_user_scram_credentials_request::{
-    AlterUserScramCredentialsRequest, ScramCredentialDeletion, ScramCredentialUpsertion,
-};
-use headwater_protocol::messages::describe_user_scram_credentials_request::{
-    DescribeUserScramCredentialsRequest, UserName,
-};
-use headwater_protocol::messages::describe_user_scram_credentials_response::{
-    CredentialInfo, DescribeUserScramCredentialsResult,
-};
-use headwater_runtime::Runtime;
-use sha2::{Sha256, Sha512};
+use headwater_base::config::node::SaslMechanism;
+use headwater_client::admin::{ScramAlteration, ScramCredentialInfo};
+use headwater_client::{Admin, Error};
 
-use super::quotas::{checked, execution};
-use crate::cluster::code_class;
+use super::quotas::execution;
+use crate::cluster::exception_class;
 use crate::console::{Stop, Thrown};
 use crate::json::Json;
 
-/// The mechanisms and their numbers.
-const MECHANISMS: [(&str, i8); 2] = [("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
 /// How often the password is hashed when nobody says it, and the least.
 const ITERATIONS: i32 = 4096;
 
+/// A user's name and credentials.
+type User = (String, Result<Vec<ScramCredentialInfo>, Error>);
+
 /// Whether it is a mechanism's name.
 pub(super) fn is_mechanism(key: &str) -> bool {
-    MECHANISMS.iter().any(|(name, _)| *name == key)
+    mechanism(key).is_ok()
 }
 
-fn number(name: &str) -> i8 {
-    MECHANISMS.iter().find(|(it, _)| *it == name).map_or(0, |(_, number)| *number)
+fn mechanism(name: &str) -> Result<SaslMechanism, Thrown> {
+    let scram = SaslMechanism::of(name).filter(|mechanism| mechanism.scram_type().is_some());
+    scram.ok_or_else(|| Thrown::illegal_argument(format!("{name} is not a SCRAM mechanism")))
 }
 
-fn name(number: i8) -> &'static str {
-    MECHANISMS.iter().find(|(_, it)| *it == number).map_or("UNKNOWN", |(name, _)| name)
+fn name(credential: &ScramCredentialInfo) -> &'static str {
+    credential.mechanism.map_or("UNKNOWN", SaslMechanism::name)
 }
 
 /// The credentials of these users, or of all.
-pub(super) async fn find(
-    admin: &Admin,
-    users: &[String],
-) -> Result<Vec<DescribeUserScramCredentialsResult>, Stop> {
-    let names: Vec<UserName> = users.iter().map(|name| UserName { name: name.clone() }).collect();
-    let request = DescribeUserScramCredentialsRequest { users: Some(names).filter(|it| !it.is_empty()) };
-    let found = admin.call(&Target::Any, &request).await.map_err(execution)?;
-    checked(found.error_code, found.error_message)?;
-    let there = |it: &DescribeUserScramCredentialsResult| it.error_code != ErrorCode::ResourceNotFound.code();
-    Ok(found.results.into_iter().filter(there).collect())
+pub(super) async fn find(admin: &Admin, users: &[String]) -> Result<Vec<User>, Stop> {
+    let mut found = admin.describe_user_scram_credentials(users).await.map_err(execution)?;
+    found.retain(|(_, result)| !result.as_ref().is_err_and(|error| error.is(ErrorCode::ResourceNotFound)));
+    Ok(found)
 }
 
 /// The reference's line for a user.
-pub(super) fn line(found: &DescribeUserScramCredentialsResult) -> String {
-    let user = &found.user;
-    match ErrorCode::from_code(found.error_code) {
-        ErrorCode::None => {
-            let credential =
-                |it: &CredentialInfo| format!("{}=iterations={}", name(it.mechanism), it.iterations);
-            let all: Vec<String> = found.credential_infos.iter().map(credential).collect();
+pub(super) fn line((user, found): &User) -> String {
+    match found {
+        Ok(credentials) => {
+            let credential = |it: &ScramCredentialInfo| format!("{}=iterations={}", name(it), it.iterations);
+            let all: Vec<String> = credentials.iter().map(credential).collect();
             format!("SCRAM credential configs for user-principal '{user}' are {}", all.join(", "))
         }
-        code => {
-            let class = code_class(code);
+        Err(error) => {
+            let class = exception_class(error);
             let class = class.rsplit('.').next().unwrap_or(&class);
-            let message = found.error_message.as_deref().unwrap_or(code.message());
-            format!(
-                "Error retrieving SCRAM credential configs for user-principal '{user}': {class}: {message}"
-            )
+            format!("Error retrieving SCRAM credential configs for user-principal '{user}': {class}: {error}")
         }
     }
 }
 
 /// `{user, credentials: [{mechanism, iterations}]}`.
-pub(super) fn json(found: &DescribeUserScramCredentialsResult) -> Json {
-    let credential = |it: &CredentialInfo| {
+pub(super) fn json((user, found): &User) -> Json {
+    let credential = |it: &ScramCredentialInfo| {
         Json::object([
-            ("mechanism", Json::text(name(it.mechanism))),
+            ("mechanism", Json::text(name(it))),
             ("iterations", Json::Number(i64::from(it.iterations))),
         ])
     };
     Json::object([
-        ("user", Json::text(&found.user)),
-        ("credentials", Json::Array(found.credential_infos.iter().map(credential).collect())),
+        ("user", Json::text(user)),
+        ("credentials", Json::Array(found.iter().flatten().map(credential).collect())),
     ])
 }
 
 /// Sets and removes credentials of one user.
 pub(super) async fn alter(
-    runtime: &Runtime,
     admin: &Admin,
     user: &str,
     added: &[(String, String)],
     deleted: &[String],
 ) -> Result<(), Stop> {
-    let deletion =
-        |mechanism: &String| ScramCredentialDeletion { name: user.to_owned(), mechanism: number(mechanism) };
-    let mut upsertions = Vec::new();
-    for (mechanism, text) in added {
-        let (iterations, password) = parse(mechanism, text)?;
-        let salt: Vec<u8> = (0..4).flat_map(|_| runtime.random_u64().to_be_bytes()).collect();
-        upsertions.push(ScramCredentialUpsertion {
-            name: user.to_owned(),
-            mechanism: number(mechanism),
-            iterations,
-            salted_password: salted(mechanism, password, &salt, iterations),
-            salt,
-        });
+    let mut alterations = Vec::new();
+    for (name, text) in added {
+        let (iterations, password) = parse(name, text)?;
+        alterations
+            .push(ScramAlteration::upsert(user, mechanism(name)?, password).with_iterations(iterations));
     }
-    let request =
-        AlterUserScramCredentialsRequest { deletions: deleted.iter().map(deletion).collect(), upsertions };
-    let answer = admin.call(&Target::Any, &request).await.map_err(execution)?;
-    for result in answer.results {
-        checked(result.error_code, result.error_message)?;
+    for name in deleted {
+        alterations.push(ScramAlteration::delete(user, mechanism(name)?));
+    }
+    for (_, result) in admin.alter_user_scram_credentials(alterations).await.map_err(execution)? {
+        result.map_err(execution)?;
     }
     Ok(())
 }
@@ -147,16 +120,6 @@ fn constant(mechanism: &str) -> String {
     mechanism.replace('-', "_")
 }
 
-/// `Hi` of RFC 5802.
-fn salted(mechanism: &str, password: &str, salt: &[u8], iterations: i32) -> Vec<u8> {
-    let (password, rounds) = (password.as_bytes(), iterations.unsigned_abs());
-    if mechanism == "SCRAM-SHA-256" {
-        pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password, salt, rounds).to_vec()
-    } else {
-        pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, rounds).to_vec()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -175,7 +138,8 @@ mod tests {
     #[test]
     fn the_salted_password_is_that_of_the_standard() {
         // RFC 7677, section 3: ServerKey and StoredKey come from this value; RFC 6070's construction with SHA-256.
-        let salted = salted("SCRAM-SHA-256", "password", b"salt", 4096);
+        let salted =
+            headwater_login::scram::salted_password(SaslMechanism::ScramSha256, "password", b"salt", 4096);
         let text: String = salted.iter().map(|byte| format!("{byte:02x}")).collect();
         assert_eq!(text, "c5e478d59288c841aa530db6845c4c8d962893a001ce4e11a4963873aa98134a");
     }

@@ -3,8 +3,8 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use headwater_base::{ErrorCode, TopicPartition};
-use headwater_client::Admin;
-use headwater_client::admin::{CommittedOffset, GroupDescription, IsolationLevel, OffsetSpec};
+use headwater_client::admin::{CommittedOffset, OffsetReset};
+use headwater_client::{Admin, Error, ErrorKind};
 
 use super::describe::committed_offsets;
 use super::plan::Offsets;
@@ -38,10 +38,9 @@ pub(super) async fn reset(
     let mut plan: Plan = Vec::new();
     let mut progress = Progress::quiet("groups", Some(names.len() as u64));
     for (group, found) in admin.describe_consumer_groups(&names).await {
-        let state = match found {
-            Ok(GroupDescription::Classic(group)) => group.group_state,
-            Ok(GroupDescription::Consumer(group)) => group.group_state,
-            Err(error) if error.is(ErrorCode::GroupIdNotFound) => "Dead".to_owned(),
+        let active_state = match found {
+            Ok(group) => (!group.is_inactive()).then(|| group.state().to_owned()),
+            Err(error) if error.is(ErrorCode::GroupIdNotFound) => None,
             Err(error) => {
                 let thrown = Thrown::from(error).wrapped("java.util.concurrent.ExecutionException");
                 return Err(thrown.wrapped("java.lang.RuntimeException").into());
@@ -49,9 +48,7 @@ pub(super) async fn reset(
         };
         let mut offsets = Offsets::new();
         progress.at(plan.len() as u64, console);
-        if state == "Empty" || state == "Dead" {
-            offsets = reset_group(admin, options, &group, console).await?;
-        } else {
+        if let Some(state) = active_state {
             progress.end(console);
             print_error(
                 console,
@@ -59,6 +56,8 @@ pub(super) async fn reset(
                     "Assignments can only be reset if the group '{group}' is inactive, but the current state is {state}."
                 ),
             );
+        } else {
+            offsets = reset_group(admin, options, &group, console).await?;
         }
         plan.retain(|(it, _)| *it != group);
         plan.push((group, hash_order(offsets.into_iter().collect(), |(it, _)| partition_hash(it))));
@@ -185,129 +184,84 @@ async fn prepare(
     partitions: Vec<TopicPartition>,
     console: &mut Console,
 ) -> Result<Offsets, Stop> {
-    if let Some(offset) = given(options, "to-offset")? {
-        let offset = offset.parse().unwrap_or_default();
-        return in_range(admin, partitions.into_iter().map(|it| (it, offset)).collect()).await;
-    }
-    if options.has("to-earliest") {
-        return Ok(log_offsets(admin, &partitions, OffsetSpec::Earliest).await?);
-    }
-    if options.has("to-latest") {
-        return Ok(log_offsets(admin, &partitions, OffsetSpec::Latest).await?);
-    }
-    if let Some(by) = given(options, "shift-by")? {
-        let by: i64 = by.parse().unwrap_or_default();
-        let current = committed_offsets(admin, group).await?;
-        let mut wanted = Offsets::new();
-        for it in partitions {
-            let Some(at) = current.get(&it) else {
-                let message = format!(
-                    "Cannot shift offset for partition {it} since there is no current committed offset"
-                );
-                return Err(Thrown::illegal_argument(message).into());
-            };
-            wanted.insert(it, at.offset.wrapping_add(by));
-        }
-        return in_range(admin, wanted).await;
-    }
-    if let Some(date) = given(options, "to-datetime")? {
-        let time = parse_date_time(&date).map_err(|error| {
+    let reset = if let Some(offset) = given(options, "to-offset")? {
+        OffsetReset::Offset(offset.parse().unwrap_or_default())
+    } else if options.has("to-earliest") {
+        OffsetReset::Earliest
+    } else if options.has("to-latest") {
+        OffsetReset::Latest
+    } else if let Some(by) = given(options, "shift-by")? {
+        OffsetReset::ShiftBy(by.parse().unwrap_or_default())
+    } else if let Some(date) = given(options, "to-datetime")? {
+        OffsetReset::Timestamp(parse_date_time(&date).map_err(|error| {
             Thrown::new("java.text.ParseException", error).wrapped("java.lang.RuntimeException")
-        })?;
-        return at_time(admin, &partitions, time, console).await;
-    }
-    if let Some(duration) = given(options, "by-duration")? {
+        })?)
+    } else if let Some(duration) = given(options, "by-duration")? {
         let duration = parse_duration_ms(&duration).ok_or_else(|| {
             let class = "java.time.format.DateTimeParseException";
             Thrown::new(class, "Text cannot be parsed to a Duration")
         })?;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
-        return at_time(admin, &partitions, now.saturating_sub(duration), console).await;
-    }
-    if let Some(file) = given(options, "from-file")? {
+        OffsetReset::Timestamp(now.saturating_sub(duration))
+    } else if let Some(file) = given(options, "from-file")? {
         return from_file(admin, options, group, &file, console).await;
-    }
-    if options.has("to-current") {
-        let current = committed_offsets(admin, group).await?;
-        let (with, without): (Vec<_>, Vec<_>) =
-            partitions.into_iter().partition(|it| current.contains_key(it));
-        let mut offsets = log_offsets(admin, &without, OffsetSpec::Latest).await?;
-        offsets.extend(with.into_iter().map(|it| (it.clone(), current[&it].offset)));
-        return Ok(offsets);
-    }
-    let scenarios = "[[to-offset], [shift-by], [to-datetime], [by-duration], [to-earliest], [to-latest], [to-current], \
-                     [from-file]]";
-    let message = format!("Option '[reset-offsets]' requires one of the following scenarios: {scenarios}");
-    Err(usage(console, options.rows(), &message))
-}
-
-async fn log_offsets(
-    admin: &Admin,
-    partitions: &[TopicPartition],
-    spec: OffsetSpec,
-) -> Result<Offsets, Thrown> {
-    once(partitions, spec)?;
-    let questions = partitions.iter().map(|it| (it.clone(), spec)).collect();
-    let mut offsets = Offsets::new();
-    for (it, found) in admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await {
-        let found = found.map_err(|error| {
-            let thrown = Thrown::from(error).wrapped("java.util.concurrent.ExecutionException");
-            thrown.wrapped("java.lang.RuntimeException")
-        })?;
-        offsets.insert(it, found.offset);
-    }
-    Ok(offsets)
-}
-
-/// Partitions that are named twice have no place in the reference's map. It shows objects there, whose numbers are others in each JVM.
-fn once(partitions: &[TopicPartition], spec: OffsetSpec) -> Result<(), Thrown> {
-    let Some(twice) = partitions.iter().enumerate().find(|(at, it)| partitions[..*at].contains(it)) else {
-        return Ok(());
+    } else if options.has("to-current") {
+        OffsetReset::Current
+    } else {
+        let scenarios = "[[to-offset], [shift-by], [to-datetime], [by-duration], [to-earliest], [to-latest], \
+                         [to-current], [from-file]]";
+        let message =
+            format!("Option '[reset-offsets]' requires one of the following scenarios: {scenarios}");
+        return Err(usage(console, options.rows(), &message));
     };
-    let class = match spec {
-        OffsetSpec::Earliest => "EarliestSpec",
-        OffsetSpec::Latest => "LatestSpec",
-        _ => "TimestampSpec",
-    };
-    let object = format!("org.apache.kafka.clients.admin.OffsetSpec${class}@{:08x}", partition_hash(twice.1));
-    let message = format!("Duplicate key {} (attempted merging values {object} and {object})", twice.1);
-    Err(Thrown::new("java.lang.IllegalStateException", message))
-}
-
-/// What lies before a log's first offset or behind its end becomes that.
-async fn in_range(admin: &Admin, wanted: Offsets) -> Result<Offsets, Stop> {
-    let partitions: Vec<TopicPartition> = wanted.keys().cloned().collect();
-    let starts = log_offsets(admin, &partitions, OffsetSpec::Earliest).await?;
-    let ends = log_offsets(admin, &partitions, OffsetSpec::Latest).await?;
-    let within = |(it, offset): (TopicPartition, i64)| {
-        let (start, end) = (starts.get(&it).copied(), ends.get(&it).copied());
-        let offset = match (start, end) {
-            (_, Some(end)) if offset > end => end,
-            (Some(start), _) if offset < start => start,
-            _ => offset,
-        };
-        (it, offset)
-    };
-    Ok(wanted.into_iter().map(within).collect())
-}
-
-async fn at_time(
-    admin: &Admin,
-    partitions: &[TopicPartition],
-    time: i64,
-    console: &mut Console,
-) -> Result<Offsets, Stop> {
-    let mut offsets = log_offsets(admin, partitions, OffsetSpec::Timestamp(time)).await?;
-    let none: Vec<TopicPartition> =
-        offsets.iter().filter(|(_, offset)| **offset == -1).map(|(it, _)| it.clone()).collect();
-    for it in hash_order(none.clone(), partition_hash) {
+    refuse_duplicates(admin, group, &partitions, reset).await?;
+    let plan = admin.plan_offset_reset(group, &partitions, reset).await.map_err(failed)?;
+    for it in hash_order(plan.without_record, partition_hash) {
         console.line(format!(
             "\nWarn: Partition {} from topic {} is empty. Falling back to latest known offset.",
             it.partition.0, it.topic
         ));
     }
-    offsets.extend(log_offsets(admin, &none, OffsetSpec::Latest).await?);
-    Ok(offsets)
+    Ok(plan.offsets)
+}
+
+fn failed(error: Error) -> Stop {
+    if error.kind() == ErrorKind::NoOffset {
+        return Thrown::illegal_argument(error.message()).into();
+    }
+    let thrown = Thrown::from(error).wrapped("java.util.concurrent.ExecutionException");
+    thrown.wrapped("java.lang.RuntimeException").into()
+}
+
+/// The reference fails where it looks up the offset of a partition that is named twice.
+async fn refuse_duplicates(
+    admin: &Admin,
+    group: &str,
+    partitions: &[TopicPartition],
+    reset: OffsetReset,
+) -> Result<(), Thrown> {
+    match reset {
+        OffsetReset::Earliest => once(partitions, "EarliestSpec"),
+        OffsetReset::Latest => once(partitions, "LatestSpec"),
+        OffsetReset::Timestamp(_) => once(partitions, "TimestampSpec"),
+        OffsetReset::Current if once(partitions, "LatestSpec").is_err() => {
+            let current = committed_offsets(admin, group).await?;
+            let looked_up: Vec<_> =
+                partitions.iter().filter(|it| !current.contains_key(it)).cloned().collect();
+            once(&looked_up, "LatestSpec")
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Partitions that are named twice have no place in the reference's map. It shows objects there, whose numbers are others in each JVM.
+fn once(partitions: &[TopicPartition], class: &str) -> Result<(), Thrown> {
+    let Some(twice) = partitions.iter().enumerate().find(|(at, it)| partitions[..*at].contains(it)) else {
+        return Ok(());
+    };
+    let object = format!("org.apache.kafka.clients.admin.OffsetSpec${class}@{:08x}", partition_hash(twice.1));
+    let message = format!("Duplicate key {} (attempted merging values {object} and {object})", twice.1);
+    Err(Thrown::new("java.lang.IllegalStateException", message))
 }
 
 /// The offsets that a file gives a group.
@@ -325,7 +279,7 @@ async fn from_file(
     match plan.get(group) {
         Some(wanted) => {
             let partitions: Vec<TopicPartition> = wanted.keys().cloned().collect();
-            warn_if_missing(admin, &partitions, in_range(admin, wanted.clone())).await
+            warn_if_missing(admin, &partitions, admin.clamp_offsets(wanted.clone())).await.map_err(failed)
         }
         None => {
             print_error(console, &format!("No reset plan for group {group} found"));

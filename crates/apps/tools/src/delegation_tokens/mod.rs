@@ -3,10 +3,10 @@
 //! `--describe` without an owner shows what the help promises. The reference asks for the tokens of nobody, and shows none.
 
 mod options;
-mod requests;
 
 use headwater_base::Principal;
-use headwater_client::Admin;
+use headwater_client::admin::DelegationToken;
+use headwater_client::{Admin, Error};
 use headwater_login::base64;
 
 use crate::cluster::{client_properties, with_admin};
@@ -14,7 +14,6 @@ use crate::console::{Console, Stop, Thrown};
 use crate::java::DateFormat;
 use crate::jopt::{OptionSet, parse};
 use options::{EXPIRY_TIME, MAX_LIFE, OWNER, RENEW_TIME, RENEWER};
-use requests::Token;
 
 const DATE: &str = "yyyy-MM-dd'T'HH:mm";
 
@@ -47,7 +46,8 @@ async fn create(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -
     console.line(format!(
         "Calling create token operation with renewers :{named} , max-life-time-period :{lifetime_ms}"
     ));
-    let token = requests::create(admin, principals(options, OWNER)?.first(), renewers, lifetime_ms).await?;
+    let owners = principals(options, OWNER)?;
+    let token = admin.create_delegation_token(owners.first(), renewers, lifetime_ms).await.map_err(failed)?;
     console.line(format!("Created delegation token with tokenId : {}", token.id));
     show(&[token], console)
 }
@@ -69,9 +69,9 @@ async fn change(
     let padded = format!("{text:=<0$}", text.len().next_multiple_of(4).min(u16::MAX.into()));
     let hmac = base64::decode(&padded).ok_or_else(|| Thrown::illegal_argument("--hmac is not in base64"))?;
     let ends_ms = if is_renewal {
-        requests::renew(admin, hmac, period_ms).await?
+        admin.renew_delegation_token(hmac, period_ms).await.map_err(failed)?
     } else {
-        requests::expire(admin, hmac, period_ms).await?
+        admin.expire_delegation_token(hmac, period_ms).await.map_err(failed)?
     };
     let date = DateFormat::new(DATE)?.format(ends_ms);
     console.text(format!("Completed {action} operation. New expiry date : {date}"));
@@ -83,12 +83,16 @@ async fn describe(admin: &Admin, options: &OptionSet<'_>, console: &mut Console)
     let whose =
         if owners.is_empty() { "current user.".to_owned() } else { format!("owners: {}", list(&owners)) };
     console.line(format!("Calling describe token operation for {whose}"));
-    let tokens = requests::describe(admin, &owners).await?;
+    let tokens = admin.describe_delegation_tokens(&owners).await.map_err(failed)?;
     console.text(format!("Total number of tokens : {}", tokens.len()));
     show(&tokens, console)
 }
 
-fn show(tokens: &[Token], console: &mut Console) -> Result<(), Stop> {
+fn failed(error: Error) -> Thrown {
+    Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
+}
+
+fn show(tokens: &[DelegationToken], console: &mut Console) -> Result<(), Stop> {
     let date = DateFormat::new(DATE)?;
     let mut row = |cells: [&str; 8]| {
         let cells =
@@ -96,8 +100,8 @@ fn show(tokens: &[Token], console: &mut Console) -> Result<(), Stop> {
         console.line(format!("\n{}", cells.collect::<Vec<_>>().join(" ")));
     };
     row(["TOKENID", "HMAC", "OWNER", "REQUESTER", "RENEWERS", "ISSUEDATE", "EXPIRYDATE", "MAXDATE"]);
-    for Token { id, hmac, owner, requester, renewers, times_ms } in tokens {
-        let [issued, expires, ends] = times_ms.map(|ms| date.format(ms));
+    for DelegationToken { id, hmac, owner, requester, renewers, issued_ms, expiry_ms, max_ms, .. } in tokens {
+        let [issued, expires, ends] = [issued_ms, expiry_ms, max_ms].map(|ms| date.format(*ms));
         let (owner, requester) = (owner.to_string(), requester.to_string());
         row([id, &base64::encode(hmac), &owner, &requester, &list(renewers), &issued, &expires, &ends]);
     }

@@ -39,6 +39,23 @@ pub struct MemberToRemove {
     pub reason: Option<String>,
 }
 
+impl GroupDescription {
+    /// The group's state, such as `Stable` or `Empty`.
+    #[must_use]
+    pub fn state(&self) -> &str {
+        match self {
+            GroupDescription::Classic(group) => &group.group_state,
+            GroupDescription::Consumer(group) => &group.group_state,
+        }
+    }
+
+    /// Whether it has no members, so that its offsets may be reset.
+    #[must_use]
+    pub fn is_inactive(&self) -> bool {
+        matches!(self.state(), "Empty" | "Dead")
+    }
+}
+
 impl Admin {
     /// The groups of all brokers, those in one of the states and of one of the types, of every one when these are empty.
     ///

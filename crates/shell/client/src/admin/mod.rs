@@ -1,14 +1,18 @@
 //! Administration: one file per group of operations.
 
+mod acls;
 mod cluster;
 mod configs;
+mod delegation_tokens;
 mod describe_topics;
 pub(crate) mod group_offsets;
 mod groups;
+mod offset_reset;
 mod offsets;
 mod partitions;
 mod producers;
 mod quotas;
+mod scram;
 mod topics;
 mod transactions;
 
@@ -25,14 +29,24 @@ use crate::net::routing::Target;
 use headwater_link::Link;
 use headwater_protocol::Request;
 
+#[doc(inline)]
+pub use crate::machine::metadata::{Partition as PartitionMetadata, Topic as TopicMetadata};
 pub use cluster::FeatureUpdate;
 pub use configs::{AlterConfig, AlterOperation, ConfigEntries, ConfigResource, ResourceType};
+pub use delegation_tokens::DelegationToken;
 pub use describe_topics::{PartitionDescription, TopicDescription};
 pub use group_offsets::CommittedOffset;
 pub use groups::{GroupDescription, MemberToRemove};
+pub use headwater_base::Principal;
+pub use headwater_base::acl::{
+    AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
+    PatternType, ResourcePattern,
+};
+pub use offset_reset::{OffsetReset, OffsetResetPlan};
 pub use offsets::{IsolationLevel, ListedOffset, OffsetSpec};
 pub use partitions::ElectionType;
 pub use quotas::{QuotaChanges, QuotaEntity, QuotaEntityType, QuotaMatch};
+pub use scram::{ScramAlteration, ScramCredentialInfo};
 pub use topics::{NewPartitions, NewTopic, TopicListing};
 pub use transactions::{
     AbortTransaction, ProducerIdAndEpoch, TransactionDescription, TransactionFilter, TransactionListing,

@@ -8,6 +8,7 @@ use headwater_protocol::messages::alter_client_quotas_request::{
 use headwater_protocol::messages::describe_client_quotas_request::{
     ComponentData, DescribeClientQuotasRequest,
 };
+use headwater_protocol::messages::describe_client_quotas_response;
 
 use super::{Admin, Each};
 use crate::error::{Error, ErrorKind, Result, check_with};
@@ -63,6 +64,23 @@ impl Admin {
         filter: &[(QuotaEntityType, QuotaMatch)],
         strict: bool,
     ) -> Result<Vec<(QuotaEntity, BTreeMap<String, f64>)>> {
+        let each = self.describe_client_quota_entries(filter, strict).await?.into_iter().map(|entry| {
+            let parts = entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
+            let values = entry.values.into_iter().map(|it| (it.key, it.value)).collect();
+            Ok((entity_of(parts)?, values))
+        });
+        each.collect()
+    }
+
+    /// As [`Admin::describe_client_quotas`], in the form and the order of the broker's response.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn describe_client_quota_entries(
+        &self,
+        filter: &[(QuotaEntityType, QuotaMatch)],
+        strict: bool,
+    ) -> Result<Vec<describe_client_quotas_response::EntryData>> {
         let component = |(kind, wanted): &(QuotaEntityType, QuotaMatch)| {
             let (match_type, match_) = match wanted {
                 QuotaMatch::Name(name) => (0, Some(name.clone())),
@@ -75,12 +93,7 @@ impl Admin {
             DescribeClientQuotasRequest { components: filter.iter().map(component).collect(), strict };
         let answer = self.call(&Target::Any, &request).await?;
         check_with(answer.error_code, answer.error_message.as_deref())?;
-        let each = answer.entries.unwrap_or_default().into_iter().map(|entry| {
-            let parts = entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name));
-            let values = entry.values.into_iter().map(|it| (it.key, it.value)).collect();
-            Ok((entity_of(parts)?, values))
-        });
-        each.collect()
+        Ok(answer.entries.unwrap_or_default())
     }
 
     /// Sets and removes quotas.
