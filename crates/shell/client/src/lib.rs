@@ -49,7 +49,7 @@
 //! most once and exactly once, and a typed topic.
 //!
 //! Invariants:
-//! - What decides lies in [`machine`] and knows no clock, socket or task.
+//! - What decides lies in `machine` and knows no clock, socket or task.
 //! - Every length that comes from a broker is bounded by the bytes that came; every queue has a named bound.
 //! - Every future may be dropped at any time; what was sent stays sent.
 //! - An [`Error`] says whether the call may be tried again and whether something may have been written.
@@ -64,6 +64,8 @@ pub mod admin;
 pub mod config;
 pub mod consumer;
 mod error;
+// Public only because it was released; programs do not need it.
+#[doc(hidden)]
 pub mod machine;
 mod net;
 pub mod producer;

@@ -36,7 +36,7 @@ pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Scene)
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
-        let (_, runtime, base) = add_machine(&bench, "application");
+        let (machine, runtime, base) = add_machine(&bench, "application");
         let (done, is_done) = oneshot::channel();
         let scene = Scene { bench: Rc::clone(&bench), runtime: runtime.clone(), base };
         runtime.spawn_detached("test", async move {
@@ -44,6 +44,8 @@ pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Scene)
             done.send(()).unwrap();
         });
         let outcome = bench.sim.driver().timeout(TIME_LIMIT, is_done).await;
+        // A consumer starts a task when it is dropped, so it must not outlive the simulation.
+        bench.sim.kill(machine);
         assert!(matches!(outcome, Ok(Ok(()))), "seed {seed}: the test did not finish");
     });
 }

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
@@ -12,10 +13,10 @@ use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData}
 use headwater_protocol::{ApiKey, Reader};
 use headwater_runtime::sync::select2;
 
+use super::state::Fetched;
 use super::{Core, positions};
 use crate::admin::{IsolationLevel, partition};
 use crate::error::{Error, ErrorKind, Result};
-use crate::machine::decode::Fetched;
 use crate::machine::metadata::Broker;
 use crate::machine::session::{Asked, FetchSession, Wanted};
 use crate::net::cluster::Topics;
@@ -170,10 +171,12 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
                 it.in_flight = false;
             }
         }
+        core.counters.borrow_mut().fetches += 1;
         match outcome {
             Ok((answer, response)) => take_response(&core, &busy, node, answer, response, &questions),
             Err(error) => {
                 tracing::debug!(%node, %error, "fetch failed");
+                core.counters.borrow_mut().failed_fetches += 1;
                 busy.borrow_mut().sessions.entry(node).or_default().lost();
                 failed(&core, node, &questions, error);
                 core.cluster.runtime().sleep(positions::PAUSE).await;
@@ -294,7 +297,7 @@ fn take_response(
             core.cluster.inner.metadata.borrow_mut().add_broker(broker);
         }
     }
-    let source = Rc::new(answer.frame);
+    let source = Arc::new(answer.frame);
     for topic in response.responses {
         let name =
             if topic.topic.is_empty() { names.get(&topic.topic_id).cloned() } else { Some(topic.topic) };
@@ -312,7 +315,7 @@ fn take_partition(
     core: &Core,
     key: &TopicPartition,
     data: PartitionData,
-    (source, body): (&Rc<Vec<u8>>, usize),
+    (source, body): (&Arc<Vec<u8>>, usize),
     (offset, version): (i64, u64),
 ) {
     let mut state = core.state.borrow_mut();
@@ -330,6 +333,7 @@ fn take_partition(
         it.preferred = Some((data.preferred_read_replica, until));
     }
     let Some(range) = data.records.range().filter(|range| !range.is_empty()) else { return };
+    core.counters.borrow_mut().fetched_bytes += range.len() as u64;
     let range: Range<usize> = range.start + body..range.end + body;
     let aborted = (core.config.isolation == IsolationLevel::ReadCommitted).then(|| {
         let aborted = data.aborted_transactions.unwrap_or_default();

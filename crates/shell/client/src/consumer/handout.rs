@@ -44,9 +44,14 @@ impl Core {
             }
             room -= records.len();
             if !records.is_empty() {
-                batch.parts.push(Part { topic: it.topic.clone(), partition: it.partition, records });
+                batch.parts.push_back(Part {
+                    topic: it.topic.clone(),
+                    partition: it.partition,
+                    records: records.into(),
+                });
             }
         }
+        self.counters.borrow_mut().records += batch.len() as u64;
         self.gave.set(!batch.is_empty());
         self.wake.notify_one();
         match trouble {
@@ -94,6 +99,7 @@ impl Core {
                         if done {
                             state.turn = state.turn.wrapping_add(1);
                         }
+                        self.counters.borrow_mut().records += 1;
                         let (topic, partition) = (it.topic.clone(), it.partition);
                         return Ok(Some(SharedRecord { topic, partition, located }));
                     }

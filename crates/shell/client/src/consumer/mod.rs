@@ -7,6 +7,8 @@
 
 mod commit;
 mod config;
+mod counters;
+mod events;
 mod fetch;
 mod group;
 mod handout;
@@ -25,8 +27,12 @@ use headwater_records::Scratch;
 use headwater_runtime::sync::{Notify, yield_now};
 use headwater_runtime::{Runtime, Tick};
 
+#[doc(inline)]
+pub use crate::machine::{assignor::Assignor, decode::BatchInfo};
 pub use commit::GroupMetadata;
 pub use config::{ConsumerConfig, GroupProtocol, ResetPolicy};
+pub use counters::ConsumerCounters;
+pub use events::ConsumerEvent;
 pub use group::{Offsets, RebalanceListener};
 pub use records::{Batch, ConsumedRecord, OwnedRecord};
 pub use stream::{RecordStream, SharedRecord};
@@ -37,7 +43,7 @@ use crate::error::{Error, ErrorKind, Result, check};
 use crate::machine::metadata::Topic;
 use crate::net::cluster::{Cluster, Topics};
 use group::{Group, Membership};
-use state::{Position, State};
+use state::{Hold, Position, State};
 
 /// `ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`.
 const CLOSE_MS: u64 = 30_000;
@@ -62,6 +68,7 @@ struct Core {
     polls: Cell<u32>,
     /// Counts commits.
     commits: Cell<u64>,
+    counters: RefCell<ConsumerCounters>,
 }
 
 /// A consumer. It belongs to the core on which it was made.
@@ -92,6 +99,7 @@ impl Consumer {
             closing: Cell::new(false),
             gave: Cell::new(false),
             commits: Cell::new(0),
+            counters: RefCell::default(),
             next_commit: Cell::new(
                 runtime.now() + Duration::from_millis(config.auto_commit_ms.unwrap_or_default()),
             ),
@@ -158,7 +166,8 @@ impl Consumer {
         self.change(partitions, |it| it.seek(None, Some(OffsetSpec::Latest)))
     }
 
-    /// Polls give nothing of these partitions until they are resumed.
+    /// Polls give nothing of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java
+    /// it pauses none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -166,7 +175,7 @@ impl Consumer {
         self.change(partitions, |it| it.paused = true)
     }
 
-    /// Ends a pause.
+    /// Ends a pause. **An empty slice resumes all assigned partitions**; in Java it resumes none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -213,6 +222,16 @@ impl Consumer {
     /// As [`Consumer::poll`], but it also returns without records once `is_done` holds. Positions move without records too: over
     /// transaction markers, aborted records and empty batches.
     pub(crate) async fn poll_until(&self, deadline: Tick, is_done: impl Fn() -> bool) -> Result<Batch> {
+        Ok(self.wait(deadline, false, is_done).await?.into_records())
+    }
+
+    /// The loop of all polls. With `reports_events` it also returns at each step of a rebalance.
+    async fn wait(
+        &self,
+        deadline: Tick,
+        reports_events: bool,
+        is_done: impl Fn() -> bool,
+    ) -> Result<ConsumerEvent> {
         let _polling = Polling::begin(&self.core);
         if self.core.gave.take() {
             // Who polls in a loop and always finds something lets the next fetch begin meanwhile.
@@ -224,15 +243,17 @@ impl Consumer {
                 return Err(Error::closed());
             }
             self.core.commit_when_due();
-            self.core.take_part();
+            if let Some(event) = self.core.take_part(reports_events) {
+                return Ok(event);
+            }
             let batch = self.core.collect()?;
             if !batch.is_empty() || is_done() {
-                return Ok(batch);
+                return Ok(ConsumerEvent::Records(batch));
             }
             let until = deadline.min(self.core.commit_due());
             let arrived = self.core.cluster.runtime().timeout_at(until, arrived).await;
             if arrived.is_err() && self.core.cluster.now() >= deadline {
-                return self.core.collect();
+                return self.core.collect().map(ConsumerEvent::Records);
             }
         }
     }
@@ -264,7 +285,11 @@ impl Consumer {
                         "You can only check the position for partitions assigned to this consumer.",
                     )
                 };
-                let it = state.partitions.get(partition).ok_or_else(unassigned)?;
+                let it = state.partitions.get_mut(partition).ok_or_else(unassigned)?;
+                if it.hold == Hold::Everything {
+                    it.hold = Hold::Fetches;
+                    self.core.wake.notify_one();
+                }
                 if let (Some(position), None) = (it.position, it.reset) {
                     return Ok(position.offset);
                 }

@@ -11,7 +11,7 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 
 use super::Core;
 use super::config::ResetPolicy;
-use super::state::Position;
+use super::state::{Hold, Position};
 use crate::admin::group_offsets::Asker;
 use crate::admin::{Each, OffsetSpec};
 use crate::error::{Error, ErrorKind, Result, check};
@@ -33,6 +33,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
             }
             match (it.position, it.reset) {
                 (_, Some(spec)) => resets.push((key.clone(), it.version, spec)),
+                (None, None) if it.hold == Hold::Everything => {}
                 (None, None) => {
                     committed.insert(key.clone(), it.version);
                 }

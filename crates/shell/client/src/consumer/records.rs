@@ -1,23 +1,25 @@
 //! Records as a consumer gets them: borrowed from a batch, or owned.
 
-use std::rc::Rc;
+use std::collections::VecDeque;
+use std::sync::Arc;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 
-use crate::machine::decode::Located;
+use super::stream::SharedRecord;
+use crate::machine::decode::{BatchInfo, StoredRecord};
 
 /// The records that one poll gave, in order within each partition. They borrow from what came over the network; nothing
-/// is copied until [`ConsumedRecord::to_owned`].
+/// is copied until [`ConsumedRecord::to_owned`]. A batch may move to another thread.
 #[derive(Debug, Default)]
 pub struct Batch {
-    pub(super) parts: Vec<Part>,
+    pub(super) parts: VecDeque<Part>,
 }
 
 #[derive(Debug)]
 pub(super) struct Part {
-    pub(super) topic: Rc<str>,
+    pub(super) topic: Arc<str>,
     pub(super) partition: i32,
-    pub(super) records: Vec<Located>,
+    pub(super) records: VecDeque<StoredRecord>,
 }
 
 impl Part {
@@ -34,7 +36,7 @@ pub struct ConsumedRecord<'a> {
     pub topic: &'a str,
     /// The partition.
     pub partition: i32,
-    pub(super) located: &'a Located,
+    pub(super) located: &'a StoredRecord,
 }
 
 /// A record that stands by itself.
@@ -66,9 +68,23 @@ impl Batch {
         self.parts.iter().flat_map(Part::records)
     }
 
-    /// The records of each partition, with the name of its topic.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, impl Iterator<Item = ConsumedRecord<'_>>)> {
-        self.parts.iter().map(|part| (&*part.topic, part.records()))
+    /// Removes the first record.
+    pub(crate) fn pop_front(&mut self) -> Option<SharedRecord> {
+        let part = self.parts.front_mut()?;
+        let (topic, partition) = (Arc::clone(&part.topic), part.partition);
+        let record = SharedRecord { topic, partition, located: part.records.pop_front()? };
+        if part.records.is_empty() {
+            self.parts.pop_front();
+        }
+        Some(record)
+    }
+
+    /// The offset of the first record of each partition.
+    pub(crate) fn first_offsets(&self) -> impl Iterator<Item = (TopicPartition, i64)> {
+        self.parts
+            .iter()
+            .filter_map(|part| part.records().next())
+            .map(|record| (record.place(), record.offset()))
     }
 
     /// How many there are.
@@ -115,22 +131,28 @@ impl<'a> ConsumedRecord<'a> {
         self.located.log_append_time
     }
 
+    /// The record batch that it was written in: its producer and its compression.
+    #[must_use]
+    pub fn batch_info(&self) -> &'a BatchInfo {
+        &self.located.source.info
+    }
+
     /// The key.
     #[must_use]
     pub fn key(&self) -> Option<&'a [u8]> {
-        self.located.key.clone().map(|range| &self.located.source[range])
+        self.located.key.clone().map(|range| &self.located.source.bytes[range])
     }
 
     /// The value; `None` is a tombstone in a compacted topic.
     #[must_use]
     pub fn value(&self) -> Option<&'a [u8]> {
-        self.located.value.clone().map(|range| &self.located.source[range])
+        self.located.value.clone().map(|range| &self.located.source.bytes[range])
     }
 
     /// Headers in their order.
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> + use<'a> {
         let located = self.located;
-        let bytes = move |range: &std::ops::Range<usize>| &located.source[range.clone()];
+        let bytes = move |range: &std::ops::Range<usize>| &located.source.bytes[range.clone()];
         located.headers.iter().map(move |(key, value)| (bytes(key), value.as_ref().map(bytes)))
     }
 
@@ -146,10 +168,14 @@ impl<'a> ConsumedRecord<'a> {
             log_append_time: self.is_log_append_time(),
             key: self.key().map(<[u8]>::to_vec),
             value: self.value().map(<[u8]>::to_vec),
-            headers: self
-                .headers()
-                .map(|(key, value)| (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec)))
-                .collect(),
+            headers: self.owned_headers(),
         }
+    }
+
+    /// Copies of the headers; names that are not UTF-8 get replacement characters.
+    pub(crate) fn owned_headers(&self) -> Vec<(String, Option<Vec<u8>>)> {
+        self.headers()
+            .map(|(key, value)| (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec)))
+            .collect()
     }
 }

@@ -1,14 +1,17 @@
 //! What a consumer knows of its partitions.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use headwater_base::TopicPartition;
 use headwater_runtime::Tick;
 
 use crate::admin::OffsetSpec;
 use crate::error::Error;
-use crate::machine::decode::Fetched;
+use crate::machine::decode::BatchReader;
+
+/// What a fetch brought for one partition.
+pub(super) type Fetched = BatchReader<Arc<Vec<u8>>>;
 
 /// How much is fetched ahead: answers of one partition that wait to be polled.
 pub(super) const AHEAD: usize = 2;
@@ -22,16 +25,27 @@ pub(super) struct Position {
     pub(super) epoch: i32,
 }
 
+/// What waits for the next poll, after the program was told of a new partition by an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hold {
+    Nothing,
+    /// The program has asked for the position.
+    Fetches,
+    /// Also the lookup of the position, which fails without a committed offset or a reset policy.
+    Everything,
+}
+
 /// One assigned partition.
 #[derive(Debug)]
 pub(super) struct Assigned {
-    pub(super) topic: Rc<str>,
+    pub(super) topic: Arc<str>,
     pub(super) partition: i32,
     /// `None` until it is known.
     pub(super) position: Option<Position>,
     /// Asked for by a seek to an end, or because the position was not there any more.
     pub(super) reset: Option<OffsetSpec>,
     pub(super) paused: bool,
+    pub(super) hold: Hold,
     pub(super) fetched: VecDeque<Fetched>,
     /// A request for it is under way.
     pub(super) in_flight: bool,
@@ -52,11 +66,12 @@ pub(super) struct Assigned {
 impl Assigned {
     pub(super) fn new(key: &TopicPartition) -> Assigned {
         Assigned {
-            topic: Rc::from(key.topic.as_str()),
+            topic: Arc::from(key.topic.as_str()),
             partition: key.partition.0,
             position: None,
             reset: None,
             paused: false,
+            hold: Hold::Nothing,
             fetched: VecDeque::new(),
             in_flight: false,
             version: 0,
@@ -102,7 +117,7 @@ impl Assigned {
     pub(super) fn fetch_offset(&self, now: Tick) -> Option<i64> {
         let position = self.position?;
         let idle = !self.paused && !self.in_flight && !self.failed && self.reset.is_none();
-        if !idle || self.fetched.len() >= AHEAD || now < self.rest_until {
+        if !idle || self.hold != Hold::Nothing || self.fetched.len() >= AHEAD || now < self.rest_until {
             return None;
         }
         Some(self.fetched.back().map_or(position.offset, Fetched::end))
@@ -138,7 +153,7 @@ impl State {
                 self.next_version += 1 << 32;
                 Assigned { version: self.next_version, ..Assigned::new(&key) }
             });
-            self.partitions.insert(key, assigned);
+            self.partitions.insert(key, Assigned { hold: Hold::Nothing, ..assigned });
         }
     }
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -13,7 +14,7 @@ use futures_core::Stream;
 use super::records::{ConsumedRecord, OwnedRecord};
 use super::{Consumer, Core};
 use crate::error::Result;
-use crate::machine::decode::Located;
+use crate::machine::decode::StoredRecord;
 
 /// How long it waits at most before it takes part in the group again.
 const LOOK: Duration = Duration::from_secs(1);
@@ -22,9 +23,9 @@ const LOOK: Duration = Duration::from_secs(1);
 /// records of its fetch: nothing is copied, and all of them stay in memory for as long as one is kept.
 #[derive(Clone, Debug)]
 pub struct SharedRecord {
-    pub(super) topic: Rc<str>,
+    pub(super) topic: Arc<str>,
     pub(super) partition: i32,
-    pub(super) located: Located,
+    pub(super) located: StoredRecord,
 }
 
 impl SharedRecord {
@@ -43,15 +44,21 @@ impl SharedRecord {
         builder.append(7, key, value, &[]);
         let bytes = builder.build();
         let range = 0..bytes.len();
-        let mut fetched = crate::machine::decode::Fetched::new(Rc::new(bytes), range, offset, None, true);
+        let mut fetched =
+            crate::machine::decode::BatchReader::new(Arc::new(bytes), range, offset, None, true);
         let located = fetched.take_one(&mut Scratch::new()).unwrap().unwrap();
-        SharedRecord { topic: Rc::from(topic), partition, located }
+        SharedRecord { topic: Arc::from(topic), partition, located }
     }
 
     /// The record, to look at.
     #[must_use]
     pub fn record(&self) -> ConsumedRecord<'_> {
         ConsumedRecord { topic: &self.topic, partition: self.partition, located: &self.located }
+    }
+
+    /// The topic, without a copy of its name.
+    pub(crate) fn shared_topic(&self) -> Arc<str> {
+        Arc::clone(&self.topic)
     }
 
     /// The topic.
@@ -176,7 +183,7 @@ impl<C: Borrow<Consumer> + Unpin> Stream for RecordStream<C> {
                 return Poll::Pending;
             }
             core.commit_when_due();
-            core.take_part();
+            core.take_part(false);
             match core.next_record() {
                 Ok(Some(record)) => return Poll::Ready(Some(Ok(record))),
                 Err(error) => return Poll::Ready(Some(Err(error))),

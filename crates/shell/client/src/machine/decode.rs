@@ -1,8 +1,10 @@
 //! Fetched bytes into records: checksums, decompression, aborted transactions, positions.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::ops::Range;
+use std::fmt::Debug;
+use std::ops::{Deref, Range};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchError, BatchView, Codec, Record, Scratch, TimestampType};
@@ -12,9 +14,80 @@ use crate::error::{Error, ErrorKind, Result};
 /// The most bytes that one batch may have when it is decompressed.
 const MAX_BATCH: usize = 1 << 30;
 
+/// The header of the record batch that a record was written in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BatchInfo {
+    /// The first offset of the batch as it was written; compaction may have removed that record.
+    pub base_offset: i64,
+    /// The last offset, likewise.
+    pub last_offset: i64,
+    /// The id of an idempotent or transactional producer, otherwise -1.
+    pub producer_id: i64,
+    /// That producer's epoch, otherwise -1.
+    pub producer_epoch: i16,
+    /// The sequence number of the first record, otherwise -1.
+    pub base_sequence: i32,
+    /// Whether the batch is part of a transaction.
+    pub is_transactional: bool,
+    /// How the batch is compressed in the log.
+    pub codec: Codec,
+    /// Its size in the log.
+    pub size_bytes: usize,
+}
+
+/// Bytes that the records read from them share.
+pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
+    /// What each record keeps.
+    type Source: Clone + Debug;
+
+    /// The source of the records of a batch whose uncompressed records are in this buffer.
+    fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
+}
+
+/// The records of one batch, for any thread.
+#[derive(Debug)]
+pub struct StoredBatch {
+    pub(crate) bytes: Arc<Vec<u8>>,
+    pub(crate) info: BatchInfo,
+}
+
+impl Buffer for Arc<Vec<u8>> {
+    type Source = Arc<StoredBatch>;
+
+    fn into_source(self, batch: &BatchView<'_>) -> Arc<StoredBatch> {
+        let info = BatchInfo {
+            base_offset: batch.base_offset.0,
+            last_offset: batch.last_offset().0,
+            producer_id: batch.producer_id.0,
+            producer_epoch: batch.producer_epoch.0,
+            base_sequence: batch.base_sequence,
+            is_transactional: batch.is_transactional(),
+            codec: batch.codec().unwrap_or_default(),
+            size_bytes: batch.bytes().len(),
+        };
+        Arc::new(StoredBatch { bytes: self, info })
+    }
+}
+
+impl Buffer for Rc<Vec<u8>> {
+    type Source = Self;
+
+    fn into_source(self, _: &BatchView<'_>) -> Self {
+        self
+    }
+}
+
+/// The record that consumers keep.
+pub(crate) type StoredRecord = RecordSpan<Arc<StoredBatch>>;
+/// The record of the released interface, which stays on one thread.
+pub type Located = RecordSpan<Rc<Vec<u8>>>;
+/// The reader of the released interface, which stays on one thread.
+pub type Fetched = BatchReader<Rc<Vec<u8>>>;
+
 /// Where a record lies in its source.
 #[derive(Clone, Debug)]
-pub struct Located {
+pub struct RecordSpan<S> {
     /// Its offset.
     pub offset: i64,
     /// Epoch of the leader that wrote it, −1 when unknown.
@@ -30,13 +103,13 @@ pub struct Located {
     /// Headers in the source.
     pub headers: Vec<(Range<usize>, Option<Range<usize>>)>,
     /// The bytes.
-    pub source: Rc<Vec<u8>>,
+    pub source: S,
 }
 
 /// What a fetch brought for one partition, being read.
 #[derive(Debug)]
-pub struct Fetched {
-    source: Rc<Vec<u8>>,
+pub struct BatchReader<B: Buffer> {
+    source: B,
     rest: Range<usize>,
     /// The next offset to hand out.
     position: i64,
@@ -46,28 +119,28 @@ pub struct Fetched {
     /// transactions are not looked at.
     aborted: Option<VecDeque<(i64, i64)>>,
     aborting: BTreeSet<i64>,
-    records: VecDeque<Located>,
+    records: VecDeque<RecordSpan<B::Source>>,
     check_crcs: bool,
 }
 
-impl Fetched {
+impl<B: Buffer> BatchReader<B> {
     /// Reads the batches that lie at `range` in `source` from `position` on. With `aborted` the records of aborted
     /// transactions are left out (`read_committed`).
     #[must_use]
     pub fn new(
-        source: Rc<Vec<u8>>,
+        source: B,
         range: Range<usize>,
         position: i64,
         aborted: Option<Vec<(i64, i64)>>,
         check_crcs: bool,
-    ) -> Fetched {
+    ) -> Self {
         let aborted = aborted.map(|mut aborted| {
             aborted.sort_by_key(|(_, first_offset)| *first_offset);
             VecDeque::from(aborted)
         });
         let walk = headwater_records::batches(&source[range.clone()]);
         let end = walk.map_while(|batch| batch.ok()).last().map_or(position, |batch| batch.next_offset().0);
-        Fetched {
+        Self {
             source,
             rest: range,
             position,
@@ -95,7 +168,12 @@ impl Fetched {
     ///
     /// # Errors
     /// A damaged batch; the position stays before it.
-    pub fn take(&mut self, most: usize, scratch: &mut Scratch, out: &mut Vec<Located>) -> Result<()> {
+    pub fn take(
+        &mut self,
+        most: usize,
+        scratch: &mut Scratch,
+        out: &mut Vec<RecordSpan<B::Source>>,
+    ) -> Result<()> {
         let goal = out.len() + most;
         while out.len() < goal {
             if let Some(record) = self.records.pop_front() {
@@ -110,8 +188,8 @@ impl Fetched {
     /// Takes one record; `None` only at the end.
     ///
     /// # Errors
-    /// As [`Fetched::take`].
-    pub fn take_one(&mut self, scratch: &mut Scratch) -> Result<Option<Located>> {
+    /// As [`BatchReader::take`].
+    pub fn take_one(&mut self, scratch: &mut Scratch) -> Result<Option<RecordSpan<B::Source>>> {
         while self.records.is_empty() {
             if !self.next_batch(scratch)? {
                 return Ok(None);
@@ -197,8 +275,9 @@ impl Fetched {
                 }
             }
         }
-        let source = if compressed { Rc::new(space) } else { self.source.clone() };
-        let base = source.as_ptr() as usize;
+        let buffer = if compressed { B::from(space) } else { self.source.clone() };
+        let base = buffer.as_ptr() as usize;
+        let source = buffer.into_source(batch);
         let leader_epoch = batch.leader_epoch.0;
         self.records
             .extend(found.into_iter().map(|it| it.locate(base, &source, leader_epoch, log_append_time)));
@@ -233,9 +312,15 @@ impl Borrowed {
     }
 
     /// Addresses into positions; the source has not moved since.
-    fn locate(self, base: usize, source: &Rc<Vec<u8>>, leader_epoch: i32, log_append_time: bool) -> Located {
+    fn locate<S: Clone>(
+        self,
+        base: usize,
+        source: &S,
+        leader_epoch: i32,
+        log_append_time: bool,
+    ) -> RecordSpan<S> {
         let within = |range: Range<usize>| range.start - base..range.end - base;
-        Located {
+        RecordSpan {
             offset: self.offset,
             leader_epoch,
             timestamp: self.timestamp,

@@ -5,8 +5,10 @@
 //! used up, at most `max.block.ms`. Dropping a future before the record has its place sends nothing; afterwards it changes
 //! nothing. One task sends; it ends when the last handle is gone, and what is not settled then fails.
 
+mod borrowed;
 mod choice;
 mod config;
+mod counters;
 mod sender;
 mod transaction_protocol;
 mod transaction_state;
@@ -20,11 +22,13 @@ use std::rc::Rc;
 use std::task::{Context, Poll};
 
 use headwater_base::ErrorCode;
-use headwater_records::Header;
 use headwater_runtime::sync::{Notify, Permit, Permits, oneshot, yield_now};
 use headwater_runtime::{Runtime, Tick};
 
+pub use borrowed::RecordRef;
 pub use config::{Partitioner, ProducerConfig};
+pub use counters::ProducerCounters;
+pub use headwater_records::Header;
 pub use transactions::{Transaction, TransactionalProducer};
 
 use crate::config::Properties;
@@ -153,6 +157,7 @@ struct Core {
     troubles: RefCell<Troubles>,
     /// With a `transactional.id`.
     transaction: Option<TransactionState>,
+    counters: RefCell<ProducerCounters>,
 }
 
 /// A producer. Cheap to clone; belongs to the core on which it was made.
@@ -199,6 +204,7 @@ impl Producer {
             fatal: RefCell::default(),
             troubles: RefCell::default(),
             transaction,
+            counters: RefCell::default(),
             config,
         });
         runtime.spawn_detached("producer-sender", sender::run(core.clone()));
@@ -230,6 +236,14 @@ impl Producer {
     /// # Errors
     /// When it found no place: nothing was or will be sent of it.
     pub async fn enqueue(&self, record: Record) -> Result<Delivery> {
+        self.enqueue_ref(record.borrow_with(&record.header_refs())).await
+    }
+
+    /// As [`Producer::enqueue`], for a record that borrows its bytes.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<Delivery> {
         let (sender, receiver) = oneshot::channel();
         self.place(record, Completion::Future(sender)).await?;
         Ok(Delivery(receiver))
@@ -243,6 +257,14 @@ impl Producer {
     pub async fn send_with(
         &self,
         record: Record,
+        callback: impl FnOnce(Result<RecordMetadata>) + 'static,
+    ) -> Result<()> {
+        self.send_ref_with(record.borrow_with(&record.header_refs()), callback).await
+    }
+
+    pub(crate) async fn send_ref_with(
+        &self,
+        record: RecordRef<'_>,
         callback: impl FnOnce(Result<RecordMetadata>) + 'static,
     ) -> Result<()> {
         self.place(record, Completion::Callback(Box::new(callback))).await
@@ -289,41 +311,36 @@ impl Producer {
         self.core.wake.notify_one();
     }
 
-    async fn place(&self, record: Record, completion: Completion) -> Result<()> {
+    async fn place(&self, record: RecordRef<'_>, completion: Completion) -> Result<()> {
         let core = &*self.core;
         if core.full.take() {
             yield_now().await;
         }
         core.check_open()?;
-        let headers: Vec<Header<'_>> = record
-            .headers
-            .iter()
-            .map(|(key, value)| Header { key: key.as_bytes(), value: value.as_deref() })
-            .collect();
-        let (key, value) = (record.key.as_deref(), record.value.as_deref());
-        let size = size_of(key, value, &headers);
+        let RecordRef { key, value, headers, .. } = record;
+        let size = size_of(key, value, headers);
         core.check_size(size)?;
         let known = record.partition.unwrap_or(0);
         let mut deadline = None;
-        if !core.knows(&record.topic, known) {
+        if !core.knows(record.topic, known) {
             let until = core.cluster.after_ms(core.config.max_block_ms);
             deadline = Some(until);
-            core.learn(&record.topic, Some(known), until).await?;
+            core.learn(record.topic, Some(known), until).await?;
         }
         let memory = core.reserve(size as u64, deadline).await?;
         core.check_open()?;
         let chosen = match record.partition {
             Some(partition) => Chosen { partition, sticky: false },
-            None => core.choose(&record.topic, key)?,
+            None => core.choose(record.topic, key)?,
         };
         let timestamp = record.timestamp.unwrap_or_else(|| core.cluster.runtime().wall_clock_ms());
         let now_ms = core.cluster.now().as_millis();
         let ticket = Ticket { completion, timestamp, _memory: memory };
-        let place = (record.topic.as_str(), chosen.partition);
+        let place = (record.topic, chosen.partition);
         let appended =
-            core.machine.borrow_mut().append(now_ms, place, timestamp, key, value, &headers, ticket);
-        if chosen.sticky && core.choice.borrow_mut().placed(&record.topic, appended.bytes, appended.open) {
-            core.switch(&record.topic);
+            core.machine.borrow_mut().append(now_ms, place, timestamp, key, value, headers, ticket);
+        if chosen.sticky && core.choice.borrow_mut().placed(record.topic, appended.bytes, appended.open) {
+            core.switch(record.topic);
         }
         if appended.notable {
             core.full.set(core.full.get() || appended.full);
@@ -462,6 +479,10 @@ impl Core {
         let Settled { topic, partition, tickets, verdict } = settled;
         if let (Verdict::Failed { error, .. }, Some(transaction)) = (&verdict, &self.transaction) {
             transaction.fail(error);
+        }
+        match verdict {
+            Verdict::Written { .. } => self.counters.borrow_mut().records += tickets.len() as u64,
+            Verdict::Failed { .. } => self.counters.borrow_mut().failed_records += tickets.len() as u64,
         }
         for (index, ticket) in tickets.into_iter().enumerate() {
             let outcome = match &verdict {

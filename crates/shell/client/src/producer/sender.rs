@@ -290,6 +290,7 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
         }
     };
     *busy.borrow_mut().requests.entry(node).or_default() += 1;
+    batches.iter().for_each(|sent| core.count_batch(sent));
     let (core, busy) = (core.clone(), busy.clone());
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("producer-answer", async move {

@@ -22,7 +22,7 @@ use headwater_runtime::Runtime;
 
 use super::transaction_protocol::TransactionProtocol;
 use super::transaction_state::{TransactionState, abortable};
-use super::{Delivery, Producer, ProducerConfig, Record, RecordMetadata};
+use super::{Delivery, Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef};
 use crate::admin::CommittedOffset;
 use crate::config::{Properties, Settings};
 use crate::consumer::{GroupMetadata, Offsets};
@@ -79,6 +79,12 @@ impl TransactionalProducer {
         Ok(Transaction { producer: &mut self.producer, is_over: false })
     }
 
+    /// The producer's counters. They include the records of aborted transactions.
+    #[must_use]
+    pub fn counters(&self) -> ProducerCounters {
+        self.producer.counters()
+    }
+
     /// Closes the connections.
     pub async fn close(self) {
         self.producer.close().await;
@@ -107,6 +113,22 @@ impl Transaction<'_> {
     /// As there, and why an earlier record could not be written.
     pub async fn enqueue(&self, record: Record) -> Result<Delivery> {
         self.place(self.producer.enqueue(record)).await
+    }
+
+    /// As [`Transaction::enqueue`], for a record that borrows its bytes.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<Delivery> {
+        self.place(self.producer.enqueue_ref(record)).await
+    }
+
+    pub(crate) async fn send_ref_with(
+        &self,
+        record: RecordRef<'_>,
+        callback: impl FnOnce(Result<RecordMetadata>) + 'static,
+    ) -> Result<()> {
+        self.place(self.producer.send_ref_with(record, callback)).await
     }
 
     /// As [`Producer::send_with`].

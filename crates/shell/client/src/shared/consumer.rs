@@ -11,14 +11,17 @@ use std::time::Duration;
 use futures_core::Stream;
 use headwater_base::TopicPartition;
 
-use super::records::{ConsumerRecord, ConsumerRecords, Unread};
+use super::records::{ConsumerRecord, ConsumerRecords};
 use super::remote::Remote;
 use super::settings::{Options, common_settings, warn};
-use crate::admin::{CommittedOffset, IsolationLevel};
+use super::unread::Unread;
+use crate::admin::{CommittedOffset, Each, IsolationLevel, ListedOffset, OffsetSpec};
 use crate::consumer::{
-    Consumer, ConsumerConfig, GroupMetadata, GroupProtocol, Offsets, RebalanceListener, ResetPolicy,
+    Batch, Consumer, ConsumerConfig, ConsumerCounters, ConsumerEvent, GroupMetadata, GroupProtocol, Offsets,
+    RebalanceListener, ResetPolicy,
 };
 use crate::error::Result;
+use crate::machine::metadata::Topic;
 
 /// How long a wait for the next record lasts before the consumer takes part in its group again.
 const POLL: Duration = Duration::from_secs(1);
@@ -167,7 +170,9 @@ impl SharedConsumer {
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
     pub async fn assign(&mut self, partitions: Vec<TopicPartition>) -> Result<()> {
+        let unread = Arc::clone(&self.unread);
         self.with("assign", async move |consumer| {
+            unread.discard_event();
             consumer.assign(partitions);
             Ok(())
         })
@@ -187,10 +192,38 @@ impl SharedConsumer {
     /// # Errors
     /// As [`Consumer::poll`]. The next poll goes on.
     pub async fn poll(&mut self, timeout: Duration) -> Result<ConsumerRecords> {
-        if self.unread.is_empty() {
-            self.fetch(timeout).await?;
+        self.poll_batch(timeout).await.map(ConsumerRecords::copy_of)
+    }
+
+    /// As [`SharedConsumer::poll`], without copying the records: they borrow from the fetch responses that the batch keeps.
+    ///
+    /// # Errors
+    /// As [`SharedConsumer::poll`].
+    pub async fn poll_batch(&mut self, timeout: Duration) -> Result<Batch> {
+        self.fetch(timeout, false).await?;
+        self.unread.take_event().map(ConsumerEvent::into_records)
+    }
+
+    /// As [`Consumer::next_event`]: waits for records or for a step of a rebalance, which continues only with the next call.
+    ///
+    /// # Errors
+    /// As [`SharedConsumer::poll`].
+    pub async fn next_event(&mut self) -> Result<ConsumerEvent> {
+        loop {
+            match self.poll_event(POLL).await? {
+                ConsumerEvent::Records(batch) if batch.is_empty() => {}
+                event => return Ok(event),
+            }
         }
-        self.unread.take_all()
+    }
+
+    /// As [`SharedConsumer::next_event`], but after `timeout` it returns an empty batch.
+    ///
+    /// # Errors
+    /// As [`SharedConsumer::poll`].
+    pub async fn poll_event(&mut self, timeout: Duration) -> Result<ConsumerEvent> {
+        self.fetch(timeout, true).await?;
+        self.unread.take_event()
     }
 
     /// Waits for the next record. Dropping the future loses nothing.
@@ -199,10 +232,10 @@ impl SharedConsumer {
     /// As [`SharedConsumer::poll`].
     pub async fn next(&mut self) -> Result<ConsumerRecord> {
         loop {
-            if let Some(record) = self.unread.take_one()? {
-                return Ok(record);
+            if let Some(record) = self.unread.take_record()? {
+                return Ok(ConsumerRecord::copy_of(&record));
             }
-            self.fetch(POLL).await?;
+            self.fetch(POLL, false).await?;
         }
     }
 
@@ -213,13 +246,28 @@ impl SharedConsumer {
     }
 
     /// Has the client's thread poll. What comes is unread until the program takes it.
-    fn fetch(&self, timeout: Duration) -> impl Future<Output = Result<()>> + Send + use<> {
+    fn fetch(
+        &self,
+        timeout: Duration,
+        reports_events: bool,
+    ) -> impl Future<Output = Result<()>> + Send + use<> {
         let unread = Arc::clone(&self.unread);
-        self.consumer.ask("poll", async move |consumer| {
-            if unread.is_empty() {
-                unread.put(consumer.poll(timeout).await);
+        let poll = self.unread.permit().map(|permit| {
+            self.consumer.ask("poll", async move |consumer| {
+                if unread.is_valid(permit) {
+                    unread.put(match reports_events {
+                        true => consumer.poll_event(timeout).await,
+                        false => consumer.poll(timeout).await.map(ConsumerEvent::Records),
+                    });
+                }
+            })
+        });
+        async move {
+            match poll {
+                Some(poll) => poll.await,
+                None => Ok(()),
             }
-        })
+        }
     }
 
     /// Commits what the program has taken: all of it counts as processed.
@@ -322,7 +370,8 @@ impl SharedConsumer {
         self.with("seek", async move |consumer| consumer.seek_to_end(&partitions)).await
     }
 
-    /// Gives nothing of these partitions until they are resumed.
+    /// Gives nothing of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java it
+    /// pauses none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -331,13 +380,96 @@ impl SharedConsumer {
         self.with("pause", async move |consumer| consumer.pause(&partitions)).await
     }
 
-    /// Ends a pause.
+    /// Ends a pause. **An empty slice resumes all assigned partitions**; in Java it resumes none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
     pub async fn resume(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         let partitions = partitions.to_vec();
         self.with("resume", async move |consumer| consumer.resume(&partitions)).await
+    }
+
+    /// The group's committed offsets of partitions; `None` where there is none.
+    ///
+    /// # Errors
+    /// As [`Consumer::committed`].
+    pub async fn committed(
+        &self,
+        partitions: &[TopicPartition],
+    ) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
+        let partitions = partitions.to_vec();
+        self.consumer.ask("committed", async move |consumer| consumer.committed(&partitions).await).await?
+    }
+
+    /// How many offsets lie between the next record that the program gets and the end that it may read; `None` before both are
+    /// known.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    pub async fn lag(&self, partition: &TopicPartition) -> Result<Option<i64>> {
+        let (unread, partition) = (Arc::clone(&self.unread), partition.clone());
+        let lag = async move |consumer: Rc<Consumer>| {
+            let mut positions = consumer.positions();
+            let polled = positions.get(&partition)?.offset;
+            unread.hold_back(&mut positions);
+            Some(consumer.lag(&partition)? + polled - positions[&partition].offset)
+        };
+        self.consumer.ask("lag", lag).await
+    }
+
+    /// Offsets of partitions, with the consumer's isolation level: the first, the last, or by time.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended; each partition has its own result.
+    pub async fn list_offsets(
+        &self,
+        wanted: Vec<(TopicPartition, OffsetSpec)>,
+    ) -> Result<Each<TopicPartition, ListedOffset>> {
+        self.consumer.ask("list_offsets", async move |consumer| consumer.list_offsets(wanted).await).await
+    }
+
+    /// The partitions of a topic.
+    ///
+    /// # Errors
+    /// As [`Consumer::partitions_for`].
+    pub async fn partitions_for(&self, topic: &str) -> Result<Topic> {
+        let topic = topic.to_owned();
+        self.consumer
+            .ask("partitions_for", async move |consumer| consumer.partitions_for(&topic).await)
+            .await?
+    }
+
+    /// The consumer's counters. They include records that the client's thread has polled and the program has not taken yet.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    pub async fn counters(&self) -> Result<ConsumerCounters> {
+        self.consumer.ask("counters", async move |consumer| consumer.counters()).await
+    }
+
+    /// Runs code on the client's thread with the whole [`Consumer`], for what has no method here. Its positions are those of the
+    /// program: records that were polled and not taken are fetched again.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    pub async fn run<T: Send + 'static>(
+        &mut self,
+        work: impl AsyncFnOnce(&Consumer) -> T + Send + 'static,
+    ) -> Result<T> {
+        self.with("run", async move |consumer| Ok(work(&consumer).await)).await
+    }
+
+    /// Commits what the program has taken, if that is done automatically, and leaves the group.
+    ///
+    /// # Errors
+    /// As [`Consumer::unsubscribe`].
+    pub async fn unsubscribe(&mut self) -> Result<()> {
+        let unread = Arc::clone(&self.unread);
+        self.with("unsubscribe", async move |consumer| {
+            unread.discard_event();
+            consumer.unsubscribe().await
+        })
+        .await
     }
 
     /// Commits what the program has taken, if that is done automatically, leaves the group and closes the connections, in 30
@@ -351,11 +483,11 @@ impl SharedConsumer {
 
     /// Changes what is read. Records that the program has not taken are given back first, so they are read again if their
     /// partitions stay.
-    async fn with(
+    async fn with<T: Send + 'static>(
         &mut self,
         operation: &'static str,
-        change: impl AsyncFnOnce(Rc<Consumer>) -> Result<()> + Send + 'static,
-    ) -> Result<()> {
+        change: impl AsyncFnOnce(Rc<Consumer>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         let unread = Arc::clone(&self.unread);
         let change = async move |consumer: Rc<Consumer>| {
             for (partition, offset) in unread.give_back() {
@@ -392,9 +524,9 @@ impl Stream for ConsumerStream<'_> {
                     return Poll::Ready(Some(Err(error)));
                 }
             }
-            match self.consumer.unread.take_one().transpose() {
-                Some(next) => return Poll::Ready(Some(next)),
-                None => self.fetching = Some(Box::pin(self.consumer.fetch(POLL))),
+            match self.consumer.unread.take_record().transpose() {
+                Some(next) => return Poll::Ready(Some(next.map(|record| ConsumerRecord::copy_of(&record)))),
+                None => self.fetching = Some(Box::pin(self.consumer.fetch(POLL, false))),
             }
         }
     }

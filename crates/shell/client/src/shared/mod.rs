@@ -25,6 +25,9 @@
 //! # }
 //! ```
 //!
+//! For services there are [`BaseConfig`] (one configuration for the clients of many users), [`TopicLog`] (a compacted topic as a
+//! table), [`GroupMember`] (a group with its own protocol) and [`SharedConsumer::next_event`] (rebalances that can wait).
+//!
 //! [`ClientThread::run`] runs any other code of this crate on such a thread and brings the result back.
 
 mod admin;
@@ -32,12 +35,14 @@ mod base_config;
 mod consumer;
 mod descriptions;
 mod group_member;
+mod packed;
 mod producer;
 mod records;
 mod remote;
 mod settings;
 mod topic_log;
 mod transactions;
+mod unread;
 
 use std::fmt;
 use std::future::Future;
@@ -63,6 +68,7 @@ pub use transactions::{SharedTransaction, SharedTransactionalProducer};
 
 pub use crate::config::{Credentials, SaslMechanism};
 use crate::error::{Error, ErrorKind, Result};
+#[doc(inline)]
 pub use crate::machine::member::custom::{Generation, GroupEvent, MemberMetadata};
 
 type Job = Box<dyn FnOnce(&Runtime) + Send>;

@@ -14,10 +14,11 @@ use headwater_records::Codec;
 use headwater_runtime::sync::{mpsc, oneshot};
 
 use super::ClientThread;
+use super::packed::PackedRecord;
 use super::settings::{Options, common_settings, warn};
 use crate::config::Properties;
 use crate::error::{Error, Result};
-use crate::producer::{Producer, ProducerConfig, Record, RecordMetadata};
+use crate::producer::{Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef};
 
 /// Who has to have a record before it counts as written (`acks`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -151,6 +152,7 @@ impl Waiting {
 /// What goes through a topic's lane.
 enum Item {
     Record(Box<Record>, Waiting),
+    Packed(PackedRecord, Waiting),
     /// All before it has its place in a batch.
     Mark(oneshot::Sender<()>),
 }
@@ -160,6 +162,7 @@ enum Command {
     Lane(mpsc::Receiver<Item>),
     Flush(oneshot::Sender<()>),
     Close(oneshot::Sender<()>),
+    Counters(oneshot::Sender<ProducerCounters>),
 }
 
 /// Records of a topic on their way to the thread.
@@ -249,6 +252,26 @@ impl SharedProducer {
         Ok(delivery)
     }
 
+    /// As [`SharedProducer::enqueue`], for a record that borrows its bytes. They are copied into one buffer for the way to the
+    /// client's thread.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
+        let lane = self.lane(record.topic).await?;
+        let (waiting, delivery) = Waiting::new();
+        lane.send(Item::Packed(PackedRecord::new(record), waiting)).await.map_err(|_| Error::closed())?;
+        Ok(delivery)
+    }
+
+    /// The producer's counters.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    pub async fn counters(&self) -> Result<ProducerCounters> {
+        self.command(Command::Counters).await
+    }
+
     /// Hands a record over if its topic's lane has room now.
     ///
     /// # Errors
@@ -300,7 +323,7 @@ impl SharedProducer {
         self.command(Command::Close).await
     }
 
-    async fn command(&self, make: impl FnOnce(oneshot::Sender<()>) -> Command) -> Result<()> {
+    async fn command<T>(&self, make: impl FnOnce(oneshot::Sender<T>) -> Command) -> Result<T> {
         let (reply, done) = oneshot::channel();
         self.inner.commands.send(make(reply)).await.map_err(|_| Error::closed())?;
         done.await.map_err(|_| Error::closed())
@@ -365,6 +388,9 @@ async fn serve(
                     let _ = done.send(());
                 });
             }
+            Command::Counters(reply) => {
+                let _ = reply.send(producer.counters());
+            }
             Command::Close(done) => {
                 producer.close().await;
                 let _ = done.send(());
@@ -379,6 +405,11 @@ async fn lane(producer: Producer, mut items: mpsc::Receiver<Item>) {
         match item {
             Item::Mark(reached) => {
                 let _ = reached.send(());
+            }
+            Item::Packed(record, waiting) => {
+                let (settled, refused) = waiting.told();
+                let headers = record.header_refs();
+                producer.send_ref_with(record.borrow_with(&headers), settled).await.unwrap_or_else(refused);
             }
             Item::Record(record, waiting) => {
                 let (settled, refused) = waiting.told();

@@ -1,12 +1,11 @@
-//! Records on their way from the client's thread to the program.
+//! Records that own their bytes.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 
-use crate::consumer::{Batch, Offsets};
-use crate::error::{Error, Result};
+use crate::consumer::{Batch, SharedRecord};
 
 /// A record of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -22,6 +21,8 @@ pub struct ConsumerRecord {
     pub leader_epoch: i32,
     /// Milliseconds since 1970, −1 for none.
     pub timestamp: i64,
+    /// Whether the timestamp is the broker's (`LogAppendTime`) and not the producer's (`CreateTime`).
+    pub log_append_time: bool,
     /// The key.
     pub key: Option<Vec<u8>>,
     /// The value; `None` is a tombstone in a compacted topic.
@@ -31,26 +32,24 @@ pub struct ConsumerRecord {
 }
 
 impl ConsumerRecord {
+    pub(super) fn copy_of(shared: &SharedRecord) -> ConsumerRecord {
+        let record = shared.record();
+        ConsumerRecord {
+            topic: shared.shared_topic(),
+            partition: record.partition,
+            offset: record.offset(),
+            leader_epoch: record.leader_epoch(),
+            timestamp: record.timestamp(),
+            log_append_time: record.is_log_append_time(),
+            key: record.key().map(<[u8]>::to_vec),
+            value: record.value().map(<[u8]>::to_vec),
+            headers: record.owned_headers(),
+        }
+    }
+
     /// Copies of a batch's records.
-    pub(super) fn copy_all(batch: &Batch) -> impl Iterator<Item = ConsumerRecord> {
-        batch.parts().flat_map(|(topic, records)| {
-            let topic: Arc<str> = Arc::from(topic);
-            records.map(move |record| ConsumerRecord {
-                topic: Arc::clone(&topic),
-                partition: record.partition,
-                offset: record.offset(),
-                leader_epoch: record.leader_epoch(),
-                timestamp: record.timestamp(),
-                key: record.key().map(<[u8]>::to_vec),
-                value: record.value().map(<[u8]>::to_vec),
-                headers: record
-                    .headers()
-                    .map(|(key, value)| {
-                        (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec))
-                    })
-                    .collect(),
-            })
-        })
+    pub(super) fn copy_all(mut batch: Batch) -> impl Iterator<Item = ConsumerRecord> {
+        std::iter::from_fn(move || batch.pop_front()).map(|record| ConsumerRecord::copy_of(&record))
     }
 
     /// Its topic and partition.
@@ -77,6 +76,10 @@ impl ConsumerRecord {
 pub struct ConsumerRecords(VecDeque<ConsumerRecord>);
 
 impl ConsumerRecords {
+    pub(super) fn copy_of(batch: Batch) -> ConsumerRecords {
+        ConsumerRecords(ConsumerRecord::copy_all(batch).collect())
+    }
+
     /// How many there are.
     #[must_use]
     pub fn len(&self) -> usize {
@@ -111,80 +114,5 @@ impl IntoIterator for ConsumerRecords {
 
     fn into_iter(self) -> Self::IntoIter {
         self.0.into_iter()
-    }
-}
-
-/// What was polled on the client's thread and not taken yet. A future that is dropped while it waits leaves its records here, so
-/// none is lost.
-#[derive(Default)]
-pub(super) struct Unread(Mutex<State>);
-
-#[derive(Default)]
-struct State {
-    records: VecDeque<ConsumerRecord>,
-    error: Option<Error>,
-}
-
-impl Unread {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Whether a poll would only wait for what is here already.
-    pub(super) fn is_empty(&self) -> bool {
-        let state = self.lock();
-        state.records.is_empty() && state.error.is_none()
-    }
-
-    pub(super) fn put(&self, polled: Result<Batch>) {
-        let mut state = self.lock();
-        match polled {
-            Ok(batch) => state.records.extend(ConsumerRecord::copy_all(&batch)),
-            Err(error) => state.error = Some(error),
-        }
-    }
-
-    /// All that is here. Records come before an error that was met behind them.
-    pub(super) fn take_all(&self) -> Result<ConsumerRecords> {
-        let State { records, error } = &mut *self.lock();
-        match error.take_if(|_| records.is_empty()) {
-            Some(error) => Err(error),
-            None => Ok(ConsumerRecords(std::mem::take(records))),
-        }
-    }
-
-    /// The next record, if one is here.
-    pub(super) fn take_one(&self) -> Result<Option<ConsumerRecord>> {
-        let mut state = self.lock();
-        match state.records.pop_front() {
-            Some(record) => Ok(Some(record)),
-            None => state.error.take().map_or(Ok(None), Err),
-        }
-    }
-
-    /// The first unread offset of each partition that has one.
-    fn first_offsets(state: &State) -> BTreeMap<TopicPartition, i64> {
-        let mut first = BTreeMap::new();
-        for record in &state.records {
-            first.entry(record.topic_partition()).or_insert(record.offset);
-        }
-        first
-    }
-
-    /// Where the program is: in front of what it has not taken.
-    pub(super) fn hold_back(&self, positions: &mut Offsets) {
-        for (partition, offset) in Unread::first_offsets(&self.lock()) {
-            if let Some(position) = positions.get_mut(&partition) {
-                (position.offset, position.leader_epoch) = (offset, -1);
-            }
-        }
-    }
-
-    /// Forgets the records; gives where each partition has to go on.
-    pub(super) fn give_back(&self) -> BTreeMap<TopicPartition, i64> {
-        let mut state = self.lock();
-        let first = Unread::first_offsets(&state);
-        state.records.clear();
-        first
     }
 }

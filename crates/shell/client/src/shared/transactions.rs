@@ -21,10 +21,11 @@ use std::marker::PhantomData;
 use headwater_runtime::sync::{mpsc, oneshot};
 
 use super::ClientThread;
+use super::packed::PackedRecord;
 use super::producer::{ProducerBuilder, SharedDelivery, Waiting};
 use crate::consumer::{GroupMetadata, Offsets};
 use crate::error::{Error, Result};
-use crate::producer::{Record, RecordMetadata, Transaction, TransactionalProducer};
+use crate::producer::{Record, RecordMetadata, RecordRef, Transaction, TransactionalProducer};
 
 /// Steps of a transaction on their way to the thread.
 const STEPS: usize = 1_024;
@@ -34,6 +35,7 @@ type Done = oneshot::Sender<Result<()>>;
 /// What happens in a transaction, in this order.
 enum Step {
     Record(Box<Record>, Waiting),
+    Packed(PackedRecord, Waiting),
     Offsets(GroupMetadata, Offsets, Done),
     Commit(Done),
     Abort(Done),
@@ -144,6 +146,19 @@ impl SharedTransaction<'_> {
         Ok(delivery)
     }
 
+    /// As [`SharedTransaction::enqueue`], for a record that borrows its bytes.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
+        let (waiting, delivery) = Waiting::new();
+        self.steps
+            .send(Step::Packed(PackedRecord::new(record), waiting))
+            .await
+            .map_err(|_| Error::closed())?;
+        Ok(delivery)
+    }
+
     /// As [`Transaction::send_offsets`], with [`super::SharedConsumer::group_metadata`] and [`super::SharedConsumer::positions`].
     ///
     /// # Errors
@@ -199,6 +214,14 @@ async fn take_steps(transaction: Transaction<'_>, mut steps: mpsc::Receiver<Step
                 if let Err(error) = transaction.send_with(*record, settled).await {
                     refused(error);
                 }
+            }
+            Step::Packed(record, waiting) => {
+                let (settled, refused) = waiting.told();
+                let headers = record.header_refs();
+                transaction
+                    .send_ref_with(record.borrow_with(&headers), settled)
+                    .await
+                    .unwrap_or_else(refused);
             }
             Step::Offsets(group, offsets, done) => {
                 let _ = done.send(transaction.send_offsets(&group, offsets).await);

@@ -3,7 +3,8 @@
 //! A [`TypedTopic`] knows how keys and values lie in its records: as [`Bytes`](format::Bytes), [`Text`](format::Text),
 //! [`Number`](format::Number)s in Java's form, [`Json`](format::Json) by way of serde, or in a format of one's own
 //! ([`Serializer`], [`Deserializer`]). It makes records for a [`Producer`](crate::Producer) and reads those of a
-//! [`Consumer`](crate::Consumer); a [`TypedProducer`] does the first by itself, a [`TypedStream`] the second.
+//! [`Consumer`](crate::Consumer); a [`TypedProducer`] does the first by itself, a [`TypedStream`] the second. An
+//! [`AsyncTopic`] has formats that can wait and that use headers.
 //!
 //! A record that cannot be read is an [`Unreadable`]: it says where it lies and has its bytes. Reading goes on behind it.
 //!
@@ -20,6 +21,7 @@
 //! # Ok::<(), headwater_client::Error>(())
 //! ```
 
+mod asynchronous;
 pub mod format;
 mod producer;
 mod stream;
@@ -30,6 +32,9 @@ use std::sync::Arc;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 
+pub use asynchronous::{
+    AsyncDeserializer, AsyncSerializer, AsyncTopic, Field, FormatError, Headers, Immediate,
+};
 pub use format::{Deserializer, Format, Serializer, Unfit};
 pub use producer::TypedProducer;
 pub use stream::{ReadError, TypedStream};
@@ -178,16 +183,13 @@ impl<K, V> TypedTopic<K, V> {
         let key = key.map_err(|why| unfit(Part::Key, why))?;
         let value = record.value().map(|bytes| self.value.deserialize(record.topic, bytes)).transpose();
         let value = value.map_err(|why| unfit(Part::Value, why))?;
-        let header = |(name, value): (&[u8], Option<&[u8]>)| {
-            (String::from_utf8_lossy(name).into_owned(), value.map(<[u8]>::to_vec))
-        };
         Ok(TypedRecord {
             key,
             value,
             partition: record.partition,
             offset: record.offset(),
             timestamp: record.timestamp(),
-            headers: record.headers().map(header).collect(),
+            headers: record.owned_headers(),
         })
     }
 

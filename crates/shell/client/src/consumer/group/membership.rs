@@ -9,9 +9,10 @@ use headwater_base::{TopicPartition, Uuid};
 use headwater_runtime::sync::Notify;
 use headwater_runtime::{Runtime, Tick};
 
-use super::super::Core;
 use super::super::config::{ConsumerConfig, GroupProtocol};
+use super::super::state::Hold;
 use super::super::subscribe::Subscription;
+use super::super::{ConsumerEvent, Core};
 use super::{LeaveRequest, RebalanceListener, task};
 use crate::machine::member::Todo;
 use crate::machine::member::classic::{self, ClassicMember};
@@ -24,6 +25,14 @@ pub(in super::super) struct Membership {
     pub(in super::super) listener: Option<Box<dyn RebalanceListener>>,
     /// Grows with each subscription: what was found for an older one is of no use.
     pub(in super::super) subscribed: u64,
+    pub(super) interrupted: Option<Interrupted>,
+}
+
+/// Where a rebalance waits while the program handles an event.
+pub(super) enum Interrupted {
+    BeforeFetch,
+    /// With the contents of [`Todo::Revoke`].
+    BeforeRevocation(u64, Vec<TopicPartition>),
 }
 
 /// A member of one of the protocols.
@@ -181,33 +190,83 @@ impl Core {
         group.wake();
     }
 
-    /// What a poll does for the membership: applies what came, gives up what is lost, begins to join.
-    pub(in super::super) fn take_part(self: &Rc<Self>) {
-        let Some(group) = self.member.as_ref().filter(|_| self.membership.borrow().subscription.is_some())
-        else {
-            return;
-        };
-        loop {
-            let todo = self.todo(group);
-            match todo {
-                Todo::Nothing => break,
+    /// What a poll does for the membership: applies what came, gives up what is lost, begins to join. With `reports_events` it
+    /// stops at the first step that the program has to know of; the next call goes on from there.
+    pub(in super::super) fn take_part(self: &Rc<Self>, reports_events: bool) -> Option<ConsumerEvent> {
+        let group = self.member.as_ref().filter(|_| self.is_subscribed())?;
+        let interrupted = self.membership.borrow_mut().interrupted.take();
+        match interrupted {
+            Some(Interrupted::BeforeFetch) => {
+                self.state.borrow_mut().partitions.values_mut().for_each(|it| it.hold = Hold::Nothing);
+                self.wake.notify_one();
+            }
+            // If the partitions were lost meanwhile, there is nothing left to give up.
+            Some(Interrupted::BeforeRevocation(number, target)) if !group.borrow().is_losing() => {
+                self.give_up_for(group, number, &target);
+            }
+            _ => {}
+        }
+        let event = loop {
+            let event = match self.todo(group) {
+                Todo::Nothing => break None,
                 Todo::Lose => {
+                    let lost = self.assignment();
                     self.lose_all();
                     group.borrow_mut().released();
+                    (!lost.is_empty()).then_some(ConsumerEvent::Lost(lost))
                 }
-                Todo::Revoke(number, target) => self.give_up_for(group, number, &target),
-                Todo::Assign(target) => {
-                    let old: BTreeSet<TopicPartition> = self.assignment().into_iter().collect();
-                    let added: Vec<TopicPartition> =
-                        target.iter().filter(|key| !old.contains(*key)).cloned().collect();
-                    self.state.borrow_mut().assign(target);
-                    group.borrow_mut().assigned();
-                    self.with_listener(|listener| listener.assigned(&added));
-                    self.wake.notify_one();
-                }
+                Todo::Revoke(number, target) => self.begin_revocation(group, number, target, reports_events),
+                Todo::Assign(target) => Some(self.adopt(group, target, reports_events)),
+            };
+            if reports_events && event.is_some() {
+                break event;
             }
-        }
+        };
         group.wake();
+        event
+    }
+
+    fn begin_revocation(
+        self: &Rc<Self>,
+        group: &Group,
+        number: u64,
+        target: Vec<TopicPartition>,
+        reports_events: bool,
+    ) -> Option<ConsumerEvent> {
+        let (_, gone) = self.split_assignment(&target);
+        if gone.is_empty() || !reports_events {
+            self.give_up_for(group, number, &target);
+            return None;
+        }
+        self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeRevocation(number, target));
+        Some(ConsumerEvent::Revoking(gone))
+    }
+
+    fn adopt(&self, group: &Group, target: Vec<TopicPartition>, reports_events: bool) -> ConsumerEvent {
+        let added: Vec<TopicPartition> = {
+            let state = &mut *self.state.borrow_mut();
+            let added: Vec<_> =
+                target.iter().filter(|key| !state.partitions.contains_key(*key)).cloned().collect();
+            state.assign(target);
+            if reports_events {
+                for key in &added {
+                    state.partitions.entry(key.clone()).and_modify(|it| it.hold = Hold::Everything);
+                }
+                self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeFetch);
+            }
+            added
+        };
+        group.borrow_mut().assigned();
+        self.counters.borrow_mut().rebalances += 1;
+        self.with_listener(|listener| listener.assigned(&added));
+        self.wake.notify_one();
+        ConsumerEvent::Assigned(added)
+    }
+
+    /// The assigned partitions that are in `target`, and the others.
+    fn split_assignment(&self, target: &[TopicPartition]) -> (Vec<TopicPartition>, Vec<TopicPartition>) {
+        let target: BTreeSet<&TopicPartition> = target.iter().collect();
+        self.assignment().into_iter().partition(|key| target.contains(key))
     }
 
     fn todo(&self, group: &Group) -> Todo {
@@ -223,9 +282,7 @@ impl Core {
 
     /// Gives up what is not in `target`, and commits it beside the poll.
     fn give_up_for(self: &Rc<Self>, group: &Group, number: u64, target: &[TopicPartition]) {
-        let target: BTreeSet<&TopicPartition> = target.iter().collect();
-        let (kept, gone): (Vec<_>, Vec<_>) =
-            self.assignment().into_iter().partition(|key| target.contains(key));
+        let (kept, gone) = self.split_assignment(target);
         let offsets = self.revoke(&gone, kept);
         if offsets.is_empty() {
             group.borrow_mut().revoked(number);

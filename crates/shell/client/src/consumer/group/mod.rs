@@ -79,6 +79,7 @@ impl Core {
     /// Ends the membership; gives what tells the coordinator.
     pub(super) fn end_membership(&self) -> Option<LeaveRequest> {
         self.membership.borrow_mut().subscription.take()?;
+        self.membership.borrow_mut().interrupted = None;
         let group = self.member.as_ref()?;
         let leave_request = group.borrow_mut().leave();
         group.wake();

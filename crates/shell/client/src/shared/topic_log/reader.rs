@@ -280,7 +280,7 @@ impl Log {
             || positions().any(|(key, next)| self.progress.borrow().applied.get(&key) != Some(&next));
         let batch = self.consumer.poll_until(deadline, has_moved).await?;
         self.check_topic_id(self.consumer.topic_id(&self.spec.name))?;
-        if catch_unwind(AssertUnwindSafe(|| ConsumerRecord::copy_all(&batch).for_each(apply))).is_err() {
+        if catch_unwind(AssertUnwindSafe(|| ConsumerRecord::copy_all(batch).for_each(apply))).is_err() {
             let message = format!("the callback of the log in topic {} panicked", self.spec.name);
             self.stop(Error::new(ErrorKind::IllegalState, message));
             return Ok(());

@@ -1,0 +1,53 @@
+//! Rebalances as events between polls, for programs that have to wait for something when partitions come or go.
+
+use std::time::Duration;
+
+use headwater_base::TopicPartition;
+use headwater_runtime::Tick;
+
+use super::{Batch, Consumer};
+use crate::error::Result;
+
+/// What [`Consumer::next_event`] returns. A rebalance continues only with the next call, so the program may await anything in
+/// between, for up to `max.poll.interval.ms`. Heartbeats go on meanwhile.
+#[derive(Debug)]
+pub enum ConsumerEvent {
+    /// Records, as a poll returns them.
+    Records(Batch),
+    /// A rebalance has added these partitions, possibly none. Nothing is fetched for them before the next call, so the program
+    /// can restore state, seek or pause first.
+    Assigned(Vec<TopicPartition>),
+    /// The next call gives up these partitions. They still belong to this member, so the program can flush its work and commit.
+    Revoking(Vec<TopicPartition>),
+    /// The member was removed from its group. These partitions may have other owners already, and commits for them fail.
+    Lost(Vec<TopicPartition>),
+}
+
+impl ConsumerEvent {
+    /// The records; none for a step of a rebalance.
+    pub(crate) fn into_records(self) -> Batch {
+        match self {
+            ConsumerEvent::Records(batch) => batch,
+            _ => Batch::default(),
+        }
+    }
+}
+
+impl Consumer {
+    /// Waits for records or for a step of a rebalance, with either group protocol. Dropping the future loses nothing. Closing and
+    /// unsubscribing give up all partitions without an event.
+    ///
+    /// # Errors
+    /// As [`Consumer::poll`].
+    pub async fn next_event(&self) -> Result<ConsumerEvent> {
+        self.wait(Tick::NEVER, true, || false).await
+    }
+
+    /// As [`Consumer::next_event`], but after `timeout` it returns an empty batch.
+    ///
+    /// # Errors
+    /// As [`Consumer::poll`].
+    pub async fn poll_event(&self, timeout: Duration) -> Result<ConsumerEvent> {
+        self.wait(self.core.cluster.now() + timeout, true, || false).await
+    }
+}

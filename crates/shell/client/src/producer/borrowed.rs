@@ -1,0 +1,52 @@
+//! A record whose bytes stay with the caller.
+
+use headwater_records::Header;
+
+use super::Record;
+
+/// A record to be sent that borrows its parts. The producer copies them into its batch, so the caller allocates nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RecordRef<'a> {
+    /// The topic.
+    pub topic: &'a str,
+    /// The partition; `None` lets the producer choose.
+    pub partition: Option<i32>,
+    /// The key.
+    pub key: Option<&'a [u8]>,
+    /// The value; `None` is a tombstone in a compacted topic.
+    pub value: Option<&'a [u8]>,
+    /// Headers in their order.
+    pub headers: &'a [Header<'a>],
+    /// Milliseconds since 1970; `None` is now.
+    pub timestamp: Option<i64>,
+}
+
+impl<'a> RecordRef<'a> {
+    /// A record without a key.
+    #[must_use]
+    pub fn new(topic: &'a str, value: &'a [u8]) -> RecordRef<'a> {
+        RecordRef { topic, value: Some(value), ..RecordRef::default() }
+    }
+}
+
+impl Record {
+    pub(crate) fn header_refs(&self) -> Vec<Header<'_>> {
+        self.headers
+            .iter()
+            .map(|(key, value)| Header { key: key.as_bytes(), value: value.as_deref() })
+            .collect()
+    }
+
+    /// `headers` are those of [`Record::header_refs`].
+    pub(crate) fn borrow_with<'a>(&'a self, headers: &'a [Header<'a>]) -> RecordRef<'a> {
+        let (key, value) = (self.key.as_deref(), self.value.as_deref());
+        RecordRef {
+            topic: &self.topic,
+            partition: self.partition,
+            key,
+            value,
+            headers,
+            timestamp: self.timestamp,
+        }
+    }
+}

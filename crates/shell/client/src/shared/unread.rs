@@ -1,0 +1,85 @@
+//! What the client thread has polled and the program has not taken yet. A future that is dropped while it waits leaves its result
+//! here, so nothing is lost.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use headwater_base::TopicPartition;
+
+use crate::consumer::{Batch, ConsumerEvent, Offsets, SharedRecord};
+use crate::error::Result;
+
+#[derive(Default)]
+pub(super) struct Unread(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    records: Batch,
+    /// A step of a rebalance, or an error. There are no records then.
+    other: Option<Result<ConsumerEvent>>,
+    /// How many polls have left something here.
+    results: u64,
+}
+
+/// Allows one poll. A poll marks all earlier results as handled, so only a caller that has found nothing here may start one. The
+/// permit of a dropped call expires with the next result.
+#[derive(Clone, Copy)]
+pub(super) struct PollPermit(u64);
+
+impl Unread {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A permit, if nothing is here.
+    pub(super) fn permit(&self) -> Option<PollPermit> {
+        let state = self.lock();
+        (state.records.is_empty() && state.other.is_none()).then_some(PollPermit(state.results))
+    }
+
+    pub(super) fn is_valid(&self, permit: PollPermit) -> bool {
+        self.lock().results == permit.0
+    }
+
+    pub(super) fn put(&self, polled: Result<ConsumerEvent>) {
+        let mut state = self.lock();
+        match polled {
+            Ok(ConsumerEvent::Records(batch)) if batch.is_empty() => return,
+            Ok(ConsumerEvent::Records(batch)) => state.records = batch,
+            other => state.other = Some(other),
+        }
+        state.results += 1;
+    }
+
+    /// All that is here; an empty batch if there is nothing.
+    pub(super) fn take_event(&self) -> Result<ConsumerEvent> {
+        let state = &mut *self.lock();
+        state.other.take().unwrap_or_else(|| Ok(ConsumerEvent::Records(std::mem::take(&mut state.records))))
+    }
+
+    /// The next record, if one is here. An event that the program no longer waits for is discarded.
+    pub(super) fn take_record(&self) -> Result<Option<SharedRecord>> {
+        let mut state = self.lock();
+        state.other.take().transpose()?;
+        Ok(state.records.pop_front())
+    }
+
+    /// Moves positions back to the first record that the program has not taken.
+    pub(super) fn hold_back(&self, positions: &mut Offsets) {
+        for (partition, offset) in self.lock().records.first_offsets() {
+            if let Some(position) = positions.get_mut(&partition) {
+                (position.offset, position.leader_epoch) = (offset, -1);
+            }
+        }
+    }
+
+    /// Forgets the records; returns where each partition has to continue.
+    pub(super) fn give_back(&self) -> BTreeMap<TopicPartition, i64> {
+        std::mem::take(&mut self.lock().records).first_offsets().collect()
+    }
+
+    /// Forgets an event of a membership that has ended.
+    pub(super) fn discard_event(&self) {
+        self.lock().other.take_if(|other| other.is_ok());
+    }
+}
