@@ -1,6 +1,8 @@
 //! A test as its users write them.
 #![allow(clippy::unwrap_used)]
 
+#[rustfmt::skip]
+mod api_e51ce38;
 mod secured;
 
 use std::time::Duration;

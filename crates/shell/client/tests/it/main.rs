@@ -1,6 +1,8 @@
 //! The client's machines, driven by scripts; clients and programs, against a broker in memory.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
+#[rustfmt::skip]
+mod api_e51ce38;
 mod assignors;
 mod classic_member;
 mod consumer_member;
