@@ -5,14 +5,24 @@ use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
 
-use headwater_records::{Codec, Record, Scratch, batches, crc32c, decompress};
+use headwater_base::properties;
+use headwater_client::admin::OffsetSpec;
+use headwater_client::config::Properties;
+use headwater_client::shared::{BaseConfig, Credentials, SaslMechanism};
+use headwater_client::{ConsumedRecord, Consumer, ErrorCode, PartitionIndex, TopicPartition};
+use headwater_records::{Codec, crc32c, decompress};
 
+use crate::living::Home;
 use crate::node::{Folder, Node, command};
 use crate::status::{line, said, status};
 
 /// What the archive of a directory may hold, in bytes.
 const UNPACKED_MAX: usize = 64 << 20;
+
+/// How long reading one partition may take on a busy machine.
+const READ_LIMIT: Duration = Duration::from_secs(120);
 
 /// Committed offsets of a group without members expire a week after their time, and these directories grow old.
 pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
@@ -49,48 +59,74 @@ fn open(folder: &Folder, name: &str) -> Node {
     Node::start_as(folder, server)
 }
 
+/// How clients reach the node or the cluster that has opened a directory.
+struct Access {
+    address: String,
+    /// The `client.properties` of a secured directory.
+    client_file: Option<PathBuf>,
+}
+
+impl Access {
+    fn of(node: &Node) -> Access {
+        Access { address: node.address.to_string(), client_file: None }
+    }
+
+    fn properties(&self) -> Properties {
+        let read = |file: &PathBuf| properties::read(&std::fs::read(file).unwrap()).unwrap();
+        let mut properties = self.client_file.as_ref().map(read).unwrap_or_default();
+        properties.insert("bootstrap.servers".to_owned(), self.address.clone());
+        properties
+    }
+}
+
 /// What a tool says on its standard output.
-fn tool(node: &Node, words: &str) -> String {
+fn tool(access: &Access, words: &str) -> String {
     let mut tool = Command::new(env!("CARGO_BIN_EXE_headwater"));
     let (name, words_behind) = words.split_once(' ').unwrap();
     // Tools with commands want it in front of them.
-    tool.arg(name).arg(format!("--bootstrap-server={}", node.address)).args(words_behind.split(' '));
-    tool.stdin(Stdio::null());
-    let output = tool.output().unwrap();
+    tool.arg(name).arg(format!("--bootstrap-server={}", access.address));
+    if let Some(file) = &access.client_file {
+        tool.arg("--command-config").arg(file);
+    }
+    let output = tool.args(words_behind.split(' ')).stdin(Stdio::null()).output().unwrap();
     assert!(output.status.success(), "{words}: {output:?}");
     String::from_utf8(output.stdout).unwrap()
 }
 
-fn shown(record: &Record<'_>) -> (String, String) {
+fn shown(record: ConsumedRecord<'_>) -> (String, String) {
     let text =
         |bytes: Option<&[u8]>| bytes.map_or("null".to_owned(), |it| String::from_utf8_lossy(it).into());
-    let mut line = format!("{} {}", record.offset, text(record.value));
-    for header in record.headers() {
-        write!(line, " {}:{}", String::from_utf8_lossy(header.key), text(header.value)).unwrap();
+    let mut line = format!("{} {}", record.offset(), text(record.value()));
+    for (key, value) in record.headers() {
+        write!(line, " {}:{}", String::from_utf8_lossy(key), text(value)).unwrap();
     }
-    (text(record.key), line)
+    (text(record.key()), line)
 }
 
-/// Keys and records of a partition from an offset on.
-fn records(node: &Node, topic: &str, partition: i32, start: i64) -> Vec<(String, String)> {
-    let (mut client, mut next, mut found) = (node.client(), start, Vec::new());
-    loop {
-        let part = client.fetch(topic, partition, next);
-        assert_eq!(part.error_code, 0, "{topic}-{partition} from {next}");
-        let bytes = part.records.bytes().unwrap_or_default();
-        if bytes.is_empty() {
-            return found;
+/// Keys and records of a partition from an offset on. The consumer verifies their CRCs.
+fn records(
+    access: &Access,
+    partition: &TopicPartition,
+    start: i64,
+    isolation: &str,
+) -> Vec<(String, String)> {
+    let mut properties = access.properties();
+    properties.insert("isolation.level".to_owned(), isolation.to_owned());
+    properties.insert("auto.offset.reset".to_owned(), "none".to_owned());
+    let read = async |runtime| {
+        let consumer = Consumer::from_properties(&runtime, &properties)?;
+        let end =
+            consumer.list_offsets(vec![(partition.clone(), OffsetSpec::Latest)]).await.remove(0).1?.offset;
+        consumer.assign(vec![partition.clone()]);
+        consumer.seek(partition, start)?;
+        let (begun, mut found) = (Instant::now(), Vec::new());
+        while consumer.position(partition).await? < end {
+            assert!(begun.elapsed() < READ_LIMIT, "{partition} is not read up to {end}");
+            found.extend(consumer.poll(Duration::from_millis(50)).await?.records().map(shown));
         }
-        for batch in batches(bytes) {
-            let batch = batch.unwrap();
-            batch.verify_crc().unwrap();
-            let mut space = Vec::new();
-            let all = batch.records(&mut Scratch::new(), &mut space, UNPACKED_MAX).unwrap();
-            let all = all.map(|record| record.unwrap()).filter(|record| record.offset.0 >= next);
-            found.extend(all.map(|record| shown(&record)));
-            next = batch.next_offset().0;
-        }
-    }
+        Ok::<_, headwater_client::Error>(found)
+    };
+    headwater_client::run(read).unwrap_or_else(|error| panic!("{partition} from {start}: {error:#}"))
 }
 
 /// How many there are, a checksum over all of them, and how the last one begins.
@@ -107,13 +143,27 @@ fn sorted(table: &str, columns: usize) -> String {
     rows.concat()
 }
 
+/// The leader and the ISR of a replicated partition depend on the order in which the nodes start.
+fn without_leaders(description: &str) -> String {
+    let row = |line: &str| {
+        let is_replicated = line.split('\t').any(|cell| cell.starts_with("Replicas: ") && cell.contains(','));
+        let varies =
+            |cell: &str| ["Leader:", "Isr:", "Elr:", "LastKnownElr:"].iter().any(|it| cell.starts_with(it));
+        line.split('\t').filter(|cell| !(is_replicated && varies(cell))).collect::<Vec<_>>().join("\t") + "\n"
+    };
+    description.lines().map(row).collect()
+}
+
 /// Everything that a user can read of a node, in a form that does not depend on when it is read.
-fn contents(node: &Node) -> String {
-    let mut text = tool(node, "kafka-topics --describe --exclude-internal");
+fn contents(node: &Access) -> String {
+    let mut text = without_leaders(&tool(node, "kafka-topics --describe --exclude-internal"));
     let starts = tool(node, "kafka-get-offsets --exclude-internal-topics --time earliest");
     for line in starts.lines() {
         let [topic, partition, start] = line.split(':').collect::<Vec<_>>()[..] else { panic!("{line}") };
-        let found = records(node, topic, partition.parse().unwrap(), start.parse().unwrap());
+        let key =
+            TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition.parse().unwrap()) };
+        let read = |isolation| records(node, &key, start.parse().unwrap(), isolation);
+        let found = read("read_uncommitted");
         let lines: Vec<String> = if topic == "compacted" {
             // The last record of each key that is not deleted, whatever was compacted since, tombstones included.
             let mut last: BTreeMap<String, String> = found.into_iter().collect();
@@ -123,43 +173,85 @@ fn contents(node: &Node) -> String {
             found.into_iter().map(|(key, record)| format!("{key} {record}")).collect()
         };
         writeln!(text, "{topic}-{partition} from {start}: {}", summary(&lines)).unwrap();
+        if topic == "transactions" {
+            let lines: Vec<_> =
+                read("read_committed").iter().map(|(key, record)| format!("{key} {record}")).collect();
+            writeln!(text, "{key} committed: {}", summary(&lines)).unwrap();
+        }
     }
     text += &tool(node, "kafka-get-offsets --exclude-internal-topics");
     text += &sorted(&tool(node, "kafka-groups --list"), 3);
     // Group, topic, partition, committed offset, end of the log, lag.
     text += &sorted(&tool(node, "kafka-consumer-groups --describe --all-groups"), 6);
-    for entity in ["topics", "brokers --entity-default"] {
+    for entity in ["topics", "brokers --entity-default", "users", "clients"] {
         for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines() {
             // What follows are the defaults of whoever reads.
             text += line.split(" sensitive=").next().unwrap_or_default();
             text.push('\n');
         }
     }
+    if node.client_file.is_some() {
+        text += &tool(node, "kafka-acls --list");
+    }
     text.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-/// The archives of all releases, in the order of their names.
-fn archives() -> Vec<PathBuf> {
+/// The archives of all releases, in the order of their names: those of clusters, or the others.
+fn archives(of_clusters: bool) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
     let entries = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let releases = entries(&root).filter(|path| path.is_dir());
     let mut archives: Vec<PathBuf> =
         releases.flat_map(|release| entries(&release).collect::<Vec<_>>()).collect();
     archives.retain(|path| path.extension().is_some_and(|it| it == "zst"));
+    archives.retain(|path| name_of(path).starts_with("cluster-") == of_clusters);
     archives.sort();
     archives
 }
 
+fn name_of(archive: &Path) -> &str {
+    archive.file_name().unwrap().to_str().unwrap().strip_suffix(".tar.zst").unwrap()
+}
+
 fn check(archive: &Path) {
-    let name = archive.file_name().unwrap().to_str().unwrap().strip_suffix(".tar.zst").unwrap();
     let folder = Folder::new();
     unpack(archive, folder.path());
-    let node = open(&folder, name);
-    let found = contents(&node);
+    let node = open(&folder, name_of(archive));
+    let is_secured = folder.path().join("data/client.properties").exists();
+    let access =
+        Access { client_file: is_secured.then(|| copy_client_file(archive, &folder)), ..Access::of(&node) };
+    let found = contents(&access);
+    if is_secured {
+        check_authentication(&access);
+    }
     node.stop();
+    compare(archive, &found);
+}
+
+/// `client.properties` as the release wrote it: the copies that clients have must go on working.
+fn copy_client_file(archive: &Path, folder: &Folder) -> PathBuf {
+    unpack(archive, folder.path());
+    folder.path().join(name_of(archive)).join("client.properties")
+}
+
+/// The stored SCRAM credential and the stored ACLs are in force.
+fn check_authentication(access: &Access) {
+    let base = BaseConfig::from_properties(&access.properties()).unwrap();
+    let topics_of_alice = |password: &str| {
+        let alice = Credentials::password("alice", password).with_mechanism(SaslMechanism::ScramSha256);
+        let admin = base.admin().login(alice).build().unwrap();
+        let topics = headwater_client::run(async |_| admin.list_topics().await);
+        topics.map(|topics| topics.into_iter().map(|topic| topic.name).collect::<Vec<_>>())
+    };
+    assert_eq!(topics_of_alice("alice-secret").unwrap(), ["plain"]);
+    assert_eq!(topics_of_alice("wrong").unwrap_err().code(), Some(ErrorCode::SaslAuthenticationFailed));
+}
+
+fn compare(archive: &Path, found: &str) {
+    let name = name_of(archive);
     let expected = archive.with_file_name(format!("{name}.expected"));
     if std::env::var_os("UPDATE").is_some() && !expected.exists() {
-        std::fs::write(&expected, &found).unwrap();
+        std::fs::write(&expected, found).unwrap();
     }
     let expected = std::fs::read_to_string(&expected).unwrap();
     let other = expected.lines().zip(found.lines()).find(|(expected, found)| expected != found);
@@ -168,13 +260,52 @@ fn check(archive: &Path) {
 
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
-    let archives = archives();
-    assert!(archives.len() >= 3, "{archives:?}");
+    let archives = archives(false);
+    assert!(archives.len() >= 8, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));
         }
     });
+}
+
+/// The nodes of a cluster remember their ports, so this test runs itself again in its own network namespace. Its own PID namespace
+/// ends the nodes whatever happens.
+#[test]
+fn a_cluster_of_a_release_is_read_by_every_later_build() {
+    const INSIDE: &str = "HEADWATER_TEST_IN_NAMESPACE";
+    const NAMESPACES: [&str; 3] = ["-Urnpf", "--mount-proc", "--kill-child"];
+    if std::env::var_os(INSIDE).is_some() {
+        let archives = archives(true);
+        assert!(!archives.is_empty());
+        return archives.iter().for_each(|archive| check_cluster(archive));
+    }
+    let allowed = Command::new("unshare").args(NAMESPACES).args(["ip", "link", "set", "lo", "up"]).output();
+    if !allowed.is_ok_and(|output| output.status.success()) {
+        assert!(std::env::var_os("CI").is_none(), "no network namespaces here");
+        return eprintln!("skipped: this system gives no network namespaces");
+    }
+    let mut inner = Command::new("unshare");
+    // The shell stays process 1, and reaps the nodes.
+    inner.args(NAMESPACES).args(["sh", "-c", "ip link set lo up && \"$@\"; exit $?", "sh"]);
+    inner.arg(std::env::current_exe().unwrap()).env(INSIDE, "1");
+    let output =
+        inner.args(["--exact", "released::a_cluster_of_a_release_is_read_by_every_later_build"]).output();
+    let said = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(said.contains("test result: ok. 1 passed"), "{said}");
+}
+
+fn check_cluster(archive: &Path) {
+    let home = Home::new();
+    unpack(archive, &home.path(""));
+    let data = home.path(name_of(archive));
+    let (code, said) = home
+        .run(&format!("start --cluster 3 --background --override {KEEP_OFFSETS} --data {}", data.display()));
+    assert_eq!(code, 0, "{said}");
+    let found = contents(&Access { address: "127.0.0.1:9092".to_owned(), client_file: None });
+    let (code, said) = home.run("stop --all");
+    assert_eq!(code, 0, "{said}");
+    compare(archive, &found);
 }
 
 /// That release let anybody begin a transaction that nobody ends, and readers of committed records wait for it.
@@ -191,7 +322,7 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     let part = client.fetch_committed(TOPIC, PARTITION, 0);
     let begun = part.last_stable_offset;
     assert_eq!(part.high_watermark - begun, 2, "the record of the transaction, and one behind it");
-    let found = tool(&node, "kafka-transactions find-hanging --broker-id 1");
+    let found = tool(&Access::of(&node), "kafka-transactions find-hanging --broker-id 1");
     let found: Vec<Vec<&str>> = found.lines().skip(1).map(|row| row.split_whitespace().collect()).collect();
     let start = begun.to_string();
     assert_eq!(found.len(), 1, "{found:?}");
@@ -205,7 +336,10 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     );
     assert!(seen.contains("hanging transactions hold back 1 partition"), "{seen}");
     let partition = format!("--topic {TOPIC} --partition {PARTITION}");
-    assert_eq!(tool(&node, &format!("kafka-transactions abort {partition} --start-offset {start}")), "");
+    assert_eq!(
+        tool(&Access::of(&node), &format!("kafka-transactions abort {partition} --start-offset {start}")),
+        ""
+    );
     let part = client.fetch_committed(TOPIC, PARTITION, begun);
     assert_eq!(part.last_stable_offset, part.high_watermark);
     let aborted = part.aborted_transactions.clone().unwrap_or_default();
@@ -213,7 +347,7 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
         aborted.iter().map(|it| (it.producer_id, it.first_offset)).collect::<Vec<_>>(),
         [(4242, begun)]
     );
-    let left = tool(&node, &format!("kafka-transactions find-hanging --topic {TOPIC}"));
+    let left = tool(&Access::of(&node), &format!("kafka-transactions find-hanging --topic {TOPIC}"));
     assert_eq!(left.lines().count(), 1, "{left}");
     let seen = said(&status(&["--metrics", &metrics]));
     assert!(!seen.contains("transaction"), "{seen}");
