@@ -72,7 +72,11 @@ const LAYERS: &[Row] = &[
         others: &["regex"],
     },
     // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
-    Row { folder: "crates/core/schema", ours: &[], others: &["base64", "md-5", "regex", "serde_json"] },
+    Row {
+        folder: "crates/core/schema",
+        ours: &[],
+        others: &["base64", "md-5", "regex", "regex-syntax", "serde_json"],
+    },
     // The records of `_schemas` are JSON.
     Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },
     Row {

@@ -1,5 +1,6 @@
 //! Avro, JSON Schema and Protobuf schemas as a Confluent-compatible registry sees them: the stored text, the normal
-//! form, the GUID and the compatibility rules. [`AvroRecords`] validates and prints Avro records.
+//! form, the GUID and the compatibility rules. A [`RecordCodec`] validates the records of a schema and converts them
+//! to and from JSON; [`Frame`] reads the schema id in front of them.
 //!
 //! **Invariants.** The stored text is Confluent's byte for byte, because ids and GUIDs depend on it; `testdata/` has
 //! the recordings. Parsing a stored text gives the same text. Every call ends within the [`limits`] on any input, on
@@ -15,11 +16,15 @@ mod incompatibility;
 mod json;
 pub mod limits;
 mod protobuf;
+mod record;
 mod schema;
 mod value;
 
-pub use avro::{AvroRecords, RecordError, UnionStyle};
 pub use error::SchemaError;
 pub use guid::guid;
 pub use incompatibility::Incompatibility;
+pub use record::{
+    AvroStyle, Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, RecordError, RowEncoder, SchemaId,
+    VALUE_ID_HEADER,
+};
 pub use schema::{Dependency, Policy, Schema, SchemaType};

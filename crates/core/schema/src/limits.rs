@@ -15,6 +15,15 @@ pub const MAX_INCOMPATIBILITIES: usize = 100;
 pub const RECORD_VALUES_PER_BYTE: usize = 32;
 /// The values that a record may have whatever its size.
 pub const RECORD_BASE_VALUES: usize = 1024;
+/// The longest JSON text of a record that is parsed, and the longest record that is encoded from JSON.
+pub const MAX_RECORD_BYTES: usize = 16 << 20;
+/// The most values in the JSON text of one record. Each takes about 100 bytes of memory while it is parsed.
+pub const MAX_JSON_VALUES: usize = 1 << 20;
+/// The deepest nesting of messages in a Protobuf record, as in Google's parsers.
+pub const MAX_MESSAGE_DEPTH: usize = 100;
+/// The most steps for one record, where alternatives have to be tried: validation against a JSON Schema, and the
+/// choice of the branches of Avro unions.
+pub const MAX_RECORD_STEPS: usize = 32_000_000;
 /// The most steps of one comparison or validation. A step is about one pair of types or one map lookup.
 pub(crate) const MAX_STEPS: usize = 4_000_000;
 /// The most bytes of fully qualified names that parsing builds. Every short name repeats its namespace, so this
@@ -43,6 +52,15 @@ pub(crate) struct Budget {
 impl Budget {
     pub fn new(amount: usize) -> Self {
         Self { remaining: amount, depth: 0 }
+    }
+
+    /// For trying alternatives on a record: work in proportion to the record, plus a few visits of each type.
+    pub fn for_record(record_bytes: usize, schema_nodes: usize) -> Self {
+        Self::new((4096 + 4 * schema_nodes + record_bytes.saturating_mul(128)).min(MAX_RECORD_STEPS))
+    }
+
+    pub fn remaining(&self) -> usize {
+        self.remaining
     }
 
     pub fn spend(&mut self, amount: usize) -> Result<(), Exhausted> {

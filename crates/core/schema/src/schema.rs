@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::avro::{self, AvroRecords, AvroSchema};
+use crate::avro::{self, AvroSchema};
 use crate::incompatibility::{READER, WRITER};
 use crate::json::{self, JsonSchema};
 use crate::limits::{MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES, check_size};
 use crate::protobuf::{self, ProtobufSchema};
-use crate::{Incompatibility, SchemaError};
+use crate::{Incompatibility, RecordCodec, SchemaError};
 
 /// The language of a schema: `schemaType` in the REST API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -56,12 +56,14 @@ pub struct Schema(Arc<Parsed>);
 #[derive(Debug)]
 struct Parsed {
     canonical: String,
+    /// Names and texts.
+    dependencies: Vec<(String, String)>,
     model: Model,
 }
 
 #[derive(Debug)]
 enum Model {
-    Avro(AvroSchema),
+    Avro(Arc<AvroSchema>),
     Json(JsonSchema),
     Protobuf(ProtobufSchema),
 }
@@ -79,7 +81,7 @@ impl Schema {
         let (canonical, model) = match kind {
             SchemaType::Avro => {
                 let schema = avro::parse(text, dependencies)?;
-                (avro::print(&schema, avro::Form::Stored)?, Model::Avro(schema))
+                (avro::print(&schema, avro::Form::Stored)?, Model::Avro(Arc::new(schema)))
             }
             SchemaType::Protobuf => {
                 let schema = ProtobufSchema::parse(text, dependencies)?;
@@ -91,7 +93,12 @@ impl Schema {
             }
         };
         check_size("The stored form of the schema", canonical.len(), MAX_SCHEMA_BYTES)?;
-        Ok(Self(Arc::new(Parsed { canonical, model })))
+        let dependencies = dependencies.iter().map(|it| (it.name.to_owned(), it.text.to_owned())).collect();
+        Ok(Self(Arc::new(Parsed { canonical, dependencies, model })))
+    }
+
+    fn dependencies(&self) -> Vec<Dependency<'_>> {
+        self.0.dependencies.iter().map(|(name, text)| Dependency { name, text }).collect()
     }
 
     /// The further checks for a schema that is being registered.
@@ -149,9 +156,16 @@ impl Schema {
         }
     }
 
-    /// `None` if this is not an Avro schema.
-    pub fn avro_records(&self) -> Option<AvroRecords<'_>> {
-        if let Model::Avro(schema) = &self.0.model { Some(AvroRecords(schema)) } else { None }
+    /// Compiles the schema for work on records, which costs about as much as parsing it: keep the result. For
+    /// Protobuf it is the codec of the first message. Fails if there is none, or if the schema is above a limit.
+    pub fn codec(&self) -> Result<RecordCodec, SchemaError> {
+        Ok(match &self.0.model {
+            Model::Avro(schema) => RecordCodec::avro(Arc::clone(schema)),
+            Model::Json(_) => {
+                RecordCodec::json(json::records::compile(&self.0.canonical, &self.dependencies())?)
+            }
+            Model::Protobuf(schema) => RecordCodec::protobuf(protobuf::records::compile(schema)?),
+        })
     }
 
     /// The reasons why this schema cannot read data that was written with `writer`; none if it can. BACKWARD is

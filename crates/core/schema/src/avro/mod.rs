@@ -6,7 +6,7 @@
 mod compatibility;
 mod parse;
 mod print;
-mod records;
+pub(crate) mod records;
 mod validate;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,6 @@ use crate::value::{Object, Value};
 pub(crate) use compatibility::incompatibilities;
 pub(crate) use parse::parse;
 pub(crate) use print::{Form, print};
-pub use records::{AvroRecords, RecordError, UnionStyle};
 pub(crate) use validate::{validate, validate_normalized};
 
 /// A position in [`AvroSchema::nodes`].

@@ -7,6 +7,7 @@
 mod build;
 mod compatibility;
 mod pattern;
+pub(crate) mod records;
 mod references;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -133,12 +134,7 @@ impl JsonSchema {
     /// Also returns the stored text.
     pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<(String, Self), SchemaError> {
         let root = parse_document(text)?;
-        let documents = dependencies.iter().map(|dependency| {
-            let document =
-                parse_document(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
-            Ok((dependency.name, document))
-        });
-        let schema = build::build(&root, &documents.collect::<Result<Vec<_>, SchemaError>>()?)?;
+        let schema = build::build(&root, &parse_dependencies(dependencies)?)?;
         Ok((root.to_string(), schema))
     }
 
@@ -152,6 +148,15 @@ pub(crate) fn normalize(stored: &str) -> Result<String, SchemaError> {
     let mut document = parse_document(stored)?;
     document.sort();
     Ok(document.to_string())
+}
+
+fn parse_dependencies<'a>(dependencies: &[Dependency<'a>]) -> Result<Vec<(&'a str, Value)>, SchemaError> {
+    let parse = |dependency: &Dependency<'a>| {
+        let document =
+            parse_document(dependency.text).map_err(|error| error.in_reference(dependency.name))?;
+        Ok((dependency.name, document))
+    };
+    dependencies.iter().map(parse).collect()
 }
 
 fn parse_document(text: &str) -> Result<Value, SchemaError> {

@@ -11,6 +11,7 @@ mod normalize;
 mod options;
 mod parse;
 mod print;
+pub(crate) mod records;
 mod scanner;
 mod symbols;
 mod well_known;

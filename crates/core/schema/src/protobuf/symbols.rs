@@ -101,7 +101,7 @@ impl<'a> Symbols<'a> {
 }
 
 /// Searches from the innermost scope outward. A name with a leading dot is absolute.
-fn find<'m, T: Copy>(
+pub fn find<'m, T: Copy>(
     map: &'m BTreeMap<String, T>,
     scope: &str,
     name: &str,

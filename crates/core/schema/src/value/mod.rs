@@ -3,12 +3,13 @@
 //! The stored text of a schema, and with it its id and GUID, depends on both. `serde_json` keeps them only with
 //! features that would change it for every crate in the binary.
 
+pub mod decimal;
 pub mod number;
 mod parse;
 
 use std::fmt::{self, Write};
 
-pub use parse::{parse, parse_first};
+pub use parse::{parse, parse_first, parse_record};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {
@@ -92,6 +93,10 @@ impl Object {
 
     pub fn get_str(&self, name: &str) -> Option<&str> {
         self.get(name)?.as_str()
+    }
+
+    pub fn len(&self) -> usize {
+        self.members.len()
     }
 
     pub fn is_empty(&self) -> bool {

@@ -1,5 +1,7 @@
 //! Numbers as Java prints them.
 
+use std::str::FromStr;
+
 use super::Value;
 
 /// A `double` as Jackson writes it: `Double.toString`, in quotes if it is not finite.
@@ -15,6 +17,20 @@ pub fn java_double(number: f64) -> Value {
         text.insert_str(text.find('E').unwrap_or(text.len()), ".0");
     }
     Value::Number(text)
+}
+
+/// A `float` through its shortest digits, so that 0.1 does not become 0.10000000149011612.
+pub fn java_float(number: f32) -> Value {
+    java_double(number.to_string().parse().unwrap_or(f64::NAN))
+}
+
+/// The inverse of [`java_double`] and [`java_float`]. `None` also for a number that is too large for `T`.
+pub fn as_float<T: FromStr + Copy + Into<f64>>(value: &Value) -> Option<T> {
+    match value {
+        Value::Number(digits) => digits.parse().ok().filter(|number: &T| (*number).into().is_finite()),
+        Value::String(text) if matches!(text.as_str(), "NaN" | "Infinity" | "-Infinity") => text.parse().ok(),
+        _ => None,
+    }
 }
 
 /// A JSON number after Jackson has read it as an integer or a `double` and written it again.

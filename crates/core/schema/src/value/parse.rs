@@ -2,7 +2,7 @@
 
 use super::Value;
 use crate::SchemaError;
-use crate::limits::{MAX_DEPTH, too_deep};
+use crate::limits::{MAX_DEPTH, MAX_JSON_VALUES, too_deep};
 
 /// Parses the first value and ignores the text after it, as Confluent does for JSON Schema.
 pub fn parse_first(text: &str) -> Result<Value, SchemaError> {
@@ -11,23 +11,37 @@ pub fn parse_first(text: &str) -> Result<Value, SchemaError> {
 
 /// Parses one value, which must be the whole text but may have comments, as Avro's parser does.
 pub fn parse(text: &str) -> Result<Value, SchemaError> {
-    let mut parser = Parser::new(text, true);
-    let value = parser.value(0)?;
-    match parser.peek_token()? {
-        None => Ok(value),
-        Some(_) => Err(parser.error("unexpected text after the end of the JSON value")),
-    }
+    Parser::new(text, true).document()
+}
+
+/// Parses one value, which must be the whole text and have at most [`MAX_JSON_VALUES`].
+pub fn parse_record(text: &str) -> Result<Value, SchemaError> {
+    Parser { values_left: MAX_JSON_VALUES, ..Parser::new(text, false) }.document()
 }
 
 struct Parser<'a> {
     text: &'a str,
     position: usize,
     allows_comments: bool,
+    values_left: usize,
 }
 
 impl<'a> Parser<'a> {
     fn new(text: &'a str, allows_comments: bool) -> Self {
-        Self { text: text.strip_prefix('\u{feff}').unwrap_or(text), position: 0, allows_comments }
+        Self {
+            text: text.strip_prefix('\u{feff}').unwrap_or(text),
+            position: 0,
+            allows_comments,
+            values_left: usize::MAX,
+        }
+    }
+
+    fn document(mut self) -> Result<Value, SchemaError> {
+        let value = self.value(0)?;
+        match self.peek_token()? {
+            None => Ok(value),
+            Some(_) => Err(self.error("unexpected text after the end of the JSON value")),
+        }
     }
 
     fn error(&self, problem: &str) -> SchemaError {
@@ -65,6 +79,8 @@ impl<'a> Parser<'a> {
     }
 
     fn value(&mut self, depth: usize) -> Result<Value, SchemaError> {
+        self.values_left =
+            self.values_left.checked_sub(1).ok_or_else(|| SchemaError::limit("Too many values"))?;
         match self.peek_token()? {
             Some(b'{' | b'[') if depth == MAX_DEPTH => Err(too_deep()),
             Some(b'{') => {

@@ -1,9 +1,10 @@
 //! Random schemas and records against Apache Avro for Java. `conformance/oracles/avro/run` sets
 //! `HEADWATER_AVRO_PAIRS` to a larger file than the sample.
 
-use headwater_schema::{Schema, SchemaType, UnionStyle};
+use headwater_schema::{AvroStyle, RecordCodec, Schema, SchemaType};
 use serde_json::Value;
 
+use crate::records::{from_hex, from_json, in_style, to_json};
 use crate::{reasons, register, testdata};
 
 pub fn rows() -> Vec<Value> {
@@ -18,12 +19,14 @@ fn parse(text: &Value) -> Option<Schema> {
     register(SchemaType::Avro, text.as_str().expect("a schema is text"), &[]).ok()
 }
 
-/// The schema and the bytes of a row's record, if it has one.
-pub fn record(row: &Value) -> Option<(Schema, Vec<u8>)> {
-    let hex = row["record"].as_str()?;
-    let bytes =
-        (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("hexadecimal"));
-    Some((parse(&row["old"]).expect("Java accepts it"), bytes.collect()))
+/// The codec and the bytes of a row's record, if it has one.
+pub fn record(row: &Value) -> Option<(RecordCodec, Vec<u8>)> {
+    let bytes = from_hex(row["record"].as_str()?);
+    let schema = parse(&row["old"]).expect("Java accepts it");
+    // In Kafka a record of the type `bytes` has no length.
+    let is_bytes = schema.canonical() == r#""bytes""# || schema.canonical().starts_with(r#"{"type":"bytes""#);
+    let length = if is_bytes { 1 + bytes.iter().take_while(|byte| **byte >= 0x80).count() } else { 0 };
+    Some((in_style(&schema.codec().expect("it compiles"), AvroStyle::Standard), bytes[length..].to_vec()))
 }
 
 #[test]
@@ -50,17 +53,14 @@ fn texts_and_incompatibilities_equal_javas() {
 }
 
 #[test]
-fn records_print_as_in_java() {
+fn records_convert_as_in_java() {
     let mut count = 0;
     for row in rows() {
-        let Some((schema, bytes)) = record(&row) else { continue };
-        let records = schema.avro_records().expect("it is Avro");
-        assert_eq!(records.validate(&bytes), Ok(()), "{row}");
-        assert_eq!(
-            records.to_json(&bytes, UnionStyle::Tagged, 1 << 20).ok().as_deref(),
-            row["json"].as_str(),
-            "{row}"
-        );
+        let Some((codec, bytes)) = record(&row) else { continue };
+        let json = row["json"].as_str().expect("a record has its JSON");
+        assert_eq!(codec.validate(&bytes), Ok(()), "{row}");
+        assert_eq!(to_json(&codec, &bytes).as_deref(), Ok(json), "{row}");
+        assert_eq!(from_json(&codec, json).and_then(|it| to_json(&codec, &it)).as_deref(), Ok(json), "{row}");
         count += 1;
     }
     assert!(count >= 100, "only {count} records");

@@ -8,7 +8,7 @@ use headwater_schema::{Schema, SchemaType};
 use crate::{reasons, register};
 
 /// Runs on three quarters of the stack that the crate promises to need at most, which leaves the rest to its callers.
-fn on_small_stack(test: impl FnOnce() + Send + 'static) {
+pub fn on_small_stack(test: impl FnOnce() + Send + 'static) {
     std::thread::Builder::new()
         .stack_size(1536 << 10)
         .spawn(test)

@@ -2,47 +2,30 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use headwater_schema::{Schema, SchemaType, UnionStyle};
+use headwater_schema::{AvroStyle, RecordCodec, Schema, SchemaType};
+use headwater_testkit::{Random, seeds};
 use serde_json::Value;
 
 use crate::recordings::recorded_schemas;
+use crate::records::{from_json, in_style, python, to_json};
 use crate::{apache_avro, register, testdata};
 
-/// SplitMix64.
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut bits = self.0;
-        bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((bits ^ (bits >> 31)) % limit.max(1) as u64) as usize
+/// A copy of `items` in which one or two short runs are replaced with runs from `donor`.
+fn splice<T: Clone>(random: &mut Random, items: &[T], donor: &[T]) -> Vec<T> {
+    let mut items = items.to_vec();
+    for _ in 0..=random.below(2) {
+        let (at, from) = (random.below(items.len() + 1), random.below(donor.len() + 1));
+        let (removed, inserted) = if random.one_in(2) { (1, 1) } else { (random.below(8), random.below(8)) };
+        items.splice(at..items.len().min(at + removed), donor[from..].iter().take(inserted).cloned());
     }
-
-    fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
-        &items[self.below(items.len())]
-    }
-
-    /// A copy of `items` in which one or two short runs are replaced with runs from `donor`.
-    fn splice<T: Clone>(&mut self, items: &[T], donor: &[T]) -> Vec<T> {
-        let mut items = items.to_vec();
-        for _ in 0..=self.below(2) {
-            let (at, from) = (self.below(items.len() + 1), self.below(donor.len() + 1));
-            let (removed, inserted) =
-                if self.below(2) == 0 { (1, 1) } else { (self.below(8), self.below(8)) };
-            items.splice(at..items.len().min(at + removed), donor[from..].iter().take(inserted).cloned());
-        }
-        items
-    }
+    items
 }
 
 /// Runs `case` ten times for each seed. It returns whether its input was accepted, and both outcomes must occur.
 fn for_each_seed(case: impl Fn(&mut Random) -> bool + std::panic::RefUnwindSafe) {
-    let seeds =
-        std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(100).max(50);
+    let seeds = seeds(100).end.max(50);
     let accepted_of = |seed| {
-        let mut random = Random(seed);
+        let mut random = Random::new(seed);
         (0..10).filter(|_| case(&mut random)).count() as u64
     };
     let run = |seed| {
@@ -67,9 +50,25 @@ fn tokens(text: &str) -> Vec<&str> {
     .collect()
 }
 
+/// What must hold for every JSON text of a record. Returns whether it is accepted.
+fn check_json_laws(codec: &RecordCodec, text: &str) -> bool {
+    let Ok(record) = from_json(codec, text) else { return false };
+    let json = to_json(codec, &record).unwrap_or_else(|error| panic!("{error}: {text}"));
+    serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("it is JSON");
+    assert_eq!(from_json(codec, &json).and_then(|it| to_json(codec, &it)), Ok(json), "{text}");
+    true
+}
+
 /// What must hold for every text. Returns whether it parses.
 fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
     let Ok(schema) = Schema::parse(kind, text, &[]) else { return false };
+    if let Ok(codec) = schema.codec() {
+        for text in [r#"{"a":1,"b":"x"}"#, "{}", "[1.5,null]", r#""a""#] {
+            check_json_laws(&codec, text);
+            let _ =
+                (codec.validate(text.as_bytes()), to_json(&codec, &[8, 1, 18, 0]), codec.rows(&["a", "b.a"]));
+        }
+    }
     let again =
         Schema::parse(kind, schema.canonical(), &[]).unwrap_or_else(|error| panic!("{error}: {text}"));
     // Like Java, the stored text drops the leading dot of an Avro name, which changes its meaning.
@@ -111,7 +110,7 @@ fn mutate_texts(kind: SchemaType, extra: &[String], also: impl Fn(&str) + std::p
     corpus.extend(extra.iter().cycle().take(corpus.len()).cloned());
     for_each_seed(|random| {
         let (original, donor) = (random.pick(&corpus), random.pick(&corpus));
-        let text = random.splice(&tokens(original), &tokens(donor)).concat();
+        let text = splice(random, &tokens(original), &tokens(donor)).concat();
         also(&text);
         check_laws(kind, &text, original)
     });
@@ -167,22 +166,73 @@ fn mutated_descriptors_keep_the_laws() {
     let descriptor = STANDARD.decode(original.trim()).expect("it is base64");
     let noise: Vec<u8> = (0..=255).chain(descriptor.iter().copied()).collect();
     for_each_seed(|random| {
-        check_laws(SchemaType::Protobuf, &STANDARD.encode(random.splice(&descriptor, &noise)), &original)
+        check_laws(SchemaType::Protobuf, &STANDARD.encode(splice(random, &descriptor, &noise)), &original)
+    });
+}
+
+fn python_records(schemas: &[&str]) -> Vec<(RecordCodec, Vec<u8>)> {
+    let of_schema = |(codec, rows): (RecordCodec, Vec<_>)| {
+        rows.into_iter().map(move |(_, record)| (codec.clone(), record))
+    };
+    schemas.iter().map(|schema| python::rows(schema)).flat_map(of_schema).collect()
+}
+
+fn avro_records() -> Vec<(RecordCodec, Vec<u8>)> {
+    apache_avro::rows()
+        .iter()
+        .filter_map(apache_avro::record)
+        .chain(python_records(&["payment.avsc"]))
+        .collect()
+}
+
+#[test]
+fn a_mutated_avro_record_is_valid_exactly_if_it_prints_as_json() {
+    let corpus = avro_records();
+    for_each_seed(|random| {
+        let ((codec, original), (_, donor)) = (random.pick(&corpus), random.pick(&corpus));
+        let codec = in_style(codec, *random.pick(&[AvroStyle::Standard, AvroStyle::Plain]));
+        let bytes = splice(random, original, donor);
+        let json = to_json(&codec, &bytes);
+        assert_eq!(codec.validate(&bytes).err(), json.clone().err(), "{bytes:?}");
+        json.is_ok_and(|json| {
+            serde_json::from_str::<&serde_json::value::RawValue>(&json).map(|_| true).expect("it is JSON")
+        })
     });
 }
 
 #[test]
-fn a_mutated_record_is_valid_exactly_if_it_prints_as_json() {
-    let corpus: Vec<_> = apache_avro::rows().iter().filter_map(apache_avro::record).collect();
+fn a_mutated_protobuf_record_prints_only_if_it_is_valid() {
+    let corpus = python_records(&["everything.proto", "legacy.proto"]);
     for_each_seed(|random| {
-        let ((schema, original), (_, donor)) = (random.pick(&corpus), random.pick(&corpus));
-        let (records, bytes) = (schema.avro_records().expect("it is Avro"), random.splice(original, donor));
-        let json =
-            records.to_json(&bytes, *random.pick(&[UnionStyle::Tagged, UnionStyle::Plain]), usize::MAX);
-        assert_eq!(records.validate(&bytes).err(), json.clone().err(), "{bytes:?}");
-        json.is_ok_and(|json| {
-            serde_json::from_str::<&serde_json::value::RawValue>(&json).expect("it is JSON");
-            true
-        })
+        let ((codec, original), (_, donor)) = (random.pick(&corpus), random.pick(&corpus));
+        let bytes = splice(random, original, donor);
+        match (codec.validate(&bytes), to_json(codec, &bytes)) {
+            (Err(invalid), json) => assert_eq!(json, Err(invalid), "{bytes:?}"),
+            // A proto2 enum refuses an unknown number in JSON.
+            (Ok(()), Ok(json)) => assert!(check_json_laws(codec, &json) || json.contains("size"), "{json}"),
+            // These well-known types have values without a JSON form.
+            (Ok(()), Err(error)) => {
+                assert!(
+                    ["any", "duration", "time", "mask"].iter().any(|it| error.field.contains(it)),
+                    "{error}"
+                );
+            }
+        }
+        codec.validate(&bytes).is_ok()
     });
+}
+
+#[test]
+fn mutated_json_is_refused_or_survives_a_round_trip() {
+    for records in [avro_records(), python_records(&["everything.proto", "legacy.proto"])] {
+        let corpus: Vec<_> = records
+            .iter()
+            .map(|(codec, record)| (codec, to_json(codec, record).expect("it prints")))
+            .collect();
+        for_each_seed(|random| {
+            let (codec, original) = random.pick(&corpus);
+            let donor = if random.one_in(2) { original } else { &random.pick(&corpus).1 };
+            check_json_laws(codec, &splice(random, &tokens(original), &tokens(donor)).concat())
+        });
+    }
 }

@@ -1,5 +1,7 @@
 //! The Protobuf wire format, as far as descriptors use it.
 
+use crate::record::write_varint;
+
 /// The bytes are not a Protobuf message.
 #[derive(Debug)]
 pub struct Malformed;
@@ -104,14 +106,6 @@ impl<'a> Fields<'a> {
 /// A message that is being written. Its fields come out in the order of their numbers, as from a generated class.
 #[derive(Default)]
 pub struct Writer(Vec<(u64, Vec<u8>)>);
-
-fn write_varint(bytes: &mut Vec<u8>, mut value: u64) {
-    while value >= 0x80 {
-        bytes.push(value as u8 | 0x80);
-        value >>= 7;
-    }
-    bytes.push(value as u8);
-}
 
 impl Writer {
     /// A message with a string in field 1, which is the name in every kind of descriptor.

@@ -1,87 +1,28 @@
 //! One walk over a record in Avro's binary encoding, which validates it or writes it as JSON without building a tree.
 
-use std::fmt::{self, Write};
+use std::fmt;
 
-use super::{AvroSchema, NodeId, Primitive, Record, Shape};
-use crate::error::Quoted;
+use super::logical::Logical;
+use crate::avro::{AvroSchema, Node, NodeId, Primitive, Record, Shape};
 use crate::limits::{Budget, Exhausted, MAX_DEPTH, RECORD_BASE_VALUES, RECORD_VALUES_PER_BYTE};
-use crate::value::number::java_double;
+use crate::record::{AvroStyle, JsonWriter, Walked, above_limit, from_zigzag, read_varint, stop, take};
+use crate::value::number::{java_double, java_float};
 use crate::value::{JsonString, Value};
 
-/// Validates and prints the records that were written with one Avro schema. A record is the bytes after the
-/// schema id.
-#[derive(Clone, Copy, Debug)]
-pub struct AvroRecords<'a>(pub(crate) &'a AvroSchema);
-
-/// How the value of a union appears in JSON.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum UnionStyle {
-    /// `{"string":"a"}`, as in Avro's JSON encoding.
-    Tagged,
-    /// `"a"`.
-    Plain,
+/// Checks that the bytes are exactly one value of the schema. It does not allocate for a valid record.
+pub fn validate(schema: &AvroSchema, record: &[u8]) -> Walked {
+    walk(schema, record, Discard)
 }
 
-/// A record does not fit its schema or is above a limit.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RecordError {
-    /// The value that does not fit, such as `lines[2].count`. Empty for the record as a whole.
-    pub field: String,
-    /// The offset in the record at which the walk stopped.
-    pub offset: usize,
-    problem: String,
-}
-
-impl fmt::Display for RecordError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Invalid Avro record at byte {}", self.offset)?;
-        if !self.field.is_empty() {
-            write!(f, " in the field {}", Quoted(&self.field))?;
-        }
-        write!(f, ": {}", self.problem)
-    }
-}
-
-impl std::error::Error for RecordError {}
-
-impl AvroRecords<'_> {
-    /// Checks that the bytes are exactly one value of the schema. It does not allocate for a valid record.
-    pub fn validate(self, record: &[u8]) -> Result<(), RecordError> {
-        walk(self.0, record, Discard)
-    }
-
-    /// The record as JSON of at most `max_bytes`. Bytes are strings with one character each, and logical types
-    /// appear as their underlying types.
-    pub fn to_json(self, record: &[u8], unions: UnionStyle, max_bytes: usize) -> Result<String, RecordError> {
-        let mut text = String::new();
-        walk(self.0, record, Json { text: &mut text, unions, max_bytes }).map(|()| text)
-    }
-}
-
-/// Why a walk stopped.
-struct Stop {
-    problem: String,
-    /// From the innermost value outward.
-    path: Vec<String>,
-}
-
-type Walked<T = ()> = Result<T, Box<Stop>>;
-
-#[cold]
-fn stop(problem: impl fmt::Display) -> Box<Stop> {
-    Box::new(Stop { problem: problem.to_string(), path: Vec::new() })
-}
-
-#[cold]
-fn inside(mut stop: Box<Stop>, step: impl fmt::Display) -> Box<Stop> {
-    stop.path.push(step.to_string());
-    stop
+pub fn to_json(schema: &AvroSchema, record: &[u8], style: AvroStyle, writer: JsonWriter<'_>) -> Walked {
+    walk(schema, record, Json { writer, style })
 }
 
 trait Output {
     /// `text` is not called if the output is discarded.
     fn put<T: fmt::Display>(&mut self, text: impl FnOnce() -> T) -> Walked;
-    fn tags_unions(&self) -> bool;
+    /// `None` if the output is discarded.
+    fn style(&self) -> Option<AvroStyle>;
 }
 
 struct Discard;
@@ -91,50 +32,39 @@ impl Output for Discard {
         Ok(())
     }
 
-    fn tags_unions(&self) -> bool {
-        false
+    fn style(&self) -> Option<AvroStyle> {
+        None
     }
 }
 
 struct Json<'a> {
-    text: &'a mut String,
-    unions: UnionStyle,
-    max_bytes: usize,
-}
-
-impl Write for Json<'_> {
-    fn write_str(&mut self, piece: &str) -> fmt::Result {
-        if self.text.len() + piece.len() > self.max_bytes {
-            Err(fmt::Error)
-        } else {
-            self.text.write_str(piece)
-        }
-    }
+    writer: JsonWriter<'a>,
+    style: AvroStyle,
 }
 
 impl Output for Json<'_> {
     fn put<T: fmt::Display>(&mut self, text: impl FnOnce() -> T) -> Walked {
-        write!(self, "{}", text())
-            .map_err(|_| stop(format_args!("its JSON is longer than {} bytes", self.max_bytes)))
+        self.writer.put(text())
     }
 
-    fn tags_unions(&self) -> bool {
-        self.unions == UnionStyle::Tagged
+    fn style(&self) -> Option<AvroStyle> {
+        Some(self.style)
     }
 }
 
-fn walk(schema: &AvroSchema, record: &[u8], output: impl Output) -> Result<(), RecordError> {
+fn walk(schema: &AvroSchema, record: &[u8], output: impl Output) -> Walked {
     let values = RECORD_BASE_VALUES.saturating_add(record.len().saturating_mul(RECORD_VALUES_PER_BYTE));
     let mut walker = Walker { schema, rest: record, output, budget: Budget::new(values) };
-    let result = walker.value(schema.root).and_then(|()| match walker.rest.len() {
+    let result = if schema.is_raw_bytes() {
+        walker.bytes(&schema.nodes[schema.root], record.len())
+    } else {
+        walker.value(schema.root)
+    };
+    let result = result.and_then(|()| match walker.rest.len() {
         0 => Ok(()),
         extra => Err(stop(format_args!("{extra} bytes follow the end of the value"))),
     });
-    result.map_err(|stop| {
-        let field: String = stop.path.into_iter().rev().collect();
-        let field = field.strip_prefix('.').unwrap_or(&field).to_owned();
-        RecordError { field, offset: record.len() - walker.rest.len(), problem: stop.problem }
-    })
+    result.map_err(|stop| stop.at(record.len() - walker.rest.len()))
 }
 
 struct Walker<'a, O> {
@@ -147,33 +77,34 @@ struct Walker<'a, O> {
 impl<'a, O: Output> Walker<'a, O> {
     fn value(&mut self, id: NodeId) -> Walked {
         self.budget.descend().map_err(|Exhausted| {
-            stop(format_args!(
+            above_limit(format_args!(
                 "it is nested more than {MAX_DEPTH} levels deep, or has too many values for its size"
             ))
         })?;
-        match &self.schema.nodes[id].shape {
-            Shape::Primitive(primitive) => self.primitive(*primitive)?,
+        let node = &self.schema.nodes[id];
+        match &node.shape {
+            Shape::Primitive(primitive) => self.primitive(node, *primitive)?,
             Shape::Record(record) => self.record(record)?,
             Shape::Union(branches) => self.union(branches)?,
             Shape::Array(items) => self.blocks(['[', ']'], |walker, index| {
-                walker.value(*items).map_err(|stop| inside(stop, format_args!("[{index}]")))
+                walker.value(*items).map_err(|stop| stop.in_item(index))
             })?,
             Shape::Map(values) => self.blocks(['{', '}'], |walker, _| {
                 let key = walker.string()?;
                 walker.output.put(|| ':')?;
-                walker.value(*values).map_err(|stop| inside(stop, format_args!("[{key:.200}]")))
+                walker.value(*values).map_err(|stop| stop.in_item(key))
             })?,
             Shape::Enum { symbols, .. } => {
                 let symbol = self.choice(symbols, "symbols of the enum")?;
                 self.output.put(|| JsonString(symbol))?;
             }
-            Shape::Fixed(size) => self.bytes(*size)?,
+            Shape::Fixed(size) => self.bytes(node, *size)?,
         }
         self.budget.ascend();
         Ok(())
     }
 
-    fn primitive(&mut self, primitive: Primitive) -> Walked {
+    fn primitive(&mut self, node: &Node, primitive: Primitive) -> Walked {
         match primitive {
             Primitive::Null => self.output.put(|| "null"),
             Primitive::Boolean => match self.array()? {
@@ -184,18 +115,17 @@ impl<'a, O: Output> Walker<'a, O> {
                 let number = self.long()?;
                 let number =
                     i32::try_from(number).map_err(|_| stop(format_args!("{number} does not fit an int")))?;
-                self.output.put(|| number)
+                self.integer(node, number.into())
             }
-            Primitive::Long => self.long().and_then(|number| self.output.put(|| number)),
+            Primitive::Long => self.long().and_then(|number| self.integer(node, number)),
             Primitive::Float => {
                 let number = f32::from_le_bytes(self.array()?);
-                // Through its shortest digits, so that 0.1 does not become 0.10000000149011612.
-                self.output.put(|| java_double(number.to_string().parse().unwrap_or(f64::NAN)))
+                self.output.put(|| java_float(number))
             }
             Primitive::Double => {
                 self.array().and_then(|bytes| self.output.put(|| java_double(f64::from_le_bytes(bytes))))
             }
-            Primitive::Bytes => self.length().and_then(|length| self.bytes(length)),
+            Primitive::Bytes => self.length().and_then(|length| self.bytes(node, length)),
             Primitive::String => self.string().map(drop),
         }
     }
@@ -206,7 +136,7 @@ impl<'a, O: Output> Walker<'a, O> {
             self.output.put(|| if index > 0 { "," } else { "" })?;
             self.output.put(|| JsonString(&field.name))?;
             self.output.put(|| ':')?;
-            self.value(field.node).map_err(|stop| inside(stop, format_args!(".{:.200}", field.name)))?;
+            self.value(field.node).map_err(|stop| stop.in_field(&field.name))?;
         }
         self.output.put(|| '}')
     }
@@ -214,7 +144,9 @@ impl<'a, O: Output> Walker<'a, O> {
     fn union(&mut self, branches: &[NodeId]) -> Walked {
         let id = *self.choice(branches, "branches of the union")?;
         let branch = &self.schema.nodes[id];
-        if !self.output.tags_unions() || matches!(branch.shape, Shape::Primitive(Primitive::Null)) {
+        if self.output.style() != Some(AvroStyle::Standard)
+            || matches!(branch.shape, Shape::Primitive(Primitive::Null))
+        {
             return self.value(id);
         }
         self.output.put(|| format!("{{{}:", JsonString(branch.branch_name())))?;
@@ -256,9 +188,24 @@ impl<'a, O: Output> Walker<'a, O> {
         self.output.put(|| JsonString(text)).map(|()| text)
     }
 
-    fn bytes(&mut self, length: usize) -> Walked {
+    /// The logical type of a node, if the output shows logical types.
+    fn logical(&self, node: &Node) -> Option<Logical> {
+        if self.output.style() == Some(AvroStyle::Plain) { Logical::of(node) } else { None }
+    }
+
+    fn integer(&mut self, node: &Node, number: i64) -> Walked {
+        match self.logical(node).and_then(|logical| logical.print_time(number)) {
+            Some(text) => self.output.put(|| JsonString(&text)),
+            None => self.output.put(|| number),
+        }
+    }
+
+    fn bytes(&mut self, node: &Node, length: usize) -> Walked {
         let bytes = self.take(length)?;
-        self.output.put(|| Value::String(bytes.iter().copied().map(char::from).collect()))
+        match self.logical(node).and_then(|logical| logical.print_decimal(bytes)) {
+            Some(digits) => self.output.put(|| digits),
+            None => self.output.put(|| Value::String(bytes.iter().copied().map(char::from).collect())),
+        }
     }
 
     fn length(&mut self) -> Walked<usize> {
@@ -268,18 +215,7 @@ impl<'a, O: Output> Walker<'a, O> {
 
     /// A zigzag varint.
     fn long(&mut self) -> Walked<i64> {
-        let mut bits = 0;
-        for shift in (0..64).step_by(7) {
-            let [byte] = self.array()?;
-            if shift == 63 && byte > 1 {
-                break;
-            }
-            bits |= u64::from(byte & 0x7f) << shift;
-            if byte < 0x80 {
-                return Ok((bits >> 1) as i64 ^ -((bits & 1) as i64));
-            }
-        }
-        Err(stop("a number has more than 64 bits"))
+        read_varint(&mut self.rest).map(from_zigzag)
     }
 
     fn array<const N: usize>(&mut self) -> Walked<[u8; N]> {
@@ -287,9 +223,6 @@ impl<'a, O: Output> Walker<'a, O> {
     }
 
     fn take(&mut self, length: usize) -> Walked<&'a [u8]> {
-        let available = self.rest.len();
-        self.rest
-            .split_off(..length)
-            .ok_or_else(|| stop(format_args!("it ends {} bytes too early", length - available)))
+        take(&mut self.rest, length)
     }
 }

@@ -1,0 +1,69 @@
+//! Records in Avro's binary encoding.
+
+mod logical;
+mod read;
+mod write;
+
+use super::{AvroSchema, Node, NodeId, Primitive, Shape};
+use crate::record::rows::{FieldInfo, Fields, Types};
+use logical::Logical;
+
+pub(crate) use read::{to_json, validate};
+pub(crate) use write::encode;
+
+impl AvroSchema {
+    pub fn root(&self) -> NodeId {
+        self.root
+    }
+
+    pub fn record_name(&self) -> Option<&str> {
+        self.nodes[self.root].naming.as_ref().map(|naming| naming.name.0.as_str())
+    }
+
+    /// Confluent's serializers write a record of the type `bytes` without its length.
+    fn is_raw_bytes(&self) -> bool {
+        self.nodes[self.root].shape == Shape::Primitive(Primitive::Bytes)
+    }
+
+    /// The branches of a union, or the type itself.
+    fn alternatives<'a>(&'a self, id: &'a NodeId) -> &'a [NodeId] {
+        if let Shape::Union(branches) = &self.nodes[*id].shape { branches } else { std::slice::from_ref(id) }
+    }
+}
+
+impl Node {
+    /// The JSON types that the text of a cell is converted to.
+    fn cell_types(&self) -> Types {
+        match self.shape {
+            _ if Logical::of(self).is_some() => Types::NUMBER,
+            Shape::Primitive(Primitive::Null) => Types::NULL,
+            Shape::Primitive(Primitive::Boolean) => Types::BOOLEAN,
+            Shape::Primitive(Primitive::Int | Primitive::Long) => Types::INTEGER,
+            Shape::Primitive(Primitive::Float | Primitive::Double) => Types::NUMBER,
+            Shape::Primitive(Primitive::Bytes | Primitive::String) | Shape::Fixed(_) => Types::STRING,
+            Shape::Enum { .. } | Shape::Union(_) => Types::default(),
+            Shape::Array(_) => Types::ARRAY,
+            Shape::Map(_) | Shape::Record(_) => Types::OBJECT,
+        }
+    }
+}
+
+impl Fields for AvroSchema {
+    fn names(&self, owner: NodeId) -> Vec<&str> {
+        let Shape::Record(record) = &self.nodes[owner].shape else { return Vec::new() };
+        record.fields.iter().map(|field| field.name.as_str()).collect()
+    }
+
+    fn field(&self, owner: NodeId, name: &str) -> Option<FieldInfo> {
+        let Shape::Record(record) = &self.nodes[owner].shape else { return None };
+        let field = record.field(name)?;
+        let alternatives = self.alternatives(&field.node);
+        Some(FieldInfo {
+            types: alternatives
+                .iter()
+                .fold(Types::default(), |types, id| types | self.nodes[*id].cell_types()),
+            is_required: field.default.is_none(),
+            owner: alternatives.iter().copied().find(|id| matches!(self.nodes[*id].shape, Shape::Record(_))),
+        })
+    }
+}

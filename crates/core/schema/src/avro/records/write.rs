@@ -1,0 +1,289 @@
+//! From JSON to Avro's binary encoding.
+//!
+//! The branch of a union is found by encoding the value with one branch after the other, and a default can contain
+//! further defaults. Both can take exponential time, so the encoder has a budget.
+
+use super::logical::Logical;
+use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
+use crate::error::Quoted;
+use crate::limits::Budget;
+use crate::record::{
+    AvroStyle, Stop, Walked, check_length, mismatch, missing_field, to_zigzag, too_complex, unknown_field,
+    write_varint,
+};
+use crate::value::decimal::Decimal;
+use crate::value::number::as_float;
+use crate::value::{Object, Value};
+
+/// The steps that building the error of a failed attempt is worth.
+const STEPS_PER_FAILURE: usize = 8;
+
+pub fn encode(
+    schema: &AvroSchema,
+    value: &Value,
+    text_bytes: usize,
+    style: AvroStyle,
+    out: &mut Vec<u8>,
+) -> Walked {
+    let budget = Budget::for_record(text_bytes, schema.nodes.len());
+    let mut encoder = Encoder { schema, start: out.len(), out, style, is_in_default: false, budget };
+    if schema.is_raw_bytes() {
+        let root = &schema.nodes[schema.root];
+        let bytes = encoder.bytes(root, value, None).ok_or_else(|| mismatch(expected(root), value))?;
+        encoder.out.extend(bytes);
+        return Ok(());
+    }
+    encoder.value(schema.root, value)
+}
+
+struct Encoder<'a> {
+    schema: &'a AvroSchema,
+    out: &'a mut Vec<u8>,
+    /// Where the record starts in `out`.
+    start: usize,
+    style: AvroStyle,
+    /// A default has bare union values, which take the first branch that fits, and no logical types.
+    is_in_default: bool,
+    budget: Budget,
+}
+
+impl Encoder<'_> {
+    fn value(&mut self, id: NodeId, value: &Value) -> Walked {
+        self.budget.descend().map_err(too_complex)?;
+        let node = &self.schema.nodes[id];
+        let result = match (&node.shape, value) {
+            (Shape::Union(branches), _) => self.union(branches, value),
+            (Shape::Record(record), Value::Object(object)) => self.record(node, record, object),
+            (Shape::Array(id), Value::Array(items)) => self.array(*id, items),
+            (Shape::Map(id), Value::Object(object)) => self.map(*id, object),
+            _ => self.scalar(node, value),
+        };
+        self.budget.ascend();
+        result
+    }
+
+    fn long(&mut self, number: i64) {
+        write_varint(self.out, to_zigzag(number));
+    }
+
+    fn with_length(&mut self, bytes: &[u8]) {
+        self.long(bytes.len() as i64);
+        self.out.extend_from_slice(bytes);
+    }
+
+    fn scalar(&mut self, node: &Node, value: &Value) -> Walked {
+        let text_bytes = if let Value::String(text) | Value::Number(text) = value { text.len() } else { 0 };
+        let symbols = if let Shape::Enum { symbols, .. } = &node.shape { symbols.len() } else { 0 };
+        self.budget.spend((text_bytes + symbols * (1 + text_bytes / 32)) / 32).map_err(too_complex)?;
+        self.try_scalar(node, value).ok_or_else(|| mismatch(expected(node), value))?;
+        check_length(self.out.len() - self.start)
+    }
+
+    fn try_scalar(&mut self, node: &Node, value: &Value) -> Option<()> {
+        match (&node.shape, value) {
+            (Shape::Primitive(Primitive::Null), Value::Null) => {}
+            (Shape::Primitive(Primitive::Boolean), Value::Bool(flag)) => self.out.push((*flag).into()),
+            (Shape::Primitive(Primitive::Int), _) => {
+                self.long(i32::try_from(integer(node, value)?).ok()?.into())
+            }
+            (Shape::Primitive(Primitive::Long), _) => self.long(integer(node, value)?),
+            (Shape::Primitive(Primitive::Float), _) => self.out.extend(as_float::<f32>(value)?.to_le_bytes()),
+            (Shape::Primitive(Primitive::Double), _) => {
+                self.out.extend(as_float::<f64>(value)?.to_le_bytes())
+            }
+            (Shape::Primitive(Primitive::String), Value::String(text)) => self.with_length(text.as_bytes()),
+            (Shape::Primitive(Primitive::Bytes), _) => self.with_length(&self.bytes(node, value, None)?),
+            (Shape::Fixed(size), _) => self.out.extend(self.bytes(node, value, Some(*size))?),
+            (Shape::Enum { symbols, .. }, Value::String(text)) => {
+                self.long(symbols.iter().position(|symbol| symbol == text)? as i64);
+            }
+            _ => return None,
+        }
+        Some(())
+    }
+
+    /// A string for a decimal is its bytes in the standard style. In the plain style it is its digits, so that `n/a`
+    /// does not become a number, unless it has a control character, which people do not write.
+    fn bytes(&self, node: &Node, value: &Value, size: Option<usize>) -> Option<Vec<u8>> {
+        let is_plain = self.style == AvroStyle::Plain && !self.is_in_default;
+        let as_bytes = |text: &str| {
+            let bytes: Vec<u8> = text.chars().map(|c| u8::try_from(c).ok()).collect::<Option<_>>()?;
+            size.is_none_or(|size| size == bytes.len()).then_some(bytes)
+        };
+        match (value, Logical::of(node)) {
+            (Value::Number(digits), Some(decimal)) => decimal.parse_decimal(digits, size),
+            (Value::String(text), Some(decimal)) if is_plain && text.contains(char::is_control) => {
+                as_bytes(text).filter(|bytes| decimal.print_decimal(bytes).is_some())
+            }
+            (Value::String(text), Some(decimal)) if is_plain => decimal.parse_decimal(text, size),
+            (Value::String(text), _) => as_bytes(text),
+            _ => None,
+        }
+    }
+
+    fn array(&mut self, id: NodeId, items: &[Value]) -> Walked {
+        if !items.is_empty() {
+            self.long(items.len() as i64);
+        }
+        for (index, item) in items.iter().enumerate() {
+            self.value(id, item).map_err(|stop| stop.in_item(index))?;
+        }
+        self.long(0);
+        Ok(())
+    }
+
+    fn map(&mut self, id: NodeId, object: &Object) -> Walked {
+        if !object.is_empty() {
+            self.long(object.len() as i64);
+        }
+        for (key, value) in object.iter() {
+            self.budget.spend_on_text(key.len()).map_err(too_complex)?;
+            self.with_length(key.as_bytes());
+            check_length(self.out.len() - self.start)?;
+            self.value(id, value).map_err(|stop| stop.in_item(key))?;
+        }
+        self.long(0);
+        Ok(())
+    }
+
+    fn record(&mut self, node: &Node, record: &Record, object: &Object) -> Walked {
+        // A misspelled name is the better explanation of a missing field, so it is reported first.
+        for (name, _) in object.iter() {
+            self.budget.spend_on_text(name.len()).map_err(too_complex)?;
+            if record.field(name).is_none() && !self.is_in_default {
+                return Err(unknown_field(name, node.branch_name()));
+            }
+        }
+        for field in &record.fields {
+            self.budget.spend(field.name.len() / 32).map_err(too_complex)?;
+            match object.get(&field.name) {
+                Some(value) => self.value(field.node, value).map_err(|stop| stop.in_field(&field.name))?,
+                None => self.absent(field)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn absent(&mut self, field: &Field) -> Walked {
+        let was_in_default = std::mem::replace(&mut self.is_in_default, true);
+        let result = self.value(field.node, field.default.as_ref().unwrap_or(&Value::Null));
+        self.is_in_default = was_in_default;
+        result.map_err(|stop| match field.default {
+            None if !stop.is_limit() => missing_field(&field.name),
+            _ => stop.in_field(&field.name),
+        })
+    }
+
+    /// The branches that a value might fit, in the order in which they are tried, each with the value for it.
+    fn attempts<'v>(&self, branches: &[NodeId], value: &'v Value) -> Vec<(usize, &'v Value)> {
+        let node = |index: &usize| &self.schema.nodes[branches[*index]];
+        let mut bare: Vec<usize> =
+            (0..branches.len()).filter(|index| has_form_of(node(index), value)).collect();
+        if self.is_in_default {
+            return bare.into_iter().map(|index| (index, value)).collect();
+        }
+        // Branches that could round a number or take any text come after those that keep the value as it is.
+        bare.sort_by_key(|index| match node(index).shape {
+            Shape::Primitive(Primitive::Double) => 2,
+            Shape::Primitive(Primitive::Float) => 3,
+            Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_) | Shape::Map(_) => 1,
+            _ => 0,
+        });
+        let only_member =
+            value.as_object().filter(|object| object.len() == 1).and_then(|it| it.iter().next());
+        let wrapped = only_member.and_then(|(name, inner)| {
+            let has_simple_name = |index: &usize| {
+                let full_name = node(index).branch_name();
+                full_name.strip_suffix(name).is_some_and(|namespace| namespace.ends_with('.'))
+            };
+            let exact = (0..branches.len()).find(|index| node(index).branch_name() == name);
+            Some((exact.or_else(|| (0..branches.len()).find(has_simple_name))?, inner))
+        });
+        let bare = bare.into_iter().map(|index| (index, value));
+        match self.style {
+            AvroStyle::Standard => wrapped.into_iter().chain(bare).collect(),
+            AvroStyle::Plain => bare.chain(wrapped).collect(),
+        }
+    }
+
+    /// If no branch fits, the error is that of the attempt that came furthest.
+    fn union(&mut self, branches: &[NodeId], value: &Value) -> Walked {
+        let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
+        self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
+        let start = self.out.len();
+        let mut furthest: Option<(usize, Stop)> = None;
+        for (index, attempt) in self.attempts(branches, value) {
+            let steps_before = self.budget.remaining();
+            self.long(index as i64);
+            let stop = match self.value(branches[index], attempt) {
+                Err(stop) if !stop.is_limit() => stop,
+                result => return result,
+            };
+            self.out.truncate(start);
+            // A value that names its branch is meant for that branch.
+            let progress = if std::ptr::eq(attempt, value) {
+                steps_before - self.budget.remaining()
+            } else {
+                usize::MAX
+            };
+            self.budget.spend(STEPS_PER_FAILURE + stop.depth()).map_err(too_complex)?;
+            if furthest.as_ref().is_none_or(|(most, _)| progress > *most) {
+                furthest = Some((progress, stop));
+            }
+        }
+        Err(furthest.map_or_else(|| self.no_branch(branches, value), |(_, stop)| stop))
+    }
+
+    fn no_branch(&self, branches: &[NodeId], value: &Value) -> Stop {
+        let mut names: Vec<String> =
+            branches.iter().take(8).map(|id| self.schema.nodes[*id].describe()).collect();
+        names.extend((branches.len() > 8).then(|| "another branch".to_owned()));
+        mismatch(if names.is_empty() { "no value".to_owned() } else { names.join(" or ") }, value)
+    }
+}
+
+fn integer(node: &Node, value: &Value) -> Option<i64> {
+    match value {
+        Value::Number(digits) => Decimal::parse_integer(digits),
+        Value::String(text) => Logical::of(node)?.parse_time(text),
+        _ => None,
+    }
+}
+
+/// Whether the JSON type of a value is one that the node can take.
+fn has_form_of(node: &Node, value: &Value) -> bool {
+    use Primitive::{Boolean, Bytes, Double, Float, Int, Long, Null};
+    match (&node.shape, value) {
+        (Shape::Primitive(Null), Value::Null)
+        | (Shape::Primitive(Boolean), Value::Bool(_))
+        | (Shape::Primitive(Int | Long | Float | Double), Value::Number(_))
+        | (
+            Shape::Primitive(Bytes | Primitive::String) | Shape::Fixed(_) | Shape::Enum { .. },
+            Value::String(_),
+        )
+        | (Shape::Array(_), Value::Array(_))
+        | (Shape::Map(_) | Shape::Record(_), Value::Object(_)) => true,
+        (Shape::Primitive(Float | Double), Value::String(_)) => as_float::<f64>(value).is_some(),
+        (_, Value::Number(_) | Value::String(_)) => Logical::of(node).is_some(),
+        _ => false,
+    }
+}
+
+fn expected(node: &Node) -> String {
+    match (&node.shape, Logical::of(node)) {
+        (_, Some(logical)) => logical.describe(),
+        (Shape::Primitive(Primitive::Null), _) => "null".to_owned(),
+        (Shape::Primitive(Primitive::Int), _) => "an int (a whole number of 32 bits)".to_owned(),
+        (Shape::Primitive(Primitive::Long), _) => "a long (a whole number of 64 bits)".to_owned(),
+        (Shape::Primitive(Primitive::Bytes), _) => "bytes (a string of characters up to U+00FF)".to_owned(),
+        (Shape::Fixed(size), _) => format!("{size} bytes (a string of characters up to U+00FF)"),
+        (Shape::Enum { symbols, .. }, _) => {
+            let first: Vec<String> =
+                symbols.iter().take(8).map(|symbol| Quoted(symbol).to_string()).collect();
+            format!("one of the symbols {}{}", first.join(", "), if symbols.len() > 8 { ", ..." } else { "" })
+        }
+        (Shape::Array(_), _) => "an array".to_owned(),
+        (Shape::Map(_) | Shape::Record(_), _) => format!("an object for the {}", node.describe()),
+        _ => format!("a {}", node.describe()),
+    }
+}

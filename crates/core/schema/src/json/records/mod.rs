@@ -1,0 +1,225 @@
+//! Validates records against a JSON Schema of draft 4 to 2020-12.
+//!
+//! This is our own code and not the crate `jsonschema`, which has no limit on its work (`allOf` over `$ref` can take
+//! exponential time) and turns on features of `regex` that would change the broker's own patterns. The graph for
+//! compatibility cannot serve either: it leaves out what Confluent does not compare.
+//!
+//! `format` and the `content` keywords are annotations, and a `$ref` to a meta-schema accepts every value.
+
+mod check;
+mod compile;
+mod containers;
+mod regex;
+mod scalars;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+
+use super::Combinator;
+use crate::record::rows::{FieldInfo, Fields, Types};
+use crate::value::decimal::Decimal;
+use crate::value::{JsonString, Value};
+use regex::Regex;
+
+pub(crate) use compile::compile;
+
+/// A position in [`Validator::nodes`].
+type NodeId = usize;
+
+/// The most subschemas that are searched for the type of a column.
+const MAX_SUBSCHEMAS_PER_COLUMN: usize = 1024;
+
+#[derive(Debug)]
+pub(crate) struct Validator {
+    /// The first is the root.
+    nodes: Vec<Node>,
+    /// The targets of dynamic references, by resource and anchor. `$recursiveAnchor` is the empty anchor.
+    dynamic_anchors: BTreeMap<(usize, usize), NodeId>,
+    /// Whether a subschema needs to know which members and items the others have evaluated.
+    has_unevaluated: bool,
+    title: Option<String>,
+}
+
+#[derive(Debug, Default)]
+struct Node {
+    /// The number of its base URI.
+    resource: usize,
+    /// The type comes first and `Unevaluated` last.
+    rules: Vec<Rule>,
+}
+
+#[derive(Debug)]
+enum Rule {
+    /// The schema `false`.
+    Nothing,
+    /// A keyword that cannot be applied, with the reason. It fails only the records that reach it.
+    Unusable(String),
+    Type(Types),
+    /// `enum` or `const`.
+    Values(Box<Values>),
+    Number(Box<NumberRule>),
+    /// Of the characters of a string, the items of an array or the members of an object.
+    Count(Types, CountRange),
+    Pattern(Box<Regex>),
+    Items {
+        tuple: Vec<NodeId>,
+        rest: Option<NodeId>,
+    },
+    Contains {
+        schema: NodeId,
+        count: CountRange,
+        evaluates: bool,
+    },
+    UniqueItems,
+    Properties(Box<Properties>),
+    PropertyNames(NodeId),
+    /// With `when`, only if the object has that member.
+    Required {
+        when: Option<String>,
+        names: Vec<String>,
+    },
+    DependentSchema(String, NodeId),
+    Ref(NodeId),
+    /// The anchor, and the target if no resource in the dynamic scope has that anchor.
+    DynamicRef(usize, NodeId),
+    Combined(Combinator, Vec<NodeId>),
+    Not(NodeId),
+    Conditional {
+        condition: NodeId,
+        then: Option<NodeId>,
+        otherwise: Option<NodeId>,
+    },
+    /// For the items of an array or the members of an object.
+    Unevaluated(Types, NodeId),
+}
+
+#[derive(Debug)]
+struct Values {
+    strings: BTreeSet<String>,
+    /// The [`key`]s of the other values.
+    others: BTreeSet<String>,
+    types: Types,
+    /// For messages.
+    description: String,
+}
+
+#[derive(Debug)]
+struct NumberRule {
+    relation: Relation,
+    operand: Decimal,
+    written: String,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Relation {
+    AtLeast,
+    Above,
+    AtMost,
+    Below,
+    MultipleOf,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct CountRange {
+    min: usize,
+    max: usize,
+}
+
+#[derive(Debug)]
+struct Properties {
+    named: BTreeMap<String, NodeId>,
+    patterns: Vec<(Regex, NodeId)>,
+    additional: Option<NodeId>,
+}
+
+/// A text that is equal for equal values: the order of members and the notation of numbers do not matter.
+fn key(value: &Value) -> String {
+    fn append(value: &Value, out: &mut String) -> std::fmt::Result {
+        match value {
+            Value::Number(digits) => {
+                Decimal::parse(digits).map_or(Ok(()), |number| write!(out, "{number}"))?
+            }
+            Value::Array(items) => {
+                out.push('[');
+                items.iter().try_for_each(|item| append(item, out))?;
+            }
+            Value::Object(object) => {
+                out.push('{');
+                for (name, member) in object.iter_sorted() {
+                    write!(out, "{}", JsonString(name))?;
+                    append(member, out)?;
+                }
+            }
+            other => write!(out, "{other}")?,
+        }
+        out.write_char(';')
+    }
+    let mut text = String::new();
+    append(value, &mut text).expect("writing to a string cannot fail");
+    text
+}
+
+impl Validator {
+    pub fn root(&self) -> NodeId {
+        0
+    }
+
+    pub fn title(&self) -> Option<&str> {
+        self.title.as_deref()
+    }
+
+    /// The rules of some subschemas and of those that they refer to or combine.
+    fn rules_from(&self, mut pending: Vec<NodeId>) -> Vec<&Rule> {
+        let (mut seen, mut rules) = (BTreeSet::new(), Vec::new());
+        while let Some(id) = pending.pop().filter(|_| seen.len() < MAX_SUBSCHEMAS_PER_COLUMN) {
+            for rule in if seen.insert(id) { self.nodes[id].rules.as_slice() } else { &[] } {
+                match rule {
+                    Rule::Ref(target) | Rule::DynamicRef(_, target) => pending.push(*target),
+                    Rule::Combined(_, parts) => pending.extend(parts),
+                    Rule::Conditional { then, otherwise, .. } => pending.extend(then.iter().chain(otherwise)),
+                    other => rules.push(other),
+                }
+            }
+        }
+        rules
+    }
+
+    fn properties(&self, owner: NodeId) -> impl Iterator<Item = &Properties> {
+        let rules = self.rules_from(vec![owner]).into_iter();
+        rules.filter_map(|rule| if let Rule::Properties(it) = rule { Some(&**it) } else { None })
+    }
+}
+
+impl Fields for Validator {
+    fn names(&self, owner: NodeId) -> Vec<&str> {
+        let names: BTreeSet<&String> = self.properties(owner).flat_map(|it| it.named.keys()).collect();
+        names.into_iter().map(String::as_str).collect()
+    }
+
+    /// Any name passes here, because validation decides on additional properties. A value without a type is text.
+    fn field(&self, owner: NodeId, name: &str) -> Option<FieldInfo> {
+        let mut schemas: Vec<NodeId> =
+            self.properties(owner).filter_map(|it| it.named.get(name).copied()).collect();
+        if schemas.is_empty() {
+            let mut budget = crate::limits::Budget::for_record(name.len(), 0);
+            for properties in self.properties(owner) {
+                let matching = properties
+                    .patterns
+                    .iter()
+                    .find(|(regex, _)| regex.is_match(name, &mut budget) == Ok(true));
+                schemas.extend(matching.map(|(_, id)| *id).or(properties.additional));
+            }
+        }
+        let declared = self.rules_from(schemas.clone()).into_iter().filter_map(|rule| match rule {
+            Rule::Type(types) => Some(*types),
+            Rule::Values(values) => Some(values.types),
+            _ => None,
+        });
+        let is_required = |rule: &&Rule| matches!(rule, Rule::Required { when: None, names } if names.iter().any(|it| it == name));
+        Some(FieldInfo {
+            types: declared.reduce(|a, b| a | b).unwrap_or(Types::STRING),
+            is_required: self.rules_from(vec![owner]).iter().any(is_required),
+            owner: schemas.first().copied(),
+        })
+    }
+}

@@ -1,0 +1,307 @@
+//! The regular expressions of ECMA-262, matched by backtracking within a [`Budget`].
+//!
+//! The crate `regex` has no lookaround, which real schemas use, and no way to stop a search: its time is the product
+//! of the sizes of pattern and text, and users supply both. Here every step is counted.
+
+mod class;
+mod parse;
+
+use crate::limits::{Budget, Exhausted};
+use class::Class;
+
+/// The most alternatives and saved positions that a match may have pending.
+const MAX_PENDING: usize = 1 << 20;
+
+#[derive(Debug)]
+pub struct Regex {
+    pattern: String,
+    program: Vec<Instruction>,
+    classes: Vec<Class>,
+    slots: usize,
+}
+
+/// Jumps are relative, so that a piece of a program can be copied.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Instruction {
+    /// From `min` to `max` characters of a class, as many as possible.
+    Run {
+        class: usize,
+        min: usize,
+        max: usize,
+    },
+    /// Tries the first target, then the second.
+    Split(isize, isize),
+    Jump(isize),
+    /// Stores the position in a slot.
+    Save(usize),
+    /// Fails if the position is the one in a slot, which ends a loop over an empty match.
+    Progress(usize),
+    /// The text between the positions in this slot and the next.
+    Backreference(usize),
+    Start,
+    End,
+    WordBoundary(bool),
+    /// Its program follows, and `length` leads past it.
+    Look {
+        is_behind: bool,
+        is_negated: bool,
+        length: isize,
+    },
+    Match,
+}
+
+impl Regex {
+    /// The inner error says what is wrong with the pattern.
+    pub fn new(pattern: &str, budget: &mut Budget) -> Result<Result<Self, &'static str>, Exhausted> {
+        parse::parse(pattern, budget)
+    }
+
+    pub fn pattern(&self) -> &str {
+        &self.pattern
+    }
+
+    /// Whether the pattern matches anywhere in the text.
+    pub fn is_match(&self, text: &str, budget: &mut Budget) -> Result<bool, Exhausted> {
+        budget.spend(1 + self.slots / 8)?;
+        let mut matcher =
+            Matcher { regex: self, text, slots: vec![None; self.slots], pending: Vec::new(), budget };
+        let last_start = if self.program[0] == Instruction::Start { 0 } else { text.len() };
+        for start in (0..=last_start).filter(|start| text.is_char_boundary(*start)) {
+            if matcher.run(0, start, false)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// What to do when the current path fails.
+enum Pending {
+    /// Continue at an instruction from `position`, and after that from each position back to `last`.
+    Retry {
+        at: usize,
+        position: usize,
+        last: usize,
+    },
+    Restore {
+        slot: usize,
+        position: Option<usize>,
+    },
+}
+
+struct Matcher<'a> {
+    regex: &'a Regex,
+    text: &'a str,
+    slots: Vec<Option<usize>>,
+    pending: Vec<Pending>,
+    budget: &'a mut Budget,
+}
+
+impl Matcher<'_> {
+    /// The next character in a direction, and the position beyond it.
+    fn step(&self, position: usize, is_backward: bool) -> Option<(char, usize)> {
+        if is_backward {
+            self.text[..position].chars().next_back().map(|c| (c, position - c.len_utf8()))
+        } else {
+            self.text[position..].chars().next().map(|c| (c, position + c.len_utf8()))
+        }
+    }
+
+    /// Runs from an instruction to its `Match`. It recurses only for lookaround, whose nesting the parser limits.
+    fn run(&mut self, mut at: usize, mut position: usize, is_backward: bool) -> Result<bool, Exhausted> {
+        let floor = self.pending.len();
+        while self.regex.program[at] != Instruction::Match {
+            self.budget.spend(1)?;
+            if self.pending.len() > MAX_PENDING {
+                return Err(Exhausted);
+            }
+            match self.execute(at, position, is_backward)?.or_else(|| self.backtrack(floor, is_backward)) {
+                Some(next) => (at, position) = next,
+                None => return Ok(false),
+            }
+        }
+        // A lookaround is not entered again, but its captures must be undone if the path around it fails.
+        self.budget.spend((self.pending.len() - floor) / 8)?;
+        self.pending.extract_if(floor.., |it| matches!(it, Pending::Retry { .. })).for_each(drop);
+        Ok(true)
+    }
+
+    fn backtrack(&mut self, floor: usize, is_backward: bool) -> Option<(usize, usize)> {
+        while self.pending.len() > floor {
+            match self.pending.pop()? {
+                Pending::Restore { slot, position } => self.slots[slot] = position,
+                Pending::Retry { at, position, last } => {
+                    self.retry_shorter(at, position, last, is_backward);
+                    return Some((at, position));
+                }
+            }
+        }
+        None
+    }
+
+    /// Notes that a run which ends at `position` can give back a character, unless that is its `last` possible end.
+    fn retry_shorter(&mut self, at: usize, position: usize, last: usize, is_backward: bool) {
+        if let Some((_, position)) = self.step(position, !is_backward).filter(|_| position != last) {
+            self.pending.push(Pending::Retry { at, position, last });
+        }
+    }
+
+    /// The next instruction and position, or `None` if this path fails.
+    fn execute(
+        &mut self,
+        at: usize,
+        position: usize,
+        is_backward: bool,
+    ) -> Result<Option<(usize, usize)>, Exhausted> {
+        let only_if = |holds: bool| holds.then_some((at + 1, position));
+        let jump = |offset: isize| (at.wrapping_add_signed(offset), position);
+        Ok(match self.regex.program[at] {
+            Instruction::Run { class, min, max } => {
+                self.characters(at + 1, position, (class, min, max), is_backward)?.map(|end| (at + 1, end))
+            }
+            Instruction::Split(first, second) => {
+                self.pending.push(Pending::Retry { at: jump(second).0, position, last: position });
+                Some(jump(first))
+            }
+            Instruction::Jump(offset) => Some(jump(offset)),
+            Instruction::Save(slot) => {
+                self.pending.push(Pending::Restore { slot, position: self.slots[slot].replace(position) });
+                only_if(true)
+            }
+            Instruction::Progress(slot) => only_if(self.slots[slot] != Some(position)),
+            Instruction::Backreference(slot) => {
+                let range = self.slots[slot].zip(self.slots[slot + 1]);
+                let captured = range.and_then(|(start, end)| self.text.get(start..end)).unwrap_or_default();
+                self.budget.spend(captured.len() / 32)?;
+                if is_backward {
+                    self.text[..position].ends_with(captured).then(|| (at + 1, position - captured.len()))
+                } else {
+                    self.text[position..].starts_with(captured).then(|| (at + 1, position + captured.len()))
+                }
+            }
+            Instruction::Start => only_if(position == 0),
+            Instruction::End => only_if(position == self.text.len()),
+            Instruction::WordBoundary(is_wanted) => {
+                let is_word = |is_backward| {
+                    self.step(position, is_backward)
+                        .is_some_and(|(c, _)| c.is_ascii_alphanumeric() || c == '_')
+                };
+                only_if((is_word(true) != is_word(false)) == is_wanted)
+            }
+            Instruction::Look { is_behind, is_negated, length } => {
+                (self.run(at + 1, position, is_behind)? != is_negated).then(|| jump(length))
+            }
+            Instruction::Match => None,
+        })
+    }
+
+    /// Executes a `Run`, and returns where it ends.
+    fn characters(
+        &mut self,
+        next: usize,
+        mut position: usize,
+        (class, min, max): (usize, usize, usize),
+        is_backward: bool,
+    ) -> Result<Option<usize>, Exhausted> {
+        let class = &self.regex.classes[class];
+        let (mut count, mut shortest) = (0, position);
+        while count < max
+            && let Some((_, beyond)) = self.step(position, is_backward).filter(|(c, _)| class.contains(*c))
+        {
+            (count, position) = (count + 1, beyond);
+            shortest = if count <= min { position } else { shortest };
+        }
+        self.budget.spend(count / 2)?;
+        if count < min {
+            return Ok(None);
+        }
+        self.retry_shorter(next, position, shortest, is_backward);
+        Ok(Some(position))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::{Random, seeds};
+
+    use super::*;
+
+    fn is_match(pattern: &str, text: &str) -> Result<bool, Exhausted> {
+        let budget = &mut Budget::new(1_000_000);
+        Regex::new(pattern, budget)?.expect(pattern).is_match(text, budget)
+    }
+
+    #[test]
+    fn lookaround_backreferences_and_escapes_work() {
+        for (pattern, matching, other) in [
+            (r"^(?!\s*$).+", " a", " \t"),
+            (r"^(?=.*\d)(?=.*[a-z]).{4,}$", "ab1c", "abcd"),
+            (r"(?<=^a+é)b", "aaéb", "caéb"),
+            (r"(?<!\.)$", "a.b", "a."),
+            (r"^(['x])(?<n>a*)\1\k<n>$", "xaaxaa", "xaaxa"),
+            (r"^\p{Lu}\P{L}[\d-]\u00e9\u{1F600}\ud83d\ude00\x41\cJ$", "É1-é😀😀A\n", "é1-é😀😀A\n"),
+            (r"^[^]a{,2}}]\/[\b]$", "\na{,2}}]/\x08", "\naa}]/\x08"),
+            (r"(?i)^[^a-c]x$", "dX", "BX"),
+            (r"^\w$", "a", "é"),
+            (r"^a$", "a", "a\n"),
+        ] {
+            assert_eq!(
+                (is_match(pattern, matching), is_match(pattern, other)),
+                (Ok(true), Ok(false)),
+                "{pattern}"
+            );
+        }
+    }
+
+    #[test]
+    fn work_is_bounded() {
+        assert_eq!(is_match("^(a+)+$", &format!("{}b", "a".repeat(64))), Err(Exhausted));
+        assert_eq!(is_match("(((ab){1000}){1000}){1000}", ""), Err(Exhausted));
+        assert_eq!(is_match("(?:){999999999999}", ""), Err(Exhausted));
+        assert_eq!(is_match("^.{1,65535}$", &"é".repeat(65535)), Ok(true));
+        for invalid in
+            ["(", ")", "[a", "a**", "a{2,1}", "[b-a]", r"\1", r"\p{Nope}", r"\Q", "(?>a)", &"(".repeat(9999)]
+        {
+            assert!(matches!(Regex::new(invalid, &mut Budget::new(1 << 20)), Ok(Err(_))), "{invalid}");
+        }
+    }
+
+    fn random_pattern(random: &mut Random, depth: usize) -> String {
+        let piece = |random: &mut Random| match random.below(if depth == 0 { 5 } else { 8 }) {
+            0 => (*random.pick(&["^", "$", r"\b"])).to_owned(),
+            choice => {
+                let atom = match choice {
+                    ..5 => (*random.pick(&["a", "b", "é", ".", "[^a]", r"[\d-]", r"\w", r"\S"])).to_owned(),
+                    5 => format!("({})", random_pattern(random, depth - 1)),
+                    _ => format!(
+                        "(?:{}|{})",
+                        random_pattern(random, depth - 1),
+                        random_pattern(random, depth - 1)
+                    ),
+                };
+                atom + *random
+                    .pick(&["", "", "", "*", "+", "?", "*?", "+?", "{2}", "{1,2}", "{2,}", "{0,2}?"])
+            }
+        };
+        (0..random.below(4)).map(|_| piece(random)).collect()
+    }
+
+    #[test]
+    fn random_patterns_match_as_with_the_regex_crate() {
+        for seed in seeds(200) {
+            let mut random = Random::new(seed);
+            let pattern = random_pattern(&mut random, 2);
+            let pattern = if random.one_in(2) { format!("^{pattern}$") } else { pattern };
+            let reference = crate::json::pattern::compile(&pattern).expect("it has no lookaround");
+            for _ in 0..20 {
+                let text: String =
+                    (0..random.below(6)).map(|_| *random.pick(&['a', 'b', 'é', '1', ' '])).collect();
+                let found = is_match(&pattern, &text);
+                assert!(
+                    found.is_err() || found == Ok(reference.is_match(&text)),
+                    "seed {seed}: {pattern} on {text:?}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,236 @@
+//! Records in Protobuf's wire format, and the JSON mapping of proto3.
+//!
+//! This is our own code and not `prost-reflect`, which builds a tree in order to validate and follows `Any` inside
+//! `Any` without a limit, so that a record could overflow the stack.
+
+mod check;
+mod compile;
+mod encode;
+mod print;
+mod special;
+mod wire;
+
+use std::collections::BTreeMap;
+
+use crate::SchemaError;
+use crate::error::Quoted;
+use crate::limits::MAX_MESSAGE_DEPTH;
+use crate::record::rows::{FieldInfo, Fields, Types};
+use crate::record::{Stop, Walked, above_limit, stop};
+use special::Special;
+
+pub(crate) use check::validate;
+pub(crate) use compile::compile;
+pub(crate) use encode::encode;
+pub(crate) use print::to_json;
+
+/// A position in [`Messages::messages`].
+pub(crate) type MessageId = usize;
+
+/// The messages of a schema and of its references, with all type names resolved.
+#[derive(Debug, Default)]
+pub(crate) struct Messages {
+    messages: Vec<Message>,
+    enums: Vec<Enum>,
+    by_name: BTreeMap<String, MessageId>,
+    package: String,
+    /// The messages at the top of the schema's own file.
+    top_level: Vec<MessageId>,
+}
+
+#[derive(Debug, Default)]
+struct Message {
+    full_name: String,
+    /// Sorted by number.
+    fields: Vec<Field>,
+    /// Positions in `fields`, by declared name and by JSON name.
+    by_name: BTreeMap<String, usize>,
+    /// The positions of the `required` fields.
+    required: Vec<usize>,
+    /// The positions of the fields that are not written if they have their default value.
+    implicit: Vec<usize>,
+    special: Option<Special>,
+    /// For a message of the schema's own file: the message around it, and its index there.
+    place: Option<(Option<MessageId>, usize)>,
+    nested: Vec<MessageId>,
+}
+
+#[derive(Debug)]
+struct Field {
+    name: String,
+    json_name: String,
+    number: u64,
+    kind: Kind,
+    cardinality: Cardinality,
+    /// The position of its oneof in the message.
+    oneof: Option<usize>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cardinality {
+    /// The default value cannot be told from an absent field.
+    Implicit,
+    Optional,
+    Required,
+    Repeated {
+        is_packed: bool,
+    },
+    /// The kind is the entry type, with the key as its first field and the value as its second.
+    Map,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Kind {
+    Integer(Integer),
+    Float,
+    Double,
+    Bool,
+    /// Only proto3 requires UTF-8.
+    String {
+        is_checked: bool,
+    },
+    Bytes,
+    Enum(usize),
+    Message(MessageId),
+    Group(MessageId),
+    /// A type that neither the schema nor its references define, which a lenient registry may have stored.
+    Undefined(String),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Integer {
+    is_signed: bool,
+    is_64_bits: bool,
+    encoding: Encoding,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Encoding {
+    Varint,
+    Zigzag,
+    Fixed,
+}
+
+#[derive(Debug)]
+struct Enum {
+    full_name: String,
+    /// The first name of each number.
+    names: BTreeMap<i32, String>,
+    numbers: BTreeMap<String, i32>,
+    /// The enums of proto2 have no values but the declared ones.
+    is_closed: bool,
+}
+
+impl Enum {
+    fn is_null_value(&self) -> bool {
+        self.full_name == "google.protobuf.NullValue"
+    }
+}
+
+impl Message {
+    fn position(&self, number: u64) -> Option<usize> {
+        self.fields.binary_search_by_key(&number, |field| field.number).ok()
+    }
+}
+
+impl Messages {
+    pub fn name(&self, id: MessageId) -> &str {
+        &self.messages[id].full_name
+    }
+
+    /// A message of the schema's own file, which are the only ones that message indexes can name.
+    pub fn named(&self, name: &str) -> Result<MessageId, SchemaError> {
+        let own =
+            |name: &str| self.by_name.get(name).copied().filter(|id| self.messages[*id].place.is_some());
+        let found = own(name.trim_start_matches('.')).or_else(|| own(&format!("{}.{name}", self.package)));
+        found.ok_or_else(|| {
+            let names: Vec<_> =
+                self.top_level.iter().take(20).map(|id| Quoted(self.name(*id)).to_string()).collect();
+            SchemaError::invalid(format!(
+                "The schema has no message {}; it has {}",
+                Quoted(name),
+                names.join(", ")
+            ))
+        })
+    }
+
+    pub fn indexes(&self, id: MessageId) -> Vec<usize> {
+        let places =
+            std::iter::successors(self.messages[id].place, |(parent, _)| self.messages[(*parent)?].place);
+        let mut indexes: Vec<usize> = places.map(|(_, index)| index).collect();
+        indexes.reverse();
+        indexes
+    }
+
+    /// Follows one message index.
+    pub fn declared_in(&self, parent: Option<MessageId>, index: usize) -> Walked<MessageId> {
+        let declared = parent.map_or(&self.top_level, |parent| &self.messages[parent].nested);
+        declared.get(index).copied().ok_or_else(|| {
+            let place =
+                parent.map_or("the schema".to_owned(), |parent| Quoted(self.name(parent)).to_string());
+            stop(format_args!(
+                "the message index {index} is outside the {} messages in {place}",
+                declared.len()
+            ))
+        })
+    }
+
+    /// The message that the URL in an `Any` names.
+    fn of_url(&self, url: &str) -> Option<MessageId> {
+        self.by_name.get(url.rsplit_once('/')?.1).copied()
+    }
+
+    /// The JSON types that the text of a cell is converted to. Numbers are also read from strings.
+    fn cell_types(&self, kind: &Kind) -> Types {
+        match kind {
+            Kind::Bool => Types::BOOLEAN,
+            Kind::String { .. } => Types::STRING,
+            Kind::Integer(_) | Kind::Float | Kind::Double | Kind::Enum(_) => Types::NUMBER,
+            Kind::Bytes | Kind::Undefined(_) => Types::default(),
+            Kind::Message(id) | Kind::Group(id) => match self.messages[*id].special {
+                Some(Special::Wrapper) => self.cell_types(&self.messages[*id].fields[0].kind),
+                Some(Special::Value) => {
+                    Types::BOOLEAN | Types::NUMBER | Types::STRING | Types::ARRAY | Types::OBJECT
+                }
+                _ => Types::ARRAY | Types::OBJECT,
+            },
+        }
+    }
+}
+
+impl Fields for Messages {
+    fn names(&self, owner: MessageId) -> Vec<&str> {
+        self.messages[owner].fields.iter().map(|field| field.name.as_str()).collect()
+    }
+
+    fn field(&self, owner: MessageId, name: &str) -> Option<FieldInfo> {
+        let message = &self.messages[owner];
+        let field = &message.fields[*message.by_name.get(name)?];
+        let (types, owner) = match (field.cardinality, &field.kind) {
+            (Cardinality::Repeated { .. }, _) => (Types::ARRAY, None),
+            (Cardinality::Map, _) => (Types::OBJECT, None),
+            (_, Kind::Message(id) | Kind::Group(id)) if self.messages[*id].special.is_none() => {
+                (Types::OBJECT, Some(*id))
+            }
+            (_, kind) => (self.cell_types(kind), None),
+        };
+        Some(FieldInfo { types, is_required: field.cardinality == Cardinality::Required, owner })
+    }
+}
+
+/// The depth of a message inside one at `depth`.
+fn deeper(depth: usize) -> Walked<usize> {
+    if depth >= MAX_MESSAGE_DEPTH {
+        return Err(above_limit(format_args!(
+            "its messages are nested more than {MAX_MESSAGE_DEPTH} levels deep"
+        )));
+    }
+    Ok(depth + 1)
+}
+
+fn undefined(type_name: &str) -> Stop {
+    stop(format_args!(
+        "its type {} is defined neither in the schema nor in its references",
+        Quoted(type_name)
+    ))
+}

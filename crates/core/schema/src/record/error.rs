@@ -1,0 +1,149 @@
+//! Why a record is refused, and where.
+
+use std::fmt;
+
+use crate::SchemaType;
+use crate::error::Quoted;
+use crate::limits::{Exhausted, MAX_DEPTH};
+use crate::value::Value;
+
+/// A record does not fit its schema or is above a limit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RecordError {
+    /// The value that does not fit, such as `lines[2].count`. Empty for the record as a whole.
+    pub field: String,
+    /// The offset in a binary record at which reading stopped.
+    pub offset: Option<usize>,
+    /// `None` if the schema is not known yet.
+    kind: Option<SchemaType>,
+    problem: String,
+    is_limit: bool,
+}
+
+impl RecordError {
+    /// True if the record was refused for its size, depth or complexity.
+    pub fn is_limit(&self) -> bool {
+        self.is_limit
+    }
+}
+
+impl fmt::Display for RecordError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.kind {
+            Some(SchemaType::Avro) => "Invalid Avro record",
+            Some(SchemaType::Json) => "Invalid JSON record",
+            Some(SchemaType::Protobuf) => "Invalid Protobuf record",
+            None => "Invalid record",
+        })?;
+        if let Some(offset) = self.offset {
+            write!(f, " at byte {offset}")?;
+        }
+        if !self.field.is_empty() {
+            write!(f, " in the field {}", Quoted(&self.field))?;
+        }
+        write!(f, ": {}", self.problem)
+    }
+}
+
+impl std::error::Error for RecordError {}
+
+/// An error on its way out of a walk, which collects the path.
+#[derive(Debug)]
+pub(crate) struct Stop(Box<Details>);
+
+#[derive(Debug)]
+struct Details {
+    problem: String,
+    /// From the innermost value outward.
+    path: Vec<String>,
+    offset: Option<usize>,
+    is_limit: bool,
+}
+
+pub(crate) type Walked<T = ()> = Result<T, Stop>;
+
+impl Stop {
+    #[cold]
+    pub fn in_field(mut self, name: &str) -> Self {
+        self.0.path.push(format!(".{name:.200}"));
+        self
+    }
+
+    /// In an item of an array, or in the value of a map's key.
+    #[cold]
+    pub fn in_item(mut self, index: impl fmt::Display) -> Self {
+        self.0.path.push(format!("[{index:.200}]"));
+        self
+    }
+
+    pub fn at(mut self, offset: usize) -> Self {
+        self.0.offset = Some(offset);
+        self
+    }
+
+    pub fn is_limit(&self) -> bool {
+        self.0.is_limit
+    }
+
+    /// The levels between the value that does not fit and the value that the walk has returned to.
+    pub fn depth(&self) -> usize {
+        self.0.path.len()
+    }
+
+    pub fn finish(self, kind: impl Into<Option<SchemaType>>) -> RecordError {
+        let Details { problem, path, offset, is_limit } = *self.0;
+        let field: String = path.into_iter().rev().collect();
+        let field = field.strip_prefix('.').unwrap_or(&field).to_owned();
+        RecordError { field, offset, kind: kind.into(), problem, is_limit }
+    }
+}
+
+#[cold]
+pub(crate) fn stop(problem: impl fmt::Display) -> Stop {
+    Stop(Box::new(Details { problem: problem.to_string(), path: Vec::new(), offset: None, is_limit: false }))
+}
+
+#[cold]
+pub(crate) fn above_limit(problem: impl fmt::Display) -> Stop {
+    let mut stop = stop(problem);
+    stop.0.is_limit = true;
+    stop
+}
+
+#[cold]
+pub(crate) fn too_complex(_: Exhausted) -> Stop {
+    above_limit(format_args!(
+        "checking it takes too many steps for its size, or leads more than {MAX_DEPTH} levels deep into the schema"
+    ))
+}
+
+#[cold]
+pub(crate) fn mismatch(expected: impl fmt::Display, found: &Value) -> Stop {
+    stop(format_args!("expected {expected}, found {}", Found(found)))
+}
+
+#[cold]
+pub(crate) fn missing_field(name: &str) -> Stop {
+    stop("the field is required but missing").in_field(name)
+}
+
+#[cold]
+pub(crate) fn unknown_field(name: &str, owner: &str) -> Stop {
+    stop(format_args!("{} has no such field", Quoted(owner))).in_field(name)
+}
+
+/// A value in a message, in bounded length and time.
+pub(crate) struct Found<'a>(pub &'a Value);
+
+impl fmt::Display for Found<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Value::Null | Value::Bool(_) => self.0.fmt(f),
+            Value::Number(digits) if digits.len() > 60 => write!(f, "the number {digits:.60}..."),
+            Value::Number(digits) => write!(f, "the number {digits}"),
+            Value::String(text) => write!(f, "the string {}", Quoted(text)),
+            Value::Array(_) => f.write_str("an array"),
+            Value::Object(_) => f.write_str("an object"),
+        }
+    }
+}

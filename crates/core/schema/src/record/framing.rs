@@ -1,0 +1,110 @@
+//! Confluent's framing, which tells the reader of a key or value its schema.
+//!
+//! A prefix is the byte 0 and an id in four bytes, or the byte 1 and a GUID in sixteen. For Protobuf the message
+//! indexes follow: the position of the message in the file, then in that message, and so on, as zigzag varints after
+//! their count. The prefix is either in front of the record or in a header of its own.
+
+use std::sync::Arc;
+
+use super::{
+    Model, RecordCodec, RecordError, Walked, from_zigzag, read_varint, stop, to_zigzag, write_varint,
+};
+use crate::limits::MAX_DEPTH;
+use crate::protobuf::records::{MessageId, Messages};
+
+/// The header that has the prefix of a record's key.
+pub const KEY_ID_HEADER: &str = "__key_schema_id";
+/// The header that has the prefix of a record's value.
+pub const VALUE_ID_HEADER: &str = "__value_schema_id";
+
+const MAGIC_ID: u8 = 0;
+const MAGIC_GUID: u8 = 1;
+
+/// How a record names its schema. Serializers put an id in front of the record, and a GUID into a header.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum SchemaId {
+    Id(i32),
+    Guid([u8; 16]),
+}
+
+/// A key or value whose schema id has been read. [`RecordCodec::open`] reads the rest, which depends on the schema.
+#[derive(Clone, Copy, Debug)]
+pub struct Frame<'a> {
+    pub id: SchemaId,
+    after_id: &'a [u8],
+    /// The record, if the prefix is in a header.
+    separate_record: Option<&'a [u8]>,
+}
+
+impl<'a> Frame<'a> {
+    /// `header` is the value of the last [`KEY_ID_HEADER`] or [`VALUE_ID_HEADER`]. If there is one, `data` has no prefix.
+    pub fn read(header: Option<&'a [u8]>, data: &'a [u8]) -> Result<Self, RecordError> {
+        let place = if header.is_some() { "the header with its schema id" } else { "it" };
+        let refuse = |problem: std::fmt::Arguments<'_>| stop(format_args!("{place} {problem}")).finish(None);
+        let prefix = header.unwrap_or(data);
+        let split = match prefix {
+            [MAGIC_ID, rest @ ..] => {
+                rest.split_first_chunk().map(|(id, rest)| (SchemaId::Id(i32::from_be_bytes(*id)), rest))
+            }
+            [MAGIC_GUID, rest @ ..] => {
+                rest.split_first_chunk().map(|(guid, rest)| (SchemaId::Guid(*guid), rest))
+            }
+            [other, ..] => {
+                return Err(refuse(format_args!(
+                    "starts with the unknown magic byte {other:#04x}, so it was not written with a schema registry"
+                )));
+            }
+            [] => None,
+        };
+        let (id, after_id) = split
+            .ok_or_else(|| refuse(format_args!("has {} bytes, too few for a schema id", prefix.len())))?;
+        Ok(Self { id, after_id, separate_record: header.map(|_| data) })
+    }
+}
+
+impl RecordCodec {
+    /// The bytes in front of each record of this codec, or the value of its header.
+    pub fn prefix(&self, id: SchemaId) -> Vec<u8> {
+        let mut prefix = match id {
+            SchemaId::Id(id) => [&[MAGIC_ID][..], &id.to_be_bytes()].concat(),
+            SchemaId::Guid(guid) => [&[MAGIC_GUID][..], &guid].concat(),
+        };
+        if let Model::Protobuf(messages, message) = &self.model {
+            // The first message is so common that it is written as no indexes at all.
+            let indexes = Some(messages.indexes(*message)).filter(|it| *it != [0]).unwrap_or_default();
+            for number in [indexes.len()].iter().chain(&indexes) {
+                write_varint(&mut prefix, to_zigzag(*number as i64));
+            }
+        }
+        prefix
+    }
+
+    /// The record in a frame of this schema, and its codec: for Protobuf, that of the message which the frame names.
+    pub fn open<'a>(&self, frame: &Frame<'a>) -> Result<(Self, &'a [u8]), RecordError> {
+        let mut rest = frame.after_id;
+        let model = match &self.model {
+            Model::Protobuf(messages, _) => {
+                let message = read_indexes(messages, &mut rest).map_err(|stop| stop.finish(self.kind()))?;
+                Model::Protobuf(Arc::clone(messages), message)
+            }
+            other => other.clone(),
+        };
+        Ok((Self { model, options: self.options }, frame.separate_record.unwrap_or(rest)))
+    }
+}
+
+fn read_indexes(messages: &Messages, rest: &mut &[u8]) -> Walked<MessageId> {
+    let mut next = || {
+        let number = read_varint(rest).ok().and_then(|bits| usize::try_from(from_zigzag(bits)).ok());
+        number.ok_or_else(|| stop("the message indexes after the schema id are missing or malformed"))
+    };
+    let count = next()?;
+    if count > MAX_DEPTH {
+        return Err(stop(format_args!("it has {count} message indexes after the schema id")));
+    }
+    let mut message = messages.declared_in(None, if count == 0 { 0 } else { next()? })?;
+    for _ in 1..count {
+        message = messages.declared_in(Some(message), next()?)?;
+    }
+    Ok(message)
+}

@@ -1,0 +1,280 @@
+//! One API for the records of all three schema types. Each type's own part is in its module `records`.
+
+mod error;
+mod framing;
+pub(crate) mod rows;
+pub(crate) mod time;
+
+use std::fmt::{self, Write};
+use std::sync::Arc;
+
+use crate::avro::{self, AvroSchema};
+use crate::json::records::Validator;
+use crate::limits::{MAX_DEPTH, MAX_JSON_VALUES, MAX_RECORD_BYTES};
+use crate::protobuf::records::{self as protobuf, MessageId, Messages};
+use crate::value::{self, Value};
+use crate::{SchemaError, SchemaType};
+
+pub use error::RecordError;
+pub(crate) use error::{
+    Found, Stop, Walked, above_limit, mismatch, missing_field, stop, too_complex, unknown_field,
+};
+pub use framing::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
+pub use rows::RowEncoder;
+
+/// Validates the records of one schema and converts them to and from JSON. A record is a key or value without its
+/// [`Frame`]. Cloning is cheap.
+///
+/// ```
+/// use headwater_schema::{Frame, Schema, SchemaId, SchemaType};
+///
+/// let text = r#"syntax = "proto3"; message Order { int64 id = 1; }"#;
+/// let codec = Schema::parse(SchemaType::Protobuf, text, &[])?.codec()?;
+/// let mut value = codec.prefix(SchemaId::Id(7));
+/// codec.from_json(r#"{"id": 150}"#, &mut value)?;
+/// assert_eq!(value, [0, 0, 0, 0, 7, 0, 8, 150, 1]);
+///
+/// let frame = Frame::read(None, &value)?;
+/// assert_eq!(frame.id, SchemaId::Id(7));
+/// let (codec, record) = codec.open(&frame)?;
+/// let mut json = String::new();
+/// codec.to_json(record, &mut json)?;
+/// assert_eq!(json, r#"{"id":"150"}"#);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[derive(Clone, Debug)]
+pub struct RecordCodec {
+    model: Model,
+    options: JsonOptions,
+}
+
+#[derive(Clone, Debug)]
+enum Model {
+    Avro(Arc<AvroSchema>),
+    Json(Arc<Validator>),
+    Protobuf(Arc<Messages>, MessageId),
+}
+
+/// How records appear in JSON.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct JsonOptions {
+    pub avro_style: AvroStyle,
+    /// Print the names of Protobuf fields as declared (`user_id`), not their JSON names (`userId`). Both are read.
+    pub protobuf_declared_names: bool,
+    /// Print the Protobuf fields that are absent because they have their default value, as Confluent's tools do.
+    pub protobuf_defaults: bool,
+    /// The longest JSON that [`RecordCodec::to_json`] writes for one record.
+    pub max_bytes: usize,
+}
+
+impl Default for JsonOptions {
+    fn default() -> Self {
+        Self {
+            avro_style: AvroStyle::Plain,
+            protobuf_declared_names: false,
+            protobuf_defaults: true,
+            max_bytes: MAX_RECORD_BYTES,
+        }
+    }
+}
+
+/// The form in which Avro records are printed. Both forms are read; the style decides where a text fits both.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AvroStyle {
+    /// Avro's JSON encoding: a union is `{"string":"a"}`, and logical types appear as their underlying types.
+    Standard,
+    /// A union is its bare value, a decimal is a number, and dates and times are as in RFC 3339. A string for a
+    /// decimal is read as its digits, unless it has a control character.
+    Plain,
+}
+
+impl RecordCodec {
+    pub(crate) fn avro(schema: Arc<AvroSchema>) -> Self {
+        Self::new(Model::Avro(schema))
+    }
+
+    pub(crate) fn json(validator: Validator) -> Self {
+        Self::new(Model::Json(Arc::new(validator)))
+    }
+
+    pub(crate) fn protobuf((messages, first): (Messages, MessageId)) -> Self {
+        Self::new(Model::Protobuf(Arc::new(messages), first))
+    }
+
+    fn new(model: Model) -> Self {
+        Self { model, options: JsonOptions::default() }
+    }
+
+    #[must_use]
+    pub fn with_options(self, options: JsonOptions) -> Self {
+        Self { options, ..self }
+    }
+
+    /// The codec of another message of a Protobuf schema. The package may be left out of the name.
+    pub fn with_message(&self, name: &str) -> Result<Self, SchemaError> {
+        let Model::Protobuf(messages, _) = &self.model else {
+            return Err(SchemaError::invalid("Only a Protobuf schema has messages to choose from"));
+        };
+        Ok(Self {
+            model: Model::Protobuf(Arc::clone(messages), messages.named(name)?),
+            options: self.options,
+        })
+    }
+
+    pub fn kind(&self) -> SchemaType {
+        match self.model {
+            Model::Avro(_) => SchemaType::Avro,
+            Model::Json(_) => SchemaType::Json,
+            Model::Protobuf(..) => SchemaType::Protobuf,
+        }
+    }
+
+    /// The name for the subject name strategies: the full name of the Avro type or of the Protobuf message, or the
+    /// `title` of the JSON Schema.
+    pub fn record_name(&self) -> Option<&str> {
+        match &self.model {
+            Model::Avro(schema) => schema.record_name(),
+            Model::Json(validator) => validator.title(),
+            Model::Protobuf(messages, id) => Some(messages.name(*id)),
+        }
+    }
+
+    /// Checks that the bytes are exactly one record of the schema.
+    ///
+    /// Avro's logical types and JSON Schema's `format` are not checked. Protobuf records may have unknown fields, but
+    /// a known field must have its declared wire type.
+    pub fn validate(&self, record: &[u8]) -> Result<(), RecordError> {
+        let result = match &self.model {
+            Model::Avro(schema) => avro::records::validate(schema, record),
+            Model::Json(validator) => {
+                parse_bytes(record).and_then(|value| validator.check(&value, record.len()))
+            }
+            Model::Protobuf(messages, id) => protobuf::validate(messages, *id, record),
+        };
+        result.map_err(|stop| stop.finish(self.kind()))
+    }
+
+    /// Appends the record as one line of JSON; after an error `out` is unchanged. A JSON Schema record only has to be
+    /// JSON. Unknown Protobuf fields are left out.
+    pub fn to_json(&self, record: &[u8], out: &mut String) -> Result<(), RecordError> {
+        let start = out.len();
+        let mut writer = JsonWriter { text: out, start, max_bytes: self.options.max_bytes };
+        let result = match &self.model {
+            Model::Avro(schema) => avro::records::to_json(schema, record, self.options.avro_style, writer),
+            Model::Json(_) => parse_bytes(record).and_then(|value| writer.put(value)),
+            Model::Protobuf(messages, id) => protobuf::to_json(messages, *id, record, self.options, writer),
+        };
+        result.inspect_err(|_| out.truncate(start)).map_err(|stop| stop.finish(self.kind()))
+    }
+
+    /// Appends the record that a JSON text describes; after an error `out` is unchanged. A member that an Avro record
+    /// or a Protobuf message does not have is an error. An absent Avro field gets its default, or else null.
+    pub fn from_json(&self, text: &str, out: &mut Vec<u8>) -> Result<(), RecordError> {
+        parse(text)
+            .and_then(|value| self.encode(&value, text.len(), out))
+            .map_err(|stop| stop.finish(self.kind()))
+    }
+
+    /// `text_bytes` is the size of the text that `value` came from, which bounds the work.
+    fn encode(&self, value: &Value, text_bytes: usize, out: &mut Vec<u8>) -> Walked {
+        let start = out.len();
+        let result = match &self.model {
+            Model::Avro(schema) => {
+                avro::records::encode(schema, value, text_bytes, self.options.avro_style, out)
+            }
+            Model::Json(validator) => validator
+                .check(value, text_bytes)
+                .map(|()| out.extend_from_slice(value.to_string().as_bytes())),
+            Model::Protobuf(messages, id) => protobuf::encode(messages, *id, value, out),
+        };
+        result.and_then(|()| check_length(out.len() - start)).inspect_err(|_| out.truncate(start))
+    }
+}
+
+pub(crate) fn check_length(bytes: usize) -> Walked {
+    if bytes > MAX_RECORD_BYTES {
+        return Err(above_limit(format_args!("it is longer than {MAX_RECORD_BYTES} bytes")));
+    }
+    Ok(())
+}
+
+fn parse_bytes(record: &[u8]) -> Walked<Value> {
+    parse(str::from_utf8(record).map_err(|error| stop("the text is not UTF-8").at(error.valid_up_to()))?)
+}
+
+fn parse(text: &str) -> Walked<Value> {
+    check_length(text.len())?;
+    value::parse_record(text).map_err(|error| {
+        if error.is_limit() {
+            above_limit(format_args!("its JSON has more than {MAX_DEPTH} levels or {MAX_JSON_VALUES} values"))
+        } else {
+            stop(format_args!("it is not JSON. {error}"))
+        }
+    })
+}
+
+/// Appends the JSON of one record to a text, up to a limit.
+pub(crate) struct JsonWriter<'a> {
+    text: &'a mut String,
+    start: usize,
+    max_bytes: usize,
+}
+
+impl JsonWriter<'_> {
+    pub fn put(&mut self, piece: impl fmt::Display) -> Walked {
+        write!(self, "{piece}")
+            .map_err(|_| above_limit(format_args!("its JSON is longer than {} bytes", self.max_bytes)))
+    }
+
+    /// Writes the comma before a member or item, unless it is the first.
+    pub fn separate(&mut self) -> Walked {
+        if self.text.ends_with(['{', '[']) { Ok(()) } else { self.put(',') }
+    }
+}
+
+impl Write for JsonWriter<'_> {
+    fn write_str(&mut self, piece: &str) -> fmt::Result {
+        if self.text.len() - self.start + piece.len() > self.max_bytes {
+            return Err(fmt::Error);
+        }
+        self.text.write_str(piece)
+    }
+}
+
+/// Appends a number in groups of seven bits, the lowest first.
+pub(crate) fn write_varint(out: &mut Vec<u8>, mut bits: u64) {
+    while bits >= 0x80 {
+        out.push(bits as u8 | 0x80);
+        bits >>= 7;
+    }
+    out.push(bits as u8);
+}
+
+pub(crate) fn read_varint(rest: &mut &[u8]) -> Walked<u64> {
+    let mut bits = 0;
+    for shift in (0..64).step_by(7) {
+        let byte = *rest.split_off_first().ok_or_else(|| stop("it ends in or before a number"))?;
+        if shift == 63 && byte > 1 {
+            break;
+        }
+        bits |= u64::from(byte & 0x7f) << shift;
+        if byte < 0x80 {
+            return Ok(bits);
+        }
+    }
+    Err(stop("a number has more than 64 bits"))
+}
+
+pub(crate) fn take<'a>(rest: &mut &'a [u8], length: usize) -> Walked<&'a [u8]> {
+    let available = rest.len();
+    rest.split_off(..length)
+        .ok_or_else(|| stop(format_args!("it ends {} bytes too early", length - available)))
+}
+
+pub(crate) fn to_zigzag(number: i64) -> u64 {
+    (number << 1 ^ number >> 63) as u64
+}
+
+pub(crate) fn from_zigzag(bits: u64) -> i64 {
+    (bits >> 1) as i64 ^ -((bits & 1) as i64)
+}

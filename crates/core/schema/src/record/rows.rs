@@ -1,0 +1,253 @@
+//! From a row of text cells, such as a line of CSV, to a record. The cells become a JSON value, each according to the
+//! type of its field, and that value is encoded like any other.
+
+use std::ops::BitOr;
+
+use super::{Model, RecordCodec, RecordError, Walked, above_limit, check_length, parse, stop};
+use crate::error::Quoted;
+use crate::value::Value;
+use crate::value::decimal::Decimal;
+
+/// The most columns, and the most parts of a column's name.
+const MAX_COLUMNS: usize = 4096;
+const MAX_NAME_PARTS: usize = 32;
+
+/// A set of JSON types.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Types(u8);
+
+impl Types {
+    pub const NULL: Self = Self(1);
+    pub const BOOLEAN: Self = Self(2);
+    pub const INTEGER: Self = Self(4);
+    /// Numbers with a fraction.
+    pub const FRACTION: Self = Self(8);
+    pub const NUMBER: Self = Self(4 | 8);
+    pub const STRING: Self = Self(16);
+    pub const ARRAY: Self = Self(32);
+    pub const OBJECT: Self = Self(64);
+
+    pub fn intersects(self, other: Self) -> bool {
+        self.0 & other.0 != 0
+    }
+
+    pub fn of(value: &Value) -> Self {
+        match value {
+            Value::Null => Self::NULL,
+            Value::Bool(_) => Self::BOOLEAN,
+            Value::Number(digits) if !digits.contains(['.', 'e', 'E']) => Self::INTEGER,
+            Value::Number(digits) if Decimal::parse(digits).is_some_and(|it| it.is_integer()) => {
+                Self::INTEGER
+            }
+            Value::Number(_) => Self::FRACTION,
+            Value::String(_) => Self::STRING,
+            Value::Array(_) => Self::ARRAY,
+            Value::Object(_) => Self::OBJECT,
+        }
+    }
+}
+
+impl BitOr for Types {
+    type Output = Self;
+
+    fn bitor(self, other: Self) -> Self {
+        Self(self.0 | other.0)
+    }
+}
+
+/// What a row needs to know about a schema. An owner is a record, message or object, by its position in the schema.
+pub(crate) trait Fields {
+    fn names(&self, owner: usize) -> Vec<&str>;
+    /// `None` if the owner cannot have a field of this name.
+    fn field(&self, owner: usize, name: &str) -> Option<FieldInfo>;
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FieldInfo {
+    pub types: Types,
+    pub is_required: bool,
+    /// Where the fields of its value are, if it has any.
+    pub owner: Option<usize>,
+}
+
+/// Encodes rows that have the same columns. See [`RecordCodec::rows`].
+#[derive(Clone, Debug)]
+pub struct RowEncoder {
+    codec: RecordCodec,
+    columns: usize,
+    targets: Vec<Target>,
+}
+
+#[derive(Clone, Debug)]
+struct Target {
+    name: String,
+    field: FieldInfo,
+    /// `None` if the value is made of `nested`.
+    column: Option<usize>,
+    nested: Vec<Target>,
+}
+
+impl RecordCodec {
+    /// Matches the names of columns with fields. `address.city` names a nested field. If no field has exactly the
+    /// name, case, spaces, `_` and `-` are ignored. Columns without a name must stay empty.
+    ///
+    /// An empty cell is null where that is allowed, and otherwise an absent field, or the empty text of a required
+    /// string. A cell for an array, a map or a record is JSON.
+    pub fn rows(&self, columns: &[impl AsRef<str>]) -> Result<RowEncoder, RecordError> {
+        let (fields, root): (&dyn Fields, _) = match &self.model {
+            Model::Avro(schema) => (&**schema, schema.root()),
+            Model::Json(validator) => (&**validator, validator.root()),
+            Model::Protobuf(messages, id) => (&**messages, *id),
+        };
+        if columns.len() > MAX_COLUMNS {
+            return Err(
+                above_limit(format_args!("it has more than {MAX_COLUMNS} columns")).finish(self.kind())
+            );
+        }
+        let mut targets = Vec::new();
+        for (column, name) in columns.iter().enumerate() {
+            let name = name.as_ref().trim_start_matches('\u{feff}').trim();
+            if name.split('.').count() > MAX_NAME_PARTS {
+                let problem = format!("the name of a column has more than {MAX_NAME_PARTS} parts");
+                return Err(above_limit(problem).finish(self.kind()));
+            } else if !name.is_empty() {
+                add_column(fields, root, name, column, &mut targets)
+                    .map_err(|stop| stop.finish(self.kind()))?;
+            }
+        }
+        Ok(RowEncoder { codec: self.clone(), columns: columns.len(), targets })
+    }
+}
+
+fn find_name<'a>(names: &[&'a str], written: &str) -> Option<&'a str> {
+    let letters = |name: &'_ str| name.to_lowercase().replace([' ', '_', '-'], "");
+    let wanted = letters(written);
+    let mut similar = names.iter().filter(|name| letters(name) == wanted);
+    let exact = names.iter().find(|name| **name == written);
+    exact.or_else(|| similar.next().filter(|_| similar.next().is_none())).copied()
+}
+
+fn add_column(
+    fields: &dyn Fields,
+    owner: usize,
+    path: &str,
+    column: usize,
+    targets: &mut Vec<Target>,
+) -> Walked {
+    let names = fields.names(owner);
+    let nested = path.split_once('.').and_then(|(first, rest)| Some((find_name(&names, first)?, Some(rest))));
+    let (name, rest) = find_name(&names, path).map(|name| (name, None)).or(nested).unwrap_or((path, None));
+    let field = fields.field(owner, name).ok_or_else(|| {
+        let known: Vec<_> = names.iter().take(20).map(|name| Quoted(name).to_string()).collect();
+        let known = if known.is_empty() { "no fields".to_owned() } else { known.join(", ") };
+        let more = if names.len() > 20 { ", ..." } else { "" };
+        stop(format_args!("the column matches no field; the schema has {known}{more}")).in_field(path)
+    })?;
+    let position = targets.iter().position(|target| target.name == name).unwrap_or_else(|| {
+        targets.push(Target { name: name.to_owned(), field, column: None, nested: Vec::new() });
+        targets.len() - 1
+    });
+    let target = &mut targets[position];
+    let result = match (rest, field.owner) {
+        _ if target.column.is_some() || rest.is_none() && !target.nested.is_empty() => {
+            Err(stop("two columns are for this field"))
+        }
+        (Some(rest), Some(owner)) => add_column(fields, owner, rest, column, &mut target.nested),
+        (Some(rest), None) => Err(stop(format_args!("it has no nested field {}", Quoted(rest)))),
+        (None, _) => {
+            target.column = Some(column);
+            Ok(())
+        }
+    };
+    result.map_err(|stop| stop.in_field(name))
+}
+
+impl RowEncoder {
+    /// Appends the record of one row; after an error `out` is unchanged. Cells that are missing at the end are empty.
+    pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
+        let mut cells: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
+        cells.resize(cells.len().max(self.columns), "");
+        self.encode_cells(&mut cells, out).map_err(|stop| stop.finish(self.codec.kind()))
+    }
+
+    fn encode_cells(&self, cells: &mut [&str], out: &mut Vec<u8>) -> Walked {
+        let text_bytes = cells.iter().map(|cell| cell.len() + 8).sum();
+        check_length(text_bytes)?;
+        let value = take_object(&self.targets, cells)?;
+        if let Some(column) = cells.iter().position(|cell| !cell.trim().is_empty()) {
+            let (number, cell) = (column + 1, Quoted(cells[column]));
+            return Err(stop(format_args!("column {number} has no name, but has the text {cell}")));
+        }
+        self.codec.encode(&value, text_bytes, out)
+    }
+}
+
+/// Leaves the cells that it uses empty.
+fn take_object(targets: &[Target], cells: &mut [&str]) -> Walked<Value> {
+    let mut members = Vec::new();
+    for target in targets {
+        let value = target.take_value(cells).map_err(|stop| stop.in_field(&target.name))?;
+        members.extend(value.map(|value| (target.name.as_str(), value)));
+    }
+    Ok(Value::Object(members.into_iter().collect()))
+}
+
+impl Target {
+    fn is_empty(&self, cells: &[&str]) -> bool {
+        match self.column {
+            Some(column) if self.field.types.intersects(Types::STRING) => cells[column].is_empty(),
+            Some(column) => cells[column].trim().is_empty(),
+            None => self.nested.iter().all(|target| target.is_empty(cells)),
+        }
+    }
+
+    /// `None` leaves the field out.
+    fn take_value(&self, cells: &mut [&str]) -> Walked<Option<Value>> {
+        let FieldInfo { types, is_required, .. } = self.field;
+        if self.is_empty(cells) {
+            if types.intersects(Types::NULL) {
+                return Ok(Some(Value::Null));
+            } else if !is_required || self.column.is_some() && !types.intersects(Types::STRING) {
+                return Ok(None);
+            }
+        }
+        match self.column {
+            Some(column) => convert(std::mem::take(&mut cells[column]), types).map(Some),
+            None => take_object(&self.nested, cells).map(Some),
+        }
+    }
+}
+
+/// A cell that fits none of the types stays a string: the encoder reads it as a date or reports it.
+fn convert(cell: &str, types: Types) -> Walked<Value> {
+    let text = cell.trim();
+    if types.intersects(Types::STRING) {
+        // The cell is text unless it is exactly the JSON of another allowed type, so that `007` keeps its zeros.
+        let is_other = |value: &Value| {
+            value.as_str().is_none() && *value != Value::Null && types.intersects(Types::of(value))
+        };
+        let other =
+            Some(cell).filter(|_| types != Types::STRING && cell == text).and_then(|cell| parse(cell).ok());
+        return Ok(other.filter(is_other).unwrap_or_else(|| cell.into()));
+    }
+    Ok(if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{']) {
+        parse(text)?
+    } else if types.intersects(Types::NUMBER) && Decimal::parse(text).is_some() {
+        json_number(text)
+    } else {
+        match text.to_ascii_lowercase().as_str() {
+            "true" | "1" if types.intersects(Types::BOOLEAN) => Value::Bool(true),
+            "false" | "0" if types.intersects(Types::BOOLEAN) => Value::Bool(false),
+            _ => text.into(),
+        }
+    })
+}
+
+/// Rewrites `+007.`, `.5` and the like in JSON's grammar.
+fn json_number(text: &str) -> Value {
+    let sign = if text.starts_with('-') { "-" } else { "" };
+    let digits = text.trim_start_matches(['+', '-', '0']);
+    let zero = if digits.starts_with(|c: char| c.is_ascii_digit()) { "" } else { "0" };
+    let digits = digits.trim_end_matches('.').replace(".e", "e").replace(".E", "E");
+    Value::Number(format!("{sign}{zero}{digits}"))
+}

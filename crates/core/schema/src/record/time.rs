@@ -1,0 +1,146 @@
+//! Dates and times as text (RFC 3339), for Avro's logical types and Protobuf's `Timestamp` and `Duration`.
+//! Times are nanoseconds, since 1970 or since midnight.
+
+pub const SECOND: i128 = 1_000_000_000;
+pub const DAY: i128 = 86_400 * SECOND;
+
+/// The days from 1970 to the first day of a year, in the Gregorian calendar.
+fn days_before_year(year: i128) -> i128 {
+    let past = year - 1;
+    past * 365 + past / 4 - past / 100 + past / 400 - 719_162
+}
+
+fn month_lengths(year: i128) -> [i128; 12] {
+    let february = days_before_year(year + 1) - days_before_year(year) - 337;
+    [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
+}
+
+/// `None` outside the years 1 to 9999.
+pub fn print_date(days: i128) -> Option<String> {
+    if !(days_before_year(1)..days_before_year(10_000)).contains(&days) {
+        return None;
+    }
+    let earliest = 1 + (days - days_before_year(1)) / 366;
+    let year = (earliest..).find(|year| days < days_before_year(year + 1))?;
+    let mut day = days - days_before_year(year);
+    for (month, length) in (1..).zip(month_lengths(year)) {
+        if day < length {
+            return Some(format!("{year:04}-{month:02}-{:02}", day + 1));
+        }
+        day -= length;
+    }
+    None
+}
+
+/// Nothing for whole seconds, else a point and three, six or nine digits.
+pub fn print_fraction(nanos: i128) -> String {
+    format!(".{:09}", nanos % SECOND).trim_end_matches("000").trim_end_matches('.').to_owned()
+}
+
+/// `None` outside one day.
+pub fn print_time(nanos: i128) -> Option<String> {
+    let seconds = (0..DAY).contains(&nanos).then_some(nanos / SECOND)?;
+    Some(format!(
+        "{:02}:{:02}:{:02}{}",
+        seconds / 3600,
+        seconds / 60 % 60,
+        seconds % 60,
+        print_fraction(nanos)
+    ))
+}
+
+/// Without a time zone.
+pub fn print_date_time(nanos: i128) -> Option<String> {
+    Some(format!("{}T{}", print_date(nanos.div_euclid(DAY))?, print_time(nanos.rem_euclid(DAY))?))
+}
+
+/// A number of exactly `length` digits that is below `end`.
+fn digits(text: &str, length: usize, end: i128) -> Option<i128> {
+    let is_digits = text.len() == length && text.bytes().all(|byte| byte.is_ascii_digit());
+    text.parse().ok().filter(|number| is_digits && *number < end)
+}
+
+/// Returns days.
+pub fn parse_date(text: &str) -> Option<i128> {
+    let (year, rest) = text.split_once('-')?;
+    let (month, day) = rest.split_once('-')?;
+    let year = digits(year, 4, 10_000).filter(|year| *year > 0)?;
+    let (lengths, month) = (month_lengths(year), usize::try_from(digits(month, 2, 13)? - 1).ok()?);
+    let day = digits(day, 2, lengths[month] + 1).filter(|day| *day > 0)?;
+    Some(days_before_year(year) + lengths[..month].iter().sum::<i128>() + day - 1)
+}
+
+/// Splits `12.5` into `12` and the nanoseconds.
+pub fn split_fraction(text: &str) -> Option<(&str, i128)> {
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
+    let missing = 9_usize.checked_sub(fraction.len())?;
+    Some((whole, digits(fraction, fraction.len(), SECOND)? * 10_i128.pow(missing as u32)))
+}
+
+/// The seconds may be left out.
+pub fn parse_time(text: &str) -> Option<i128> {
+    let (hours, rest) = text.split_once(':')?;
+    let (minutes, seconds) = rest.split_once(':').unwrap_or((rest, "00"));
+    let (seconds, nanos) = split_fraction(seconds)?;
+    Some(
+        (digits(hours, 2, 24)? * 3600 + digits(minutes, 2, 60)? * 60 + digits(seconds, 2, 60)?) * SECOND
+            + nanos,
+    )
+}
+
+/// The time as written, and its offset from UTC if it has one. A space may replace the `T`.
+pub fn parse_date_time(text: &str) -> Option<(i128, Option<i128>)> {
+    let (date, time) = text.split_once(['T', 't', ' '])?;
+    let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
+    let offset = match zone.split_at_checked(1) {
+        None => None,
+        Some(("Z" | "z", "")) => Some(0),
+        Some(("+", offset)) if offset.len() == 5 => Some(parse_time(offset)?),
+        Some(("-", offset)) if offset.len() == 5 => Some(-parse_time(offset)?),
+        Some(_) => return None,
+    };
+    Some((parse_date(date)? * DAY + parse_time(time)?, offset))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dates_follow_the_gregorian_calendar() {
+        for (days, text) in [
+            (0, "1970-01-01"),
+            (-1, "1969-12-31"),
+            (11_016, "2000-02-29"),
+            (-719_162, "0001-01-01"),
+            (2_932_896, "9999-12-31"),
+        ] {
+            assert_eq!((print_date(days).as_deref(), parse_date(text)), (Some(text), Some(days)));
+        }
+        assert!(
+            (-719_162..2_932_897)
+                .step_by(367)
+                .all(|days| print_date(days).and_then(|it| parse_date(&it)) == Some(days))
+        );
+        assert_eq!([-719_163, 2_932_897].map(print_date), [None, None]);
+        assert_eq!(
+            ["1900-02-29", "2024-13-01", "2024-00-01", "2024-01-00", "2024-1-1", "0000-01-01"]
+                .map(parse_date),
+            [None; 6]
+        );
+    }
+
+    #[test]
+    fn times_have_fractions_and_offsets() {
+        assert_eq!(print_date_time(-SECOND / 10).as_deref(), Some("1969-12-31T23:59:59.900"));
+        assert_eq!(
+            parse_date_time("1970-01-01 00:00:01.5-01:30"),
+            Some((SECOND * 3 / 2, Some(-5400 * SECOND)))
+        );
+        assert_eq!(parse_date_time("1970-01-02T00:00"), Some((DAY, None)));
+        assert_eq!(
+            ["24:00", "00:00:60", "00:00:00.", "00:00:00.0000000001", "0:00"].map(parse_time),
+            [None; 5]
+        );
+    }
+}
