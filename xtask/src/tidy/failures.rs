@@ -8,7 +8,7 @@ use super::source::Source;
 
 const PAGE: &str = "docs/failures.md";
 
-/// What the last cell of a row says when no test shows it.
+/// What the last cell of a row begins with when no test shows it. The reason follows.
 const UNTESTED: &str = "–";
 
 /// Compares the page with the names of all tests.
@@ -26,7 +26,7 @@ fn rows(page: &str) -> BTreeMap<String, (usize, bool)> {
         if let [_, number, .., last, _] = *cells
             && is_number(&number.to_lowercase())
         {
-            rows.insert(number.to_lowercase(), (index + 1, last == UNTESTED));
+            rows.insert(number.to_lowercase(), (index + 1, last.starts_with(UNTESTED)));
         }
     }
     rows
@@ -83,7 +83,7 @@ fn tests(code: &str) -> Vec<(usize, &str)> {
 mod tests {
     use super::*;
 
-    const PAGE: &str = "| | What | Hold | |\n| --- | --- | --- | --- |\n| D1 | a | b | |\n| D2 | a | b | – |\n| D3 | a | b | |";
+    const PAGE: &str = "| | What | Hold | |\n| --- | --- | --- | --- |\n| D1 | a | b | |\n| D2 | a | b | – c |\n| D3 | a | b | |";
 
     fn findings(tests: &str) -> Vec<String> {
         let source = Source::new("crates/core/x/tests/it/main.rs".to_owned(), tests.to_owned());

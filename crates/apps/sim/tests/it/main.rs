@@ -7,6 +7,7 @@ mod compacted_replicas;
 mod cores;
 mod damaged_replicas;
 mod failover_times;
+mod failure_rows;
 mod full_disks;
 mod gaps;
 mod isolation;

@@ -123,3 +123,23 @@ fn r6_sequences_wrap_to_zero() {
         assert_eq!(send(&bench, &topic, one, 1, 1).await, (ErrorCode::None, 3));
     });
 }
+
+/// As in Kafka, a producer that the partition has forgotten may begin with any sequence.
+#[test]
+fn t8_a_repeated_batch_is_recognized_until_its_producer_expires() {
+    let settings =
+        [("producer.id.expiration.ms", "60000"), ("producer.id.expiration.check.interval.ms", "1000")];
+    let bench = Bench::new(8, &settings);
+    let sim = bench.sim.clone();
+    sim.run_until(async move {
+        bench.start().await;
+        let topic = bench.topic("t").await;
+        let one = identity(&bench).await;
+        assert_eq!(send(&bench, &topic, one, 0, 2).await, (ErrorCode::None, 0));
+        assert_eq!(send(&bench, &topic, one, 2, 2).await, (ErrorCode::None, 2));
+        for (seconds, base_offset) in [(55, 2), (10, 4)] {
+            bench.sim.driver().sleep(std::time::Duration::from_secs(seconds)).await;
+            assert_eq!(send(&bench, &topic, one, 2, 2).await, (ErrorCode::None, base_offset));
+        }
+    });
+}

@@ -136,6 +136,25 @@ fn other_requests_are_refused() {
 }
 
 #[test]
+fn s8_without_the_token_no_path_gives_metrics() {
+    let folder = Folder::new();
+    let node = Node::start_with(&folder, &["headwater.metrics.token=right-token"]);
+    let address = node.metrics(&folder);
+    let bearer = |token: &str| format!("Authorization: Bearer {token}\r\n");
+    for path in ["/metrics", "/denied"] {
+        for header in [String::new(), bearer("right"), bearer("right-token-and-more")] {
+            assert_eq!(http::get(address, path, &header).status, 401, "{path} {header}");
+        }
+        assert_eq!(http::get(address, path, &bearer("right-token")).status, 200, "{path}");
+    }
+    for path in ["/metrics?x=/health", "//metrics", "/health/../metrics", "/%6detrics", "/METRICS"] {
+        let status = http::get(address, path, "").status;
+        assert!([400, 401, 404].contains(&status), "{path}: {status}");
+    }
+    assert_eq!(http::get(address, "/health", "").status, 200);
+}
+
+#[test]
 fn slow_clients_harm_nobody() {
     let folder = Folder::new();
     let node = Node::start(&folder);

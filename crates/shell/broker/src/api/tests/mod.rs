@@ -95,7 +95,7 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
 }
 
 #[test]
-fn p9_without_any_right_no_api_tells_or_changes_anything() {
+fn p9_s5_without_any_right_no_api_tells_or_changes_anything() {
     with_node(|broker| async move {
         let topic_id = prepare(&broker, TOPIC, GROUP).await;
         let before = state(&broker).await;
