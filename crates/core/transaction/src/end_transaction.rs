@@ -54,12 +54,7 @@ impl Shard {
             return Decision::answer(ticket, Err(ErrorCode::InvalidProducerIdMapping.into()));
         };
         let raises_epoch = request.client_version >= EPOCH_PER_TRANSACTION;
-        let end = match context.config.planted {
-            PlantedBug::DecidesAnew if known.producer.id == request.producer.id => Ok(End::Now),
-            _ if raises_epoch => known.end_in_epoch(request),
-            _ => known.end(request, context.wall_ms),
-        };
-        let next = match end {
+        let next = match known.how_to_end(context, request) {
             Ok(End::Now) => {
                 known.ending(context, request.committed, request.client_version, request.new_producer_id)
             }
@@ -95,6 +90,17 @@ impl Shard {
 }
 
 impl Transaction {
+    /// What EndTxn does in this state, by the rules of the client's version.
+    fn how_to_end(&self, context: &Context<'_>, request: &EndTransaction) -> Result<End, ErrorCode> {
+        if context.config.planted == PlantedBug::DecidesAnew && self.producer.id == request.producer.id {
+            return Ok(End::Now);
+        }
+        if request.client_version >= EPOCH_PER_TRANSACTION {
+            return self.end_in_epoch(request);
+        }
+        self.end(request, context.wall_ms)
+    }
+
     /// The first protocol.
     fn end(&self, request: &EndTransaction, wall_ms: i64) -> Result<End, ErrorCode> {
         use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};

@@ -38,11 +38,12 @@ impl Shard {
         let Some(known) = open else {
             return Decision { soft: vec![Soft::Timer(key, None)], ..Decision::default() };
         };
-        let aborting = match context.config.planted {
-            PlantedBug::TimeoutWithoutFence => known.ending(context, false, 0, None),
-            _ => known.fenced(context, None),
-        };
-        match aborting {
+        if context.config.planted == PlantedBug::TimeoutWithoutFence
+            && let Ok(next) = known.ending(context, false, 0, None)
+        {
+            return self.write(context, next, EventKind::TimedOut);
+        }
+        match known.fenced(context, None) {
             Ok(next) => self.write(context, next, EventKind::TimedOut),
             Err(Refusal::NeedsProducerId | Refusal::Error(_)) => Decision {
                 soft: vec![Soft::Timer(key, Some(context.now_ms.saturating_add(RETRY_MS)))],

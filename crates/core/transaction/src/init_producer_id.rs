@@ -69,17 +69,19 @@ impl Shard {
             } else {
                 known.next_epoch(request.expected)?
             };
-        let stays = context.config.planted == PlantedBug::EpochNotRaised
-            && known.producer.epoch != ProducerEpoch::NONE;
-        let producer = if stays { known.producer } else { producer };
-        Ok(Transaction {
+        let next = Transaction {
             producer,
             last_epoch,
             timeout_ms: request.timeout_ms,
             partitions: Default::default(),
             start_ms: -1,
             ..known.to(TransactionState::Empty, context.wall_ms)
-        })
+        };
+        if context.config.planted == PlantedBug::EpochNotRaised && known.producer.epoch != ProducerEpoch::NONE
+        {
+            return Ok(Transaction { producer: known.producer, ..next });
+        }
+        Ok(next)
     }
 }
 

@@ -51,6 +51,9 @@ impl Machine for Shard {
     /// Open transactions go on for what is left of their time, and the markers of prepared ones are written again.
     fn loaded(&mut self, context: &Context<'_>) {
         for Transaction { id, state, start_ms, timeout_ms, .. } in self.transactions.values() {
+            if context.config.planted == PlantedBug::PreparedForgotten && state.is_prepared() {
+                continue;
+            }
             if *state == TransactionState::Ongoing {
                 // A clock that was set back gives it all of its time again.
                 let timeout_ms = i64::from(*timeout_ms).max(0);
@@ -58,7 +61,7 @@ impl Machine for Shard {
                     start_ms.saturating_add(timeout_ms).saturating_sub(context.wall_ms).clamp(0, timeout_ms);
                 let at_ms = context.now_ms.saturating_add(left_ms);
                 self.timers.set(TimerKey::Transaction(Arc::clone(id)), Some(at_ms));
-            } else if state.is_prepared() && context.config.planted != PlantedBug::PreparedForgotten {
+            } else if state.is_prepared() {
                 self.timers.set(TimerKey::Markers(Arc::clone(id)), Some(context.now_ms));
             }
         }

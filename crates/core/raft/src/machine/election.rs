@@ -87,11 +87,7 @@ impl<L: RaftLog> Raft<L> {
             replica_epoch: self.election.epoch.0,
             replica_id: local.node_id.0,
             replica_directory_id: local.directory_id,
-            voter_directory_id: if self.has(PlantedBug::NewDiskVotes) {
-                Uuid::ZERO
-            } else {
-                voter.directory_id
-            },
+            voter_directory_id: self.directory_to_ask(voter),
             last_offset_epoch: end.epoch.0,
             last_offset: end.offset.0,
             pre_vote: matches!(self.state, State::Prospective(_)),
@@ -101,6 +97,14 @@ impl<L: RaftLog> Raft<L> {
             voter_id: voter.node_id.0,
             topics: vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
         }
+    }
+
+    /// A node refuses a request for another directory than its own, so a new disk does not vote for the old one.
+    fn directory_to_ask(&self, voter: ReplicaKey) -> Uuid {
+        if self.has(PlantedBug::NewDiskVotes) {
+            return Uuid::ZERO;
+        }
+        voter.directory_id
     }
 
     /// No response counts as a no.

@@ -91,7 +91,7 @@ impl<L: RaftLog> Raft<L> {
         let end_of_epoch = &|epoch| self.log.end_of_epoch(epoch);
         let log = LeaderLog { start: self.log.start_offset(), end, snapshots: &snapshots, end_of_epoch };
         let position = log.position(LogEnd { offset, epoch: LeaderEpoch(asked.last_fetched_epoch) });
-        let counts = position == FetchPosition::Valid || self.has(PlantedBug::DivergedVoterCounts);
+        let counts = self.counts_for_commit(&position);
         let key = ReplicaKey::new(node_id, asked.replica_directory_id);
         if let State::Leader(leader) = &mut self.state
             && let Some(replica) =
@@ -101,6 +101,14 @@ impl<L: RaftLog> Raft<L> {
             replica.fetched(offset, end.offset, self.now.wall_ms);
         }
         Ok(position)
+    }
+
+    /// Whether a replica that fetches at this position has the leader's records before it.
+    fn counts_for_commit(&self, position: &FetchPosition) -> bool {
+        if self.has(PlantedBug::DivergedVoterCounts) {
+            return true;
+        }
+        *position == FetchPosition::Valid
     }
 
     /// It is answered at the end of this step if there is news, which may be the high watermark that it has moved itself.

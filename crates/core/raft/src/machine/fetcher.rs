@@ -108,10 +108,16 @@ impl<L: RaftLog> Raft<L> {
         servers
     }
 
+    fn waits_for_disk(&self) -> bool {
+        if self.has(PlantedBug::VoterFetchesBeforeSync) {
+            return false;
+        }
+        self.syncing.is_some()
+    }
+
     pub(super) fn next_fetch_ms(&self) -> i64 {
-        let waits_for_disk = self.syncing.is_some() && !self.has(PlantedBug::VoterFetchesBeforeSync);
         match self.state {
-            State::Unattached | State::Follower(_) if !waits_for_disk => self.fetcher.next_at_ms,
+            State::Unattached | State::Follower(_) if !self.waits_for_disk() => self.fetcher.next_at_ms,
             _ => NEVER,
         }
     }
@@ -269,11 +275,16 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
+    /// The end of what this log has in common with the leader's.
+    fn common_end(&self, diverging: LogEnd) -> Offset {
+        if self.has(PlantedBug::VoterTruncatesToWatermark) {
+            return self.high_watermark;
+        }
+        truncation_offset(self.log.end_of_epoch(diverging.epoch), diverging)
+    }
+
     fn truncate(&mut self, diverging: LogEnd) -> Result<(), Miss> {
-        let offset = match self.config.planted {
-            PlantedBug::VoterTruncatesToWatermark => self.high_watermark,
-            _ => truncation_offset(self.log.end_of_epoch(diverging.epoch), diverging),
-        };
+        let offset = self.common_end(diverging);
         if offset < self.high_watermark {
             return Err(Miss::Fatal(format!(
                 "the quorum's leader asks to cut the metadata log at offset {offset}, and records below {} are committed",
@@ -283,9 +294,10 @@ impl<L: RaftLog> Raft<L> {
         self.log.truncate_to(offset, self.now.wall_ms)?;
         let end = self.log.end().offset;
         self.durable_end_offset = self.durable_end_offset.min(end);
-        if !self.has(PlantedBug::VotersSurviveTruncation) {
-            self.history.truncate_to(end);
+        if self.has(PlantedBug::VotersSurviveTruncation) {
+            return Ok(());
         }
+        self.history.truncate_to(end);
         Ok(())
     }
 }

@@ -158,29 +158,37 @@ impl<L: RaftLog> Raft<L> {
     /// overwritten, however many have it. The leader need not be among them.
     fn advance_high_watermark(&mut self) {
         let Some(leader) = self.leader() else { return };
-        let own = if self.has(PlantedBug::LeaderCountsUnsynced) {
-            self.log.end().offset
-        } else {
-            self.durable_end_offset
-        };
         let on_disk = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
-            true => own,
+            true => self.own_end_on_disk(),
             false => leader.replicas.of(voter.key).map_or(Offset::ZERO, |replica| replica.log_end_offset),
         };
         let Some(majority) = self.voters().reached_by_majority(on_disk) else { return };
-        if majority > leader.epoch_start || self.has(PlantedBug::CommitsEarlierEpoch) {
+        if self.has(PlantedBug::CommitsEarlierEpoch) {
+            self.high_watermark = self.high_watermark.max(majority);
+            return;
+        }
+        if majority > leader.epoch_start {
             self.high_watermark = self.high_watermark.max(majority);
         }
     }
 
+    fn own_end_on_disk(&self) -> Offset {
+        if self.has(PlantedBug::LeaderCountsUnsynced) {
+            return self.log.end().offset;
+        }
+        self.durable_end_offset
+    }
+
     /// When a majority has been silent for too long. The others may have a new leader by then.
     pub(super) fn check_quorum_at_ms(&self, leader: &Leader) -> i64 {
+        if self.has(PlantedBug::NoCheckQuorum) {
+            return NEVER;
+        }
         let heard_at_ms = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
             true => NEVER,
             false => leader.replicas.of(voter.key).map_or(leader.since_ms, |replica| replica.heard_at_ms),
         };
-        let heard =
-            self.voters().reached_by_majority(heard_at_ms).filter(|_| !self.has(PlantedBug::NoCheckQuorum));
+        let heard = self.voters().reached_by_majority(heard_at_ms);
         heard.unwrap_or(NEVER).saturating_add(self.config.timeouts.check_quorum_ms())
     }
 

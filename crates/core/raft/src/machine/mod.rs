@@ -126,9 +126,11 @@ impl<L: RaftLog> Raft<L> {
             self.proceed();
         } else {
             self.persisted = self.election;
-            let voted = self.election.voted.filter(|_| !self.has(PlantedBug::VoteNotPersisted));
-            self.actions
-                .insert(first_action, Action::PersistElectionState(ElectionState { voted, ..self.election }));
+            if self.has(PlantedBug::VoteNotPersisted) {
+                let without_vote = ElectionState { voted: None, ..self.election };
+                return self.actions.insert(first_action, Action::PersistElectionState(without_vote));
+            }
+            self.actions.insert(first_action, Action::PersistElectionState(self.election));
         }
     }
 
@@ -255,10 +257,9 @@ impl<L: RaftLog> Raft<L> {
     #[must_use]
     pub fn membership_at(&self, end_offset: Offset) -> &Membership {
         if self.has(PlantedBug::SnapshotWithLatestVoters) {
-            self.membership()
-        } else {
-            self.history.at(end_offset)
+            return self.membership();
         }
+        self.history.at(end_offset)
     }
 
     fn voters(&self) -> &VoterSet {

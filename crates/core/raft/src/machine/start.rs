@@ -125,12 +125,12 @@ impl<L: RaftLog> Raft<L> {
     /// A leader does not continue its epoch: records of it may have been lost with the power, and offset and epoch must name one
     /// record only.
     fn resume(&mut self) {
+        if self.has(PlantedBug::LeaderContinuesEpoch) && self.election.leader_id == Some(self.local_id()) {
+            self.persisted = ElectionState::INITIAL;
+            return self.become_leader([self.local_id()].into());
+        }
         match self.election.leader_id {
             Some(leader) if leader != self.local_id() => return self.follow(leader, Vec::new()),
-            Some(_) if self.has(PlantedBug::LeaderContinuesEpoch) => {
-                self.persisted = ElectionState::INITIAL;
-                return self.become_leader([self.local_id()].into());
-            }
             Some(_) => self.enter_next_epoch(),
             None => self.enter(State::Unattached),
         }

@@ -42,11 +42,7 @@ impl<L: RaftLog> Raft<L> {
             self.enter_epoch(LeaderEpoch(asked.replica_epoch));
         }
         self.check_receiver(voter_id, asked.voter_directory_id)?;
-        let end = self.log.end();
-        let is_up_to_date = match self.config.planted {
-            PlantedBug::VoteByOffsetAlone => asked.last_offset >= end.offset.0,
-            _ => (asked.last_offset_epoch, asked.last_offset) >= (end.epoch.0, end.offset.0),
-        };
+        let is_up_to_date = self.is_up_to_date(asked);
         let candidate = ReplicaKey::new(NodeId(asked.replica_id), asked.replica_directory_id);
         Ok(if asked.pre_vote {
             self.pre_vote(is_up_to_date)
@@ -70,16 +66,28 @@ impl<L: RaftLog> Raft<L> {
         is_up_to_date
     }
 
+    /// Whether the candidate's log is at least as recent as this one.
+    fn is_up_to_date(&self, asked: &PartitionData) -> bool {
+        let end = self.log.end();
+        if self.has(PlantedBug::VoteByOffsetAlone) {
+            return asked.last_offset >= end.offset.0;
+        }
+        (asked.last_offset_epoch, asked.last_offset) >= (end.epoch.0, end.offset.0)
+    }
+
     fn give_vote(&mut self, candidate: ReplicaKey, is_up_to_date: bool) -> bool {
+        if self.has(PlantedBug::VotesTwice) && self.election.leader_id.is_none() && is_up_to_date {
+            self.election.voted = None;
+        }
         match self.election.voted {
             _ if self.election.leader_id.is_some() => false,
-            Some(voted) if !self.has(PlantedBug::VotesTwice) => voted.names(candidate),
-            _ if is_up_to_date => {
+            Some(voted) => voted.names(candidate),
+            None if is_up_to_date => {
                 self.election.voted = Some(candidate);
                 self.enter(State::Unattached);
                 true
             }
-            _ => false,
+            None => false,
         }
     }
 }

@@ -80,11 +80,14 @@ impl<L: RaftLog> Raft<L> {
     /// Whether a change may begin now.
     pub(super) fn check_no_change_pending(&self) -> Result<(), Refusal> {
         let is_pending = self.leader().is_some_and(|leader| leader.change.is_some());
+        if self.has(PlantedBug::TwoVoterChanges) && !is_pending && self.is_established_leader() {
+            return Ok(());
+        }
         let waits_for = if is_pending {
             "leader to handle previous voter change request"
         } else if !self.is_established_leader() {
             "leader to establish HWM and fence previous voter changes"
-        } else if self.history.changed_at() > self.high_watermark && !self.has(PlantedBug::TwoVoterChanges) {
+        } else if self.history.changed_at() > self.high_watermark {
             "voters to commit the latest voter change"
         } else {
             return Ok(());

@@ -298,9 +298,12 @@ impl<S: CoordinatorService> Driver<S> {
                 Some(_) => partition.append_as_coordinator(runtime, &mut batch, -1, verification),
             };
             let base_offset = self.appended(key, append).await?;
-            let at_once = self.runtime.planted() == PlantedBug::OffsetsAtOnce;
-            let producer = transaction.filter(|_| !at_once).map(|transaction| transaction.producer_id);
+            let producer = transaction.map(|transaction| transaction.producer_id);
             for (offset, record) in (base_offset.0..).map(Offset).zip(records) {
+                if self.runtime.planted() == PlantedBug::OffsetsAtOnce {
+                    self.machine.apply(offset, None, record);
+                    continue;
+                }
                 self.machine.apply(offset, producer, record);
             }
         }
@@ -314,12 +317,19 @@ impl<S: CoordinatorService> Driver<S> {
             .filter_map(|reply| Some(Release::Reply(self.waiting.remove(&reply.ticket)?, reply)));
         let released: Vec<_> = replies.chain(effects.into_iter().map(Release::Effect)).collect();
         for waits in released {
-            let hurries = match waits {
-                Release::Effect(_) => self.runtime.planted() == PlantedBug::MarkersBeforeDecision,
-                _ => self.runtime.planted() == PlantedBug::AnswersBeforeDecision,
-            };
-            let released = if hurries { Some(waits) } else { self.pending.hold(key, waits) };
-            if let Some(released) = released {
+            if self.runtime.planted() == PlantedBug::MarkersBeforeDecision
+                && matches!(waits, Release::Effect(_))
+            {
+                self.release(waits);
+                continue;
+            }
+            if self.runtime.planted() == PlantedBug::AnswersBeforeDecision
+                && matches!(waits, Release::Reply(..))
+            {
+                self.release(waits);
+                continue;
+            }
+            if let Some(released) = self.pending.hold(key, waits) {
                 self.release(released);
             }
         }

@@ -15,9 +15,8 @@ impl Node {
         self.metrics.endpoint.enter(NodePhase::Stopping);
         let config = self.broker.config.file();
         let is_controlled = config.roles.broker && config.controlled_shutdown_enable();
-        if is_controlled && self.broker.runtime.planted() != PlantedBug::StopsUndrained {
-            // While followers can still connect, and this node still follows others.
-            self.broker.storage.drain().await;
+        if is_controlled {
+            self.drain().await;
         }
         for task in &self.tasks {
             task.abort();
@@ -38,5 +37,13 @@ impl Node {
         // Whoever names this epoch at the next start has all its records, also if a failed directory is left out then.
         let epoch = if self.data.offline().is_empty() { self.broker.broker_epoch() } else { -1 };
         storage.mark_stopped(logs, epoch).map_err(NodeError::Log)
+    }
+
+    /// Lets followers catch up, while they can still connect and this node still follows others.
+    async fn drain(&self) {
+        if self.broker.runtime.planted() == PlantedBug::StopsUndrained {
+            return;
+        }
+        self.broker.storage.drain().await;
     }
 }
