@@ -21,7 +21,12 @@ def beside_apache(cluster: Cluster, kind: str) -> None:
                   *(cluster.add(node, of, "broker", REPLICATED + HASTY) for node, of in kinds.items()))
 
 
+def kinds_of_voters(cluster: Cluster, kind: str) -> list[str]:
+    """All are of this kind, unless KINDS names one for each."""
+    return os.environ.get("KINDS", "").split() or [kind] * len(cluster.voters)
+
+
 def combined(cluster: Cluster, kind: str) -> None:
-    """Each voter is a broker too. All are of this kind, unless KINDS names one for each."""
-    kinds = os.environ.get("KINDS", "").split() or [kind] * len(cluster.voters)
+    """Each voter is a broker too."""
+    kinds = kinds_of_voters(cluster, kind)
     cluster.start(*(cluster.add(node, of, BOTH, REPLICATED + HASTY) for node, of in zip(cluster.voters, kinds, strict=True)))

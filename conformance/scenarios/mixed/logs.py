@@ -22,7 +22,7 @@ class Batch(NamedTuple):
 
 def batches(node: Node, partition: str) -> list[Batch]:
     found = []
-    for segment in sorted((node.data / partition).glob("*.log")):
+    for segment in sorted(node.folder.glob(f"*/{partition}/*.log")):
         data, at = segment.read_bytes(), 0
         while at + HEADER.size <= len(data):
             base_offset, length, leader_epoch, _magic, _crc, attributes = HEADER.unpack_from(data, at)
