@@ -124,6 +124,10 @@ pub struct PartitionHistory {
     /// Records that may rightly lie in the log twice, or out of order: they were sent again without a sequence that
     /// the log could know.
     pub repeated: BTreeSet<RecordId>,
+    /// The offset after the last record that a producer was told is on disk.
+    pub acknowledged_end: i64,
+    /// A bit was flipped in a replica: until the repair a consumer may get an error, or a batch with a wrong CRC.
+    pub has_flipped_bit: bool,
     /// What consumers got, in the order of their answers.
     pub seen: Vec<Seen>,
     /// High watermarks that answers told, with the life.
@@ -238,6 +242,18 @@ pub struct Counts {
     pub failovers: u64,
     /// Reassignments that were taken.
     pub reassignments: u64,
+    /// Times that a node got one or more empty disks.
+    pub replaced_disks: u64,
+    /// Log directories that failed.
+    pub failed_directories: u64,
+    /// Disks that were filled.
+    pub full_disks: u64,
+    /// Bits that were flipped in closed segments.
+    pub flipped_bits: u64,
+    /// Unclean elections of an intact copy that the operator requested.
+    pub unclean_elections: u64,
+    /// Seeds that ended early, because the faults together exceeded what replication protects against.
+    pub unprotected: u64,
     /// What I/O jobs met in the middle.
     pub meetings: Meetings,
 }
@@ -262,6 +278,12 @@ impl Counts {
         self.faults += other.faults;
         self.failovers += other.failovers;
         self.reassignments += other.reassignments;
+        self.replaced_disks += other.replaced_disks;
+        self.failed_directories += other.failed_directories;
+        self.full_disks += other.full_disks;
+        self.flipped_bits += other.flipped_bits;
+        self.unclean_elections += other.unclean_elections;
+        self.unprotected += other.unprotected;
         self.meetings.jobs_met += other.meetings.jobs_met;
         self.meetings.writes_in_syncs += other.meetings.writes_in_syncs;
         self.meetings.syncs_in_syncs += other.meetings.syncs_in_syncs;

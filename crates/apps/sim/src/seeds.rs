@@ -39,8 +39,16 @@ impl Sums {
         let of_clusters = match counts.faults {
             0 => String::new(),
             all => format!(
-                ", {all} faults in all, {} failovers, {} reassignments",
-                counts.failovers, counts.reassignments
+                ", {all} faults in all, {} replaced disks, {} failed directories, {} full disks, {} flipped bits, {} failovers, \
+                 {} unclean elections, {} reassignments, {} seeds ended early",
+                counts.replaced_disks,
+                counts.failed_directories,
+                counts.full_disks,
+                counts.flipped_bits,
+                counts.failovers,
+                counts.unclean_elections,
+                counts.reassignments,
+                counts.unprotected
             ),
         };
         format!(

@@ -126,16 +126,14 @@ impl Server {
 
     /// Gives a node that is off empty disks, freshly formatted. Their directories have ids that no other `number` has.
     pub fn replace_disks(&self, roles: &Roles, number: u64) {
-        for (index, root) in self.roots.iter().enumerate() {
-            self.sim.replace_disk(self.node, root);
-            format_disk(
-                &self.sim.disk(self.node, root),
-                roles,
-                self.id().0,
-                (number + 1) << 8 | index as u64,
-                0,
-            );
-        }
+        (0..self.roots.len()).for_each(|index| self.replace_disk(roles, index, number));
+    }
+
+    /// The same for the disk of one log directory.
+    pub fn replace_disk(&self, roles: &Roles, index: usize, number: u64) {
+        let root = &self.roots[index];
+        self.sim.replace_disk(self.node, root);
+        format_disk(&self.sim.disk(self.node, root), roles, self.id().0, (number + 1) << 8 | index as u64, 0);
     }
 
     /// `node.id`.

@@ -1,6 +1,7 @@
 //! The clients of a cluster.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use headwater_runtime::{Random, TaskHandle};
 use super::plan::{Plan, keep_tombstones};
 use crate::client::{Client, Lost};
 use crate::faults;
+use crate::history::{History, Place, RecordId};
 use crate::routes::Routes;
 use crate::scenario::consumer_plan;
 use crate::server::Server;
@@ -24,12 +26,29 @@ use crate::workload::{Stage, Switch, Topic, audit, groups, moves, transactions};
 
 /// Longest time between two questions for the metadata to one broker.
 const REFRESH: Duration = Duration::from_millis(400);
+/// Numbers of the producers of probes begin here.
+const PROBING_PRODUCERS: u32 = 100;
 /// Numbers of the producers of passing topics begin here.
 const PASSING_PRODUCERS: u32 = 1_000;
 /// A group's timeouts are so much longer than on a single node.
 const LEEWAY_MS: i32 = 500;
 
 type Tasks = Vec<(&'static str, TaskHandle<()>)>;
+
+/// One record that is sent to a partition until it is acknowledged.
+pub(super) struct Probe {
+    pub place: Place,
+    pub min_insync_replicas: usize,
+    producer: u32,
+}
+
+impl Probe {
+    pub(super) fn is_acknowledged(&self, history: &History) -> bool {
+        let id = RecordId { producer: self.producer, number: 0 };
+        let sent = history.partitions.get(&self.place).and_then(|partition| partition.sent.get(&id));
+        sent.is_some_and(|sent| sent.acknowledged.is_some())
+    }
+}
 
 /// Clones are the same clients.
 #[derive(Clone)]
@@ -40,6 +59,7 @@ pub(super) struct Clients {
     kept: Rc<RefCell<Vec<Topic>>>,
     transactional: Rc<RefCell<Option<Topic>>>,
     tasks: Rc<RefCell<Tasks>>,
+    next_prober: Rc<Cell<u32>>,
 }
 
 impl Clients {
@@ -51,6 +71,7 @@ impl Clients {
             kept: Rc::default(),
             transactional: Rc::default(),
             tasks: Rc::default(),
+            next_prober: Rc::new(Cell::new(PROBING_PRODUCERS)),
         };
         for server in servers.iter().filter(|server| plan.roles.brokers.contains(&server.id().0)) {
             let routes = client.routes.clone().expect("clients of a cluster");
@@ -64,6 +85,9 @@ impl Clients {
                 "the maker of a topic",
                 all.clone().steady(topic.clone(), plan.deletions, servers[0].directories()),
             );
+        }
+        if plan.idle_topic {
+            all.spawn("the maker of a topic", all.clone().idle());
         }
         let mut offsets = random.chance(2).then(|| faults::offsets_topic(random));
         if let Some(topic) = &mut offsets {
@@ -154,6 +178,41 @@ impl Clients {
                 moves::move_about(client.clone(), self.reassigning.clone(), topic, directories, false),
             );
         }
+    }
+
+    /// A topic without records. Its followers have the leader's log end offset whether they fetch or not.
+    async fn idle(self) {
+        let new = NewTopic { name: "idle".to_owned(), partitions: 2, configs: BTreeMap::new() };
+        let created = create(&self.client, &self.switch, &new).await;
+        self.kept.borrow_mut().extend(created);
+    }
+
+    /// Starts a producer of one record for each partition of these topics, as far as they exist by now.
+    pub(super) fn probe(&self, planned: &[NewTopic]) -> Vec<Probe> {
+        let number = self.next_prober.replace(self.next_prober.get() + 1);
+        let plan = producer::Plan {
+            number,
+            idempotent: true,
+            without_sequences: false,
+            version: 13,
+            max_under_way: 1,
+            max_records: 1,
+            think: Duration::from_millis(50),
+            max_batches: 1,
+        };
+        let mut probes = Vec::new();
+        for topic in self.kept.borrow().iter() {
+            let Some(new) = planned.iter().find(|new| new.name == topic.name) else { continue };
+            let configured = new.configs.get("min.insync.replicas").and_then(|count| count.parse().ok());
+            for partition in 0..topic.partitions {
+                let topics = std::slice::from_ref(topic);
+                let producer = Producer::new(self.client.clone(), plan.clone(), self.switch.clone(), topics);
+                self.spawn("a probe", producer.only(partition).run());
+                let place = Place { topic: topic.id, partition };
+                probes.push(Probe { place, min_insync_replicas: configured.unwrap_or(1), producer: number });
+            }
+        }
+        probes
     }
 
     pub(super) fn stop_reassigning(&self) {

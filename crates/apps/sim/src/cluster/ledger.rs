@@ -8,14 +8,21 @@ use headwater_log::disk::{Disk, MemDisk, read_whole};
 use headwater_records::BatchHeader;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Batch {
+pub(super) struct Batch {
     base: Offset,
-    end: Offset,
+    pub end: Offset,
     epoch: LeaderEpoch,
     producer: ProducerId,
     last_sequence: i32,
     /// None where compaction may rewrite the batch.
     crc: Option<u32>,
+}
+
+impl Batch {
+    /// Whether a header is that of this batch.
+    pub(super) fn is(&self, header: &BatchHeader) -> bool {
+        (self.base, self.end, self.epoch) == (header.base_offset, header.next_offset(), header.leader_epoch)
+    }
 }
 
 #[derive(Default)]
@@ -24,6 +31,11 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
+    /// The batch with the highest offsets.
+    pub(super) fn last(&self) -> Option<Batch> {
+        self.batches.values().next_back().map(|(batch, _)| *batch)
+    }
+
     /// Who wrote the record at an offset, and the last sequence of its batch, if that is entered.
     pub(super) fn producer_at(&self, offset: Offset) -> Option<(ProducerId, i32)> {
         let (_, (batch, _)) = self.batches.range(..=offset).next_back()?;

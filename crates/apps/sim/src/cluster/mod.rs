@@ -10,33 +10,44 @@
 //! | file | |
 //! |---|---|
 //! | `plan.rs` | what a seed draws: nodes, roles, configuration, kinds of faults, clients |
-//! | `fault.rs`, `nemesis.rs` | the faults, and their ends |
+//! | `fault.rs`, `nemesis.rs` | the kinds of faults, and when they begin and end |
+//! | `outage.rs`, `disks.rs` | what they do to a node |
+//! | `copies.rs` | which disks have an intact copy of a partition; no fault destroys the last one |
+//! | `operator.rs` | elects an intact copy where the controller has no evidence of one |
 //! | `clients.rs` | starts the workloads, and keeps their routes up to date |
 //! | `ledger.rs` | what anybody has called committed |
 //! | `replicas.rs`, `markers.rs`, `quorum.rs` | the invariants of partitions, of their transactions, and of the metadata log |
+//! | `isr.rs`, `writable.rs`, `same_records.rs` | the invariants `joins_after_fetch`, `becomes_writable` and `in_sync_serve_same` |
 //! | `whole.rs` | what a cluster comes to when it is left alone |
 
 mod clients;
+mod copies;
+mod disks;
 mod fault;
+mod isr;
 mod ledger;
 mod markers;
 mod nemesis;
+mod operator;
+mod outage;
 mod plan;
 mod quorum;
 mod replicas;
+mod same_records;
 mod whole;
 mod world;
+mod writable;
 
 use std::time::Duration;
 
 use headwater_runtime::Random;
 
-use crate::invariants::{self, Violation};
+use crate::invariants;
 use crate::scenario::Report;
 use crate::server::Phase;
 use crate::story;
 use clients::Clients;
-use world::World;
+use world::{Abort, World};
 
 pub use fault::Fault;
 pub use plan::Plan;
@@ -56,6 +67,7 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
     let mut random = Random::new(seed ^ 0xC1_0575_5EED);
     let mut plan = Plan::roll(&mut random);
     change(&mut plan);
+    plan.fit_to_faults();
     let mut world = World::new(seed, plan, random);
     let sim = world.sim.clone();
     let _logs = story::with_logs(&sim);
@@ -63,46 +75,56 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
         let outcome = play(&mut world).await;
         let (trace_hash, trace_events) = (world.sim.trace_hash(), world.sim.trace_events());
         world.end();
+        if let Err(Abort::Unprotected(why)) = &outcome {
+            world.client.tell(format_args!("the seed ends early: {why}"));
+            world.count(|counts| counts.unprotected += 1);
+        }
         let mut history = world.client.history.borrow_mut();
         history.counts.meetings = world.sim.meetings();
         history.counts.lost_rightly = invariants::lost::lost_rightly(&history);
-        let violations = outcome.map_or_else(|first| vec![first], |()| invariants::check_all(&history));
+        let violations = match outcome {
+            Ok(()) => invariants::check_all(&history),
+            Err(Abort::Violation(first)) => vec![first],
+            Err(Abort::Unprotected(_)) => Vec::new(),
+        };
         Report { seed, trace_hash, trace_events, counts: history.counts, violations }
     })
 }
 
 /// Ends at the first moment at which an invariant of the cluster does not hold.
-async fn play(world: &mut World) -> Result<(), Violation> {
+async fn play(world: &mut World) -> Result<(), Abort> {
     world.client.tell(format_args!("{:?}", world.plan));
     world.become_whole().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
     world.pass(WORK).await?;
-    nemesis::rage(world).await?;
+    nemesis::rage(world, &clients).await?;
     clients.stop_reassigning();
     world.become_whole().await?;
-    let outage = if world.random.chance(2) { nemesis::take_minority(world) } else { None };
+    let outage = if world.random.chance(2) { nemesis::take_minority(world)? } else { None };
+    writable::probe(world, &clients).await?;
     world.pass(WORK).await?;
     clients.finish();
     world.until(|_| clients.unfinished()).await?;
     if let Some(outage) = outage {
-        outage.mend(world);
+        outage.mend(world)?;
     }
     read(world, &clients).await?;
     stop(world).await?;
     read(world, &clients).await
 }
 
-async fn read(world: &mut World, clients: &Clients) -> Result<(), Violation> {
+async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     world.become_whole().await?;
     let reading = world.client.runtime.spawn_local("final reader", clients.read_all());
     world
         .until(|_| (!reading.is_finished()).then(|| "the final reader does not come to an end".to_owned()))
         .await?;
-    world.until(|world| whole::differences(&world.servers)).await
+    world.until(|world| whole::differences(&world.servers)).await?;
+    Ok(same_records::compare(&world.servers)?)
 }
 
 /// Stops the nodes that are only brokers, then the controllers.
-async fn stop(world: &mut World) -> Result<(), Violation> {
+async fn stop(world: &mut World) -> Result<(), Abort> {
     for voters in [false, true] {
         let mut servers = world.servers.clone();
         servers.retain(|server| world.plan.roles.voters.contains(&server.id().0) == voters);

@@ -1,201 +1,140 @@
-//! Brings faults about, and mends them.
+//! Decides which fault begins and ends when.
 
 use std::time::Duration;
 
-use headwater_log::disk::FaultKind;
-use headwater_runtime::sim::Node;
-
+use super::clients::Clients;
 use super::fault::Fault;
-use super::world::World;
-use crate::faults::disk_error;
-use crate::invariants::Violation;
-use crate::server::{Phase, Server};
+use super::outage::Outage;
+use super::world::{Abort, World};
+use super::writable;
 
 /// A fault lasts up to one of these times: too short to be noticed, about a timeout, or several.
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
-
-/// Time in which a voter with a new disk has to join; afterwards another may fail.
-const REJOIN: Duration = Duration::from_secs(4);
-/// How long a heartbeat waits for a controller that has lost its power. Its broker may be fenced meanwhile.
-const HEARTBEAT_LOST: Duration = Duration::from_secs(5);
+/// Longest time between two nodes of a planned stop.
+const STOP_GAP_MS: u64 = 600;
+/// After one fault in so many, none begins or ends until the partitions that can take records do.
+const PROBE_ONE_IN: u64 = 5;
 /// The segments of one partition.
-const LIED_ABOUT: &str = "steady0-0/0";
+pub(super) const LIED_ABOUT: &str = "steady0-0/0";
 
-/// A fault that lasts.
-pub(super) struct Outage {
-    fault: Fault,
-    server: Server,
+/// The outages that have begun.
+#[derive(Default)]
+struct Schedule {
+    /// Each with the time of its end.
+    timed: Vec<(Duration, Outage)>,
+    /// They last until the last fault of their round ends.
+    held: Vec<Outage>,
 }
 
 /// Brings the plan's faults about, and mends all of them.
-pub(super) async fn rage(world: &mut World) -> Result<(), Violation> {
-    let mut outages = Vec::new();
-    for _ in 0..world.plan.count {
-        let (fault, server) = (world.random.pick(&world.plan.faults), world.random.pick(&world.servers));
-        let longest = world.random.pick(&LASTS_MS);
-        let lasts = Duration::from_millis(world.random.below(longest));
+pub(super) async fn rage(world: &mut World, clients: &Clients) -> Result<(), Abort> {
+    let mut schedule = Schedule::default();
+    let (kinds, in_rounds) = (world.plan.faults.clone(), world.plan.in_rounds);
+    for number in 0..world.plan.count as usize {
+        let position = number % kinds.len();
+        let fault = if in_rounds { kinds[position] } else { world.random.pick(&kinds) };
         if fault.comes_alone() {
-            mend_until(world, &mut outages, Duration::MAX).await?;
-            alone(world, Outage { fault, server }, lasts).await?;
+            schedule.mend_all(world).await?;
+            alone(world, fault).await?;
             continue;
         }
-        let now = world.sim.elapsed();
-        outages.push((now + lasts, Outage { fault, server }.begin(world)));
-        let next = now + Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
-        mend_until(world, &mut outages, next).await?;
+        let outages = strike(world, fault).await?;
+        let end = world.sim.elapsed() + duration(world);
+        if in_rounds && position == 0 {
+            schedule.held.extend(outages);
+        } else {
+            schedule.end_around(world, end, outages);
+        }
+        if position + 1 == kinds.len() {
+            let held = std::mem::take(&mut schedule.held);
+            schedule.end_around(world, end, held);
+        }
+        if world.random.chance(PROBE_ONE_IN) {
+            writable::probe(world, clients).await?;
+        }
+        let gap = Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
+        // In a round the next fault often finds the cluster recovered from this one.
+        let waits = in_rounds && world.random.chance(2);
+        let next = if waits { end } else { world.sim.elapsed() } + gap;
+        schedule.mend_until(world, next).await?;
         world.pass(next.saturating_sub(world.sim.elapsed())).await?;
     }
-    mend_until(world, &mut outages, Duration::MAX).await
+    schedule.mend_all(world).await
 }
 
-/// Mends those that end before `limit`, each at its time.
-async fn mend_until(
-    world: &mut World,
-    outages: &mut Vec<(Duration, Outage)>,
-    limit: Duration,
-) -> Result<(), Violation> {
-    outages.sort_by_key(|(ends, _)| std::cmp::Reverse(*ends));
-    while let Some((ends, outage)) = outages.pop_if(|(ends, _)| *ends < limit) {
-        world.pass(ends.saturating_sub(world.sim.elapsed())).await?;
-        outage.mend(world);
-    }
-    Ok(())
+fn duration(world: &mut World) -> Duration {
+    let longest = world.random.pick(&LASTS_MS);
+    Duration::from_millis(world.random.below(longest))
 }
 
-async fn alone(world: &mut World, outage: Outage, lasts: Duration) -> Result<(), Violation> {
-    // Else the node could be the last one in sync, and nobody would make up for it.
-    if let Some(mended) = world.voter_mended.take() {
-        world.pass((mended + HEARTBEAT_LOST).saturating_sub(world.sim.elapsed())).await?;
+/// Begins a fault on one node, or on all in a random order.
+async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
+    let Some(of_each) = fault.of_each_node() else {
+        let server = world.random.pick(&world.servers);
+        return Ok(vec![Outage::begin(world, fault, server)?]);
+    };
+    let in_turn = fault == Fault::StopAll && world.random.chance(2);
+    let (mut servers, mut outages) = (world.servers.clone(), Vec::new());
+    while !servers.is_empty() {
+        let server = servers.swap_remove(world.random.below(servers.len() as u64) as usize);
+        outages.push(Outage::begin(world, of_each, server)?);
+        if in_turn {
+            let gap = Duration::from_millis(world.random.below(STOP_GAP_MS));
+            world.pass(gap).await?;
+        }
     }
+    Ok(outages)
+}
+
+impl Schedule {
+    /// Lets outages end at `end`; of several, in half of the cases, each some time later.
+    fn end_around(&mut self, world: &mut World, end: Duration, outages: Vec<Outage>) {
+        let together = outages.len() == 1 || world.random.chance(2);
+        for outage in outages {
+            let later = if together { Duration::ZERO } else { duration(world) };
+            self.timed.push((end + later, outage));
+        }
+    }
+
+    /// Mends those that end before `limit`, each at its time.
+    async fn mend_until(&mut self, world: &mut World, limit: Duration) -> Result<(), Abort> {
+        self.timed.sort_by_key(|(end, _)| std::cmp::Reverse(*end));
+        while let Some((end, outage)) = self.timed.pop_if(|(end, _)| *end < limit) {
+            world.pass(end.saturating_sub(world.sim.elapsed())).await?;
+            outage.mend(world)?;
+        }
+        Ok(())
+    }
+
+    async fn mend_all(&mut self, world: &mut World) -> Result<(), Abort> {
+        let held = std::mem::take(&mut self.held);
+        self.end_around(world, world.sim.elapsed(), held);
+        self.mend_until(world, Duration::MAX).await
+    }
+}
+
+async fn alone(world: &mut World, fault: Fault) -> Result<(), Abort> {
+    let (server, lasts) = (world.random.pick(&world.servers), duration(world));
     world.become_whole().await?;
-    let disks = outage.server.disks();
-    if outage.fault == Fault::LyingDisk {
+    let disks = server.disks();
+    if fault == Fault::LyingDisk {
         disks.iter().for_each(|disk| disk.ignore_syncs(LIED_ABOUT));
         world.pass(lasts).await?;
         world.become_whole().await?;
     }
-    let outage = outage.begin(world);
+    let outage = Outage::begin(world, fault, server)?;
     disks.iter().for_each(|disk| disk.honor_syncs());
     world.pass(lasts).await?;
-    let rejoins = outage.fault == Fault::LostDisk && world.plan.roles.voters.contains(&outage.server.id().0);
-    outage.mend(world);
-    world.become_whole().await?;
-    if rejoins {
-        world.pass(REJOIN).await?;
-    }
-    Ok(())
+    outage.mend(world)?;
+    world.become_whole().await
 }
 
 /// Takes a node out that the others can do without, if there is one.
-pub(super) fn take_minority(world: &mut World) -> Option<Outage> {
+pub(super) fn take_minority(world: &mut World) -> Result<Option<Outage>, Abort> {
     let server = world.random.pick(&world.servers);
-    let fault = world.random.pick(&[Fault::Kill, Fault::Freeze, Fault::LonePowerLoss, Fault::Isolation]);
-    (world.plan.roles.voters != [server.id().0]).then(|| Outage { fault, server }.begin(world))
-}
-
-impl Outage {
-    fn begin(self, world: &mut World) -> Self {
-        let (server, node, peers) = (&self.server, self.server.node(), self.peers(world));
-        world.client.tell(format_args!("{:?} of node {} begins", self.fault, server.id()));
-        let World { sim, random, client, .. } = world;
-        let counts = &mut client.history.borrow_mut().counts;
-        counts.faults += 1;
-        match self.fault {
-            Fault::Kill => {
-                counts.kills += 1;
-                server.kill();
-            }
-            Fault::Stop if server.phase() == Phase::Serving => server.stop(),
-            Fault::Stop => server.kill(),
-            Fault::Freeze => sim.set_frozen(node, true),
-            Fault::LostDisk if world.plan.roles.can_replace(server.id().0) => {
-                server.power_loss();
-                server.replace_disks(&world.plan.roles, counts.faults);
-            }
-            Fault::PowerLoss | Fault::LonePowerLoss | Fault::LyingDisk | Fault::LostDisk => {
-                counts.power_losses += 1;
-                server.power_loss();
-            }
-            Fault::Blackout => {
-                counts.power_losses += world.servers.len() as u64;
-                world.servers.iter().for_each(Server::power_loss);
-            }
-            Fault::Isolation => {
-                peers.iter().for_each(|peer| sim.set_link(node, *peer, *peer == world.clients))
-            }
-            Fault::OneWayCuts => {
-                for peer in peers {
-                    sim.set_direction(node, peer, !random.chance(3));
-                    sim.set_direction(peer, node, !random.chance(3));
-                }
-            }
-            Fault::Resets => peers.iter().for_each(|peer| sim.reset_connections(node, *peer)),
-            Fault::SlowLinks => {
-                for peer in peers {
-                    sim.set_link_delay(node, peer, Duration::from_millis(random.pick(&[0, 20, 150, 500])));
-                }
-            }
-            Fault::SlowDisk => {
-                sim.set_disk_delay(node, Duration::from_millis(random.pick(&[100, 500, 2_000])))
-            }
-            Fault::DiskErrors if server.phase() == Phase::Off => {}
-            Fault::DiskErrors => {
-                counts.disk_faults += 1;
-                world.ailing.insert(server.id());
-                let mut error = disk_error(random);
-                // Whoever watches reads too.
-                if error.kind == FaultKind::Read {
-                    error.kind = FaultKind::Write;
-                }
-                random.pick(&server.disks()).inject(error);
-            }
-            Fault::ClockJump => sim.set_wall_clock_offset(node, random.below(3_600_000) as i64 - 1_800_000),
-        }
-        self
-    }
-
-    pub(super) fn mend(self, world: &mut World) {
-        let (server, node) = (&self.server, self.server.node());
-        world.client.tell(format_args!("{:?} of node {} ends", self.fault, server.id()));
-        let is_silent = self.fault.loses_memory() || self.fault.comes_alone();
-        if self.fault == Fault::Blackout || is_silent && world.plan.roles.voters.contains(&server.id().0) {
-            world.voter_mended = Some(world.sim.elapsed());
-        }
-        match self.fault {
-            Fault::Kill
-            | Fault::Stop
-            | Fault::PowerLoss
-            | Fault::LonePowerLoss
-            | Fault::LyingDisk
-            | Fault::LostDisk => {
-                world.wanted.insert(server.id());
-            }
-            Fault::DiskErrors => {
-                server.power_loss();
-                world.wanted.insert(server.id());
-            }
-            Fault::Blackout => world.wanted.extend(world.servers.iter().map(Server::id)),
-            Fault::Freeze => world.sim.set_frozen(node, false),
-            Fault::Isolation | Fault::OneWayCuts => {
-                self.peers(world).into_iter().for_each(|peer| world.sim.set_link(node, peer, true))
-            }
-            Fault::SlowLinks => self
-                .peers(world)
-                .into_iter()
-                .for_each(|peer| world.sim.set_link_delay(node, peer, Duration::ZERO)),
-            Fault::SlowDisk => world.sim.set_disk_delay(node, Duration::ZERO),
-            Fault::Resets | Fault::ClockJump => {}
-        }
-    }
-
-    /// All other machines.
-    fn peers(&self, world: &World) -> Vec<Node> {
-        world
-            .servers
-            .iter()
-            .map(Server::node)
-            .chain([world.clients])
-            .filter(|peer| *peer != self.server.node())
-            .collect()
-    }
+    let mut faults = vec![Fault::Kill, Fault::Freeze, Fault::LonePowerLoss, Fault::Isolation];
+    let of_disks = [Fault::FullDisk, Fault::FailedDirectory];
+    faults.extend(of_disks.into_iter().filter(|fault| world.plan.faults.contains(fault)));
+    let fault = world.random.pick(&faults);
+    (world.plan.roles.voters != [server.id().0]).then(|| Outage::begin(world, fault, server)).transpose()
 }

@@ -7,6 +7,7 @@ use headwater_controller::features;
 use headwater_runtime::Random;
 use headwater_runtime::sim::SimConfig;
 
+use super::disks::RESERVE_BYTES;
 use super::fault::Fault;
 use crate::faults::{self, Swarm};
 use crate::server::{Roles, Shape};
@@ -28,12 +29,17 @@ pub struct Plan {
     pub shape: Shape,
     /// The kinds of faults that happen.
     pub faults: Vec<Fault>,
+    /// They happen in this order, round after round, and the first of each round lasts until the last one ends. Otherwise their
+    /// order is random.
+    pub in_rounds: bool,
     /// How many happen.
     pub count: u64,
     /// Longest time between two of them.
     pub gap: Duration,
     /// Topics with producers and consumers.
     pub topics: Vec<NewTopic>,
+    /// There is a topic without records too.
+    pub idle_topic: bool,
     /// Consumer groups.
     pub groups: u64,
     /// Transactions.
@@ -48,8 +54,8 @@ pub struct Plan {
 
 impl Plan {
     pub(super) fn roll(random: &mut Random) -> Self {
-        let mut faults: Vec<Fault> = Fault::ALL.into_iter().filter(|_| random.chance(3)).collect();
-        faults.push(random.pick(&[Fault::Kill, Fault::Freeze, Fault::Isolation]));
+        let in_rounds = random.chance(3);
+        let faults = kinds(random, in_rounds);
         let swarm = Swarm {
             cuts: true,
             clock_jumps: faults.contains(&Fault::ClockJump),
@@ -86,9 +92,11 @@ impl Plan {
             roles: roles(random),
             shape,
             faults,
+            in_rounds,
             count: random.between(4, 14),
             gap: Duration::from_millis(random.between(300, 1_500)),
             topics,
+            idle_topic: random.chance(3),
             groups: random.pick(&[0, 0, 1, 2]),
             transactions,
             churn: random.chance(4),
@@ -96,6 +104,38 @@ impl Plan {
             deletions: swarm.shrinks && random.chance(2) && !lies,
         }
     }
+
+    /// Gives the nodes and topics what the kinds of faults need.
+    pub(super) fn fit_to_faults(&mut self) {
+        let Shape { directories, overrides, .. } = &mut self.shape;
+        if self.faults.contains(&Fault::FailedDirectory) {
+            *directories = 2.max(*directories);
+        }
+        if self.faults.contains(&Fault::FullDisk) {
+            overrides.insert("headwater.log.dir.reserve.bytes".to_owned(), RESERVE_BYTES.to_string());
+            // One append must not be larger than the free space of a healthy disk.
+            overrides.insert("replica.fetch.max.bytes".to_owned(), "8000".to_owned());
+        }
+        if self.faults.contains(&Fault::FlippedBit) {
+            overrides.insert("headwater.log.scrub.interval.ms".to_owned(), "1500".to_owned());
+            overrides.entry("log.initial.task.delay.ms".to_owned()).or_insert_with(|| "500".to_owned());
+            // The log that is lied about must stay in one segment.
+            let lied_about = usize::from(self.faults.contains(&Fault::LyingDisk));
+            for topic in &mut self.topics[lied_about..] {
+                topic.configs.entry("segment.ms".to_owned()).or_insert_with(|| "500".to_owned());
+            }
+        }
+    }
+}
+
+/// A few kinds for rounds; otherwise about a third of all.
+fn kinds(random: &mut Random, in_rounds: bool) -> Vec<Fault> {
+    if in_rounds {
+        return (0..random.between(2, 4)).map(|_| random.pick(&Fault::ALL)).collect();
+    }
+    let mut kinds: Vec<Fault> = Fault::ALL.into_iter().filter(|_| random.chance(3)).collect();
+    kinds.push(random.pick(&[Fault::Kill, Fault::Freeze, Fault::Isolation]));
+    kinds
 }
 
 fn roles(random: &mut Random) -> Roles {
@@ -135,7 +175,8 @@ fn settings(random: &mut Random) -> BTreeMap<String, String> {
         ("replica.fetch.wait.max.ms", 200),
         ("replica.fetch.backoff.ms", random.between(20, 200)),
         ("replica.fetch.max.bytes", random.pick(&[8_000, 1 << 20])),
-        ("replica.high.watermark.checkpoint.interval.ms", random.pick(&[300, 5_000])),
+        ("replica.high.watermark.checkpoint.interval.ms", random.pick(&[300, 5_000, 60_000])),
+        ("unclean.leader.election.interval.ms", 500),
         ("num.replica.fetchers", random.pick(&[1, 1, 2])),
         ("leader.imbalance.check.interval.seconds", random.pick(&[2, 300])),
         ("group.consumer.session.timeout.ms", random.between(600, 1_000)),

@@ -12,6 +12,7 @@ use std::sync::{Arc, Weak};
 
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_broker::broker::Broker;
+use headwater_log::disk::{Disk, read_whole};
 use headwater_metadata::Image;
 use headwater_raft::METADATA_DIR;
 use headwater_records::batches;
@@ -70,4 +71,23 @@ impl QuorumWatch {
             format!("node {node} at {last}: {:?}", image.changes_since(first))
         })
     }
+}
+
+/// Whether the metadata log or a snapshot of each voter has a set of voters with the directory that `replaced` has now.
+pub(super) fn has_rejoined(replaced: &Server, voters: &[&Server]) -> bool {
+    let Some(directory) = replaced.broker().map(|broker| broker.data.metadata.id.to_bytes()) else {
+        return false;
+    };
+    let names_it = |bytes: Vec<u8>| {
+        let mut control = batches(&bytes).map_while(Result::ok).filter(|batch| batch.is_control());
+        control.any(|batch| batch.bytes().windows(directory.len()).any(|bytes| bytes == directory))
+    };
+    voters.iter().all(|voter| {
+        let disk = &voter.disks()[0];
+        let files = disk.list(METADATA_DIR).unwrap_or_default().into_iter();
+        files
+            .filter(|file| file.name.ends_with(".log") || file.name.ends_with(".checkpoint"))
+            .filter_map(|file| read_whole(disk, &format!("{METADATA_DIR}/{}", file.name), u64::MAX).ok()?)
+            .any(names_it)
+    })
 }

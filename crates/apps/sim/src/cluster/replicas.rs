@@ -5,12 +5,15 @@
 //! | `committed_stays` | all replicas have the same batches below their high watermarks, at all times, and without holes |
 //! | `one_leader_an_epoch` | no two brokers lead in the same epoch |
 //! | `leader_has_committed` | a leader has all that was committed up to its epoch |
-//! | `in_sync_have_committed` | so has each replica that both its leader and the controller hold for in sync, and each eligible leader replica |
+//! | `leader_has_acknowledged` | the newest leader has all that producers were told is on disk |
+//! | `in_sync_have_committed` | each replica that both its leader and the controller hold for in sync has all that is committed, and so has each eligible leader replica |
 //! | `leader_waits_for_isr` | a leader waits for each replica that the controller holds for in sync, also before it hears of that |
 //! | `too_few_commit_nothing` | while fewer are in sync than `min.insync.replicas`, the leader's high watermark stands still |
 //! | `committed_is_on_disk` | in disk mode each of them would have it after a power loss at this moment; a sample is looked at |
 //! | `producers_match_log` | the batches that a replica remembers of a producer are that producer's, with these sequences |
 //! | `watermark_never_falls` | in the life of a replica its high watermark only rises |
+//!
+//! A replica with a flipped bit is not read until the damaged batch is gone, and then from its beginning.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -22,9 +25,11 @@ use headwater_records::batches;
 use headwater_runtime::Random;
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
 
-use super::ledger::{Ledger, segments};
+use super::copies::Damage;
+use super::ledger::{Batch, Ledger, segments};
 use super::markers::Markers;
 use super::whole::{Replicas, newest_image, replicas};
+use crate::history::{History, Place};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
@@ -41,6 +46,10 @@ struct Known {
     leaders: BTreeMap<LeaderEpoch, NodeId>,
     /// The highest watermark that any replica had in each epoch.
     committed: BTreeMap<LeaderEpoch, Offset>,
+    /// The highest log start offset that any replica had.
+    start: Offset,
+    /// The topic is in memory mode.
+    is_in_memory: bool,
     /// Up to where each replica was held against the ledger. After a restart it is another one, and is read again.
     compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
     /// The partition's epoch and its leader's high watermark at the last look, if too few were in sync.
@@ -48,12 +57,23 @@ struct Known {
 }
 
 impl ReplicaWatch {
-    pub(super) fn look(&mut self, servers: &[Server]) -> Result<(), Violation> {
+    pub(super) fn look(
+        &mut self,
+        servers: &[Server],
+        open: &BTreeMap<TopicIdPartition, Replicas>,
+        damaged: &BTreeMap<TopicIdPartition, Damage>,
+        history: &History,
+    ) -> Result<(), Violation> {
         let Some(image) = newest_image(servers) else { return Ok(()) };
-        for (id, replicas) in replicas(servers) {
-            let known = self.partitions.entry(id).or_default();
-            for (node, replica) in &replicas {
-                let outcome = known.look(*node, replica).and_then(|()| in_sync(replica, &replicas, &image));
+        for (id, replicas) in open {
+            let known = self.partitions.entry(*id).or_default();
+            let told = history.partitions.get(&Place { topic: id.topic_id, partition: id.partition.0 });
+            let acknowledged = Offset(told.map_or(0, |it| it.acknowledged_end));
+            for (node, replica) in replicas {
+                let is_damaged = damaged.get(id).is_some_and(|damage| damage.node == *node);
+                let outcome = known.look(*node, replica, is_damaged);
+                let outcome = outcome.and_then(|()| has_acknowledged(replica, &image, acknowledged, known));
+                let outcome = outcome.and_then(|()| in_sync(replica, replicas, &image));
                 let outcome = outcome.and_then(|()| waits_for_isr(replica, &image));
                 let outcome = outcome.and_then(|()| known.look_at_too_few(*node, replica, servers));
                 outcome.map_err(|it| Violation {
@@ -65,6 +85,17 @@ impl ReplicaWatch {
         Ok(())
     }
 
+    /// The last committed batch of a partition, unless it was deleted.
+    pub(super) fn last_committed(&self, id: TopicIdPartition) -> Option<Batch> {
+        let known = self.partitions.get(&id)?;
+        known.ledger.last().filter(|batch| batch.end > known.start)
+    }
+
+    /// Whether a partition's records are acknowledged before they are on disk.
+    pub(super) fn is_in_memory(&self, id: TopicIdPartition) -> bool {
+        self.partitions.get(&id).is_some_and(|known| known.is_in_memory)
+    }
+
     /// How often another broker began to lead a partition.
     pub(super) fn failovers(&self) -> u64 {
         let successions =
@@ -74,13 +105,15 @@ impl ReplicaWatch {
 }
 
 impl Known {
-    fn look(&mut self, node: NodeId, replica: &Arc<Partition>) -> Result<(), Violation> {
+    fn look(&mut self, node: NodeId, replica: &Arc<Partition>, is_damaged: bool) -> Result<(), Violation> {
         let (Role::Leader { epoch, .. } | Role::Follower { epoch, .. }, Some(standing)) =
             (replica.role(), replica.standing())
         else {
             return Ok(());
         };
         let watermark = standing.high_watermark;
+        (self.start, self.is_in_memory) =
+            (self.start.max(standing.log_start_offset), !replica.settings().acks_on_disk());
         let highest = self.committed.entry(epoch).or_default();
         *highest = watermark.max(*highest);
         if replica.leads() {
@@ -95,6 +128,10 @@ impl Known {
             require("leader_has_committed", end >= committed, || {
                 format!("ends at {end} in epoch {epoch}, and {committed} was committed")
             })?;
+        }
+        if is_damaged {
+            self.compared.remove(&node);
+            return Ok(());
         }
         let same = Arc::downgrade(replica);
         let before = self
@@ -187,7 +224,7 @@ impl Known {
 }
 
 /// What a consumer would get; none of a log that is being cut or closed.
-fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
+pub(super) fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
     let request = ReadRequest {
         from,
         max_bytes: 1 << 20,
@@ -224,6 +261,22 @@ fn holders<'a>(
     in_sync.map(|(node, replica)| (*node, &**replica, offsets.high_watermark)).collect()
 }
 
+/// A leader that was deposed and has not heard of it may lack what its successor acknowledged.
+fn has_acknowledged(
+    leader: &Partition,
+    image: &Image,
+    acknowledged: Offset,
+    known: &Known,
+) -> Result<(), Violation> {
+    let registered =
+        image.topics.partition(leader.id.topic_id, leader.id.partition).map(|it| it.leader_epoch);
+    let newest = known.committed.keys().next_back().copied().max(registered);
+    let (is_newest, end) = (leader.leads() && Some(leader.leader_epoch()) == newest, leader.extent().1);
+    require("leader_has_acknowledged", !is_newest || end >= acknowledged, || {
+        format!("ends at {end}, and records up to {acknowledged} were acknowledged")
+    })
+}
+
 fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(), Violation> {
     holders(leader, replicas, image).into_iter().try_for_each(|(node, replica, committed)| {
         let end = replica.extent().1;
@@ -244,7 +297,11 @@ fn waits_for_isr(leader: &Partition, image: &Image) -> Result<(), Violation> {
 }
 
 /// Cuts the power of a copy of one node's disks, and looks there for the last committed batch of each partition.
-pub(super) fn look_at_disks(servers: &[Server], random: &mut Random) -> Result<(), Violation> {
+pub(super) fn look_at_disks(
+    servers: &[Server],
+    damaged: &BTreeMap<TopicIdPartition, Damage>,
+    random: &mut Random,
+) -> Result<(), Violation> {
     let Some(image) = newest_image(servers) else { return Ok(()) };
     let server = &servers[random.below(servers.len() as u64) as usize];
     let disks: Vec<MemDisk> = server.disks().iter().map(MemDisk::fork).collect();
@@ -255,6 +312,7 @@ pub(super) fn look_at_disks(servers: &[Server], random: &mut Random) -> Result<(
         {
             let settings = replica.settings();
             if node != server.id()
+                || damaged.get(&replica.id).is_some_and(|damage| damage.node == node)
                 || !settings.acks_on_disk()
                 || settings.topic.cleanup_compact
                 || replica.extent().0 >= committed

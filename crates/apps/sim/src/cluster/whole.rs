@@ -33,15 +33,22 @@ pub(super) fn replicas(servers: &[Server]) -> BTreeMap<TopicIdPartition, Replica
     all
 }
 
-/// What is missing until all nodes serve with the same metadata, and all partitions have a leader and all their replicas in sync.
-pub(super) fn lack(servers: &[Server]) -> Option<String> {
+/// Describes a node that does not serve, or is fenced.
+pub(super) fn absent(servers: &[Server]) -> Option<String> {
     if let Some(server) = servers.iter().find(|server| server.phase() != Phase::Serving) {
         return Some(format!("node {} is {:?}", server.id(), server.phase()));
     }
     let image = newest_image(servers)?;
-    if let Some(broker) = image.cluster.brokers().find(|broker| !image.cluster.is_active(broker.id)) {
-        return Some(format!("broker {} is fenced", broker.id));
+    let fenced = image.cluster.brokers().find(|broker| !image.cluster.is_active(broker.id))?;
+    Some(format!("broker {} is fenced", fenced.id))
+}
+
+/// What is missing until all nodes serve with the same metadata, and all partitions have a leader and all their replicas in sync.
+pub(super) fn lack(servers: &[Server]) -> Option<String> {
+    if let Some(absent) = absent(servers) {
+        return Some(absent);
     }
+    let image = newest_image(servers)?;
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
             if !partition.has_leader()

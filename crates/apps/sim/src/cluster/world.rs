@@ -1,21 +1,26 @@
 //! The nodes of one seed, and the passing of time under watch.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::NodeId;
+use headwater_base::{NodeId, TopicIdPartition};
+use headwater_metadata::Image;
 use headwater_runtime::Random;
 use headwater_runtime::sim::{Node, Sim};
 
+use super::copies::Damage;
 use super::fault::Fault;
+use super::isr::IsrWatch;
+use super::nemesis::LIED_ABOUT;
 use super::plan::Plan;
-use super::quorum::QuorumWatch;
+use super::quorum::{QuorumWatch, has_rejoined};
 use super::replicas::{ReplicaWatch, look_at_disks};
-use super::whole;
+use super::{disks, operator, whole};
 use crate::client::Client;
-use crate::history::History;
+use crate::history::{Counts, History};
 use crate::invariants::{Violation, require};
 use crate::routes::Routes;
 use crate::server::{Phase, Server};
@@ -29,6 +34,20 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Clocks run faster or slower by up to so many millionths.
 const DRIFT_PPM: u64 = 10_000;
 
+/// Why a seed ends early.
+pub(super) enum Abort {
+    /// An invariant does not hold.
+    Violation(Violation),
+    /// The faults together exceed what replication protects against, so acknowledged records may be lost from here on.
+    Unprotected(String),
+}
+
+impl From<Violation> for Abort {
+    fn from(violation: Violation) -> Self {
+        Self::Violation(violation)
+    }
+}
+
 pub(super) struct World {
     pub sim: Sim,
     pub plan: Plan,
@@ -41,9 +60,22 @@ pub(super) struct World {
     pub ailing: BTreeSet<NodeId>,
     /// Nodes that start as soon as their process has ended.
     pub wanted: BTreeSet<NodeId>,
-    /// When a voter last came back from a power loss.
-    pub voter_mended: Option<Duration>,
-    replicas: ReplicaWatch,
+    /// The faults that last.
+    pub outages: Vec<(NodeId, Fault)>,
+    /// Nodes with a disk that has no free space at all.
+    pub out_of_space: BTreeSet<NodeId>,
+    /// Replicas with a flipped bit; one of a partition at most.
+    pub damaged: BTreeMap<TopicIdPartition, Damage>,
+    /// A disk was replaced or damaged since the cluster was whole.
+    pub has_lost_copies: bool,
+    /// A voter with a new disk that has not taken the place of its old self yet.
+    pub rejoining: Option<NodeId>,
+    /// The node that suffered a fault that [comes alone](Fault::comes_alone) since the cluster was whole.
+    pub forgetful: Option<(NodeId, Fault)>,
+    /// The newest metadata that any node has had.
+    pub image: Option<Arc<Image>>,
+    pub replicas: ReplicaWatch,
+    isr: IsrWatch,
     quorum: QuorumWatch,
 }
 
@@ -56,6 +88,9 @@ impl World {
             ids.into_iter().map(|id| Server::member(&sim, &plan.shape, &plan.roles, id)).collect();
         for server in &servers {
             sim.set_clock_drift(server.node(), random.below(2 * DRIFT_PPM) as i32 - DRIFT_PPM as i32);
+        }
+        if plan.faults.contains(&Fault::FullDisk) {
+            servers.iter().for_each(disks::clear);
         }
         let clients = sim.add_node("clients", 1);
         let brokers = servers
@@ -78,14 +113,30 @@ impl World {
             clients,
             ailing: BTreeSet::new(),
             wanted: BTreeSet::new(),
-            voter_mended: None,
+            outages: Vec::new(),
+            out_of_space: BTreeSet::new(),
+            damaged: BTreeMap::new(),
+            has_lost_copies: false,
+            rejoining: None,
+            forgetful: None,
+            image: None,
+            isr: IsrWatch::default(),
             replicas: ReplicaWatch::default(),
             quorum: QuorumWatch::default(),
         }
     }
 
+    pub(super) fn server(&self, id: NodeId) -> &Server {
+        self.servers.iter().find(|server| server.id() == id).expect("a node of the plan")
+    }
+
+    /// Changes the numbers of the report.
+    pub(super) fn count(&self, change: impl FnOnce(&mut Counts)) {
+        change(&mut self.client.history.borrow_mut().counts);
+    }
+
     /// Lets so much time pass.
-    pub(super) async fn pass(&mut self, time: Duration) -> Result<(), Violation> {
+    pub(super) async fn pass(&mut self, time: Duration) -> Result<(), Abort> {
         let end = self.sim.elapsed() + time;
         while self.sim.elapsed() < end {
             self.tick().await?;
@@ -94,43 +145,114 @@ impl World {
     }
 
     /// Lets time pass until nothing is `missing` any more.
-    pub(super) async fn until(&mut self, missing: impl Fn(&Self) -> Option<String>) -> Result<(), Violation> {
+    pub(super) async fn until(&mut self, missing: impl Fn(&Self) -> Option<String>) -> Result<(), Abort> {
+        self.until_or("converges", missing).await
+    }
+
+    /// The same, with the name of the invariant that is violated if it takes too long.
+    pub(super) async fn until_or(
+        &mut self,
+        invariant: &'static str,
+        missing: impl Fn(&Self) -> Option<String>,
+    ) -> Result<(), Abort> {
         let end = self.sim.elapsed() + PATIENCE;
         while let Some(what) = missing(self) {
-            require("converges", self.sim.elapsed() < end, || what)?;
+            require(invariant, self.sim.elapsed() < end, || what)?;
             self.pass(2 * LOOK).await?;
         }
         Ok(())
     }
 
-    /// Starts the nodes that do not run, and waits until all replicas are in sync.
-    pub(super) async fn become_whole(&mut self) -> Result<(), Violation> {
+    /// Starts the nodes that do not run, and waits until all replicas are in sync and undamaged.
+    pub(super) async fn become_whole(&mut self) -> Result<(), Abort> {
         self.wanted.extend(self.servers.iter().map(Server::id));
         self.tick().await?;
-        self.until(|world| whole::lack(&world.servers)).await?;
+        let (began, mut interventions) = (self.sim.elapsed(), 0);
+        while let Some(what) = self.lack() {
+            let waited = self.sim.elapsed() - began;
+            require("converges", waited < PATIENCE, || what)?;
+            if waited > operator::WAITS * (interventions + 1) {
+                interventions += 1;
+                operator::intervene(self)?;
+            }
+            self.pass(2 * LOOK).await?;
+        }
         self.wanted.clear();
+        (self.has_lost_copies, self.forgetful) = (false, None);
         self.client.tell(format_args!("the cluster is whole"));
         Ok(())
     }
 
-    async fn tick(&mut self) -> Result<(), Violation> {
+    fn lack(&self) -> Option<String> {
+        let unrepaired = |it: &Damage| format!("{} on node {} is not repaired", it.folder, it.node);
+        whole::lack(&self.servers)
+            .or_else(|| self.rejoining.map(|id| format!("node {id} has not become a voter again")))
+            .or_else(|| self.damaged.values().next().map(unrepaired))
+    }
+
+    async fn tick(&mut self) -> Result<(), Abort> {
         self.sim.driver().sleep(LOOK).await;
+        self.look()?;
         self.supervise()?;
-        self.quorum.look(&self.servers)?;
-        self.replicas.look(&self.servers)?;
-        if self.random.chance(DISKS_ONE_IN) && !self.plan.faults.contains(&Fault::LyingDisk) {
-            look_at_disks(&self.servers, &mut self.random)?;
+        if self.random.chance(DISKS_ONE_IN) {
+            self.note_recoveries();
+            if !self.plan.faults.contains(&Fault::LyingDisk) {
+                look_at_disks(&self.servers, &self.damaged, &mut self.random)?;
+            }
         }
         Ok(())
+    }
+
+    /// Checks the invariants that hold at every moment.
+    pub(super) fn look(&mut self) -> Result<(), Abort> {
+        let images = self.image.take().into_iter().chain(whole::newest_image(&self.servers));
+        self.image = images.max_by_key(|image| image.provenance.offset);
+        self.check_protected()?;
+        self.quorum.look(&self.servers)?;
+        let open = whole::replicas(&self.servers);
+        self.replicas.look(&self.servers, &open, &self.damaged, &self.client.history.borrow())?;
+        let Some(image) = &self.image else { return Ok(()) };
+        let may_delay = self.outages.iter().any(|(_, fault)| fault.delays_requests());
+        Ok(self.isr.look((self.sim.elapsed(), may_delay), image, &self.servers, &open)?)
+    }
+
+    /// A node that has lost acknowledged records without a trace is harmless only while another replica stays in sync. Brokers
+    /// can be fenced at any moment, for example because their heartbeats went to that node.
+    fn check_protected(&self) -> Result<(), Abort> {
+        let Some((node, fault)) = self.forgetful else { return Ok(()) };
+        for partition in self.assigned() {
+            let state = &partition.registration;
+            let was_lied_about = fault == Fault::LyingDisk && LIED_ABOUT.starts_with(&partition.folder);
+            let is_last = state.replicas.contains(&node) && state.isr.iter().all(|other| *other == node);
+            // After a restart in disk mode the node is trusted to have what it has synced.
+            let is_trusted = self.server(node).broker().is_some()
+                && (state.isr.contains(&node) || state.eligible_leader_replicas.contains(&node));
+            let may_forget = was_lied_about || self.replicas.is_in_memory(partition.id);
+            if (is_last && may_forget || is_trusted && was_lied_about) && !self.has_copy(&partition, node) {
+                let folder = &partition.folder;
+                return Err(Abort::Unprotected(format!("{folder} depends on node {node} after {fault:?}")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Notes the damage that is repaired, and the voter that has rejoined.
+    fn note_recoveries(&mut self) {
+        let mut damaged = std::mem::take(&mut self.damaged);
+        damaged.retain(|_, damage| !damage.is_gone(self.server(damage.node)));
+        self.damaged = damaged;
+        let voters: Vec<_> = self.plan.roles.voters.iter().map(|id| self.server(NodeId(*id))).collect();
+        self.rejoining = self.rejoining.filter(|id| !has_rejoined(self.server(*id), &voters));
     }
 
     /// Does what a service manager does.
     fn supervise(&mut self) -> Result<(), Violation> {
         for server in &self.servers {
             let id = server.id();
+            let has_failed_directory = self.outages.contains(&(id, Fault::FailedDirectory));
             match server.phase() {
                 Phase::Stopped => {
-                    self.client.history.borrow_mut().counts.clean_stops += 1;
+                    self.count(|counts| counts.clean_stops += 1);
                     server.kill();
                 }
                 Phase::Failed(why) => {
@@ -139,18 +261,25 @@ impl World {
                 }
                 Phase::Off if self.wanted.remove(&id) => {
                     self.client.tell(format_args!("node {id} starts"));
-                    self.client.history.borrow_mut().counts.starts += 1;
-                    self.ailing.remove(&id);
+                    self.count(|counts| counts.starts += 1);
+                    if !self.out_of_space.contains(&id) {
+                        self.ailing.remove(&id);
+                    }
+                    if has_failed_directory {
+                        disks::fail_directory(server);
+                    }
                     server.start(|_, _| async {});
                 }
                 _ => {}
             }
-            if let Some(broker) = server.broker()
-                && let Some(why) = broker.data.all().find_map(|directory| directory.failure())
-            {
-                require("no_node_gives_up", self.ailing.contains(&id), || {
-                    format!("a directory of node {id}: {why}")
-                })?;
+            let Some(broker) = server.broker().filter(|_| !self.ailing.contains(&id)) else { continue };
+            let failed = has_failed_directory.then(|| server.directories().swap_remove(disks::last(server)));
+            let mut healthy = broker.data.all().filter(|directory| Some(&directory.path) != failed.as_ref());
+            if let Some(why) = healthy.find_map(|directory| directory.failure()) {
+                return Err(Violation {
+                    invariant: "no_node_gives_up",
+                    what: format!("a directory of node {id}: {why}"),
+                });
             }
         }
         Ok(())

@@ -249,8 +249,10 @@ pub async fn reset(
 
 /// Writes down what a partition's part of an answer shows.
 pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data: &PartitionData) -> Taken {
+    let has_flipped_bit = client.history.borrow().partitions.get(&place).is_some_and(|it| it.has_flipped_bit);
     match ErrorCode::from_code(data.error_code) {
         ErrorCode::None => {}
+        ErrorCode::CorruptMessage if has_flipped_bit => return Taken::Later,
         ErrorCode::OffsetOutOfRange => return Taken::OutOfRange,
         code if is_passing(code) => return Taken::Later,
         code => {
@@ -282,6 +284,7 @@ pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data
             partition.seen.append(&mut seen);
             Taken::Good
         }
+        Err(_) if has_flipped_bit => Taken::Later,
         Err(why) => {
             history
                 .unexplained

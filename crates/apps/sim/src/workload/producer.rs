@@ -71,6 +71,13 @@ impl Producer {
         Self { client, plan, switch, random, queues, identity, made: 0, under_way: VecDeque::new() }
     }
 
+    /// The same for one partition of each topic.
+    #[must_use]
+    pub fn only(mut self, partition: i32) -> Self {
+        self.queues.retain(|queue| queue.place.partition == partition);
+        self
+    }
+
     /// Produces until the switch says otherwise and everything is acknowledged.
     pub async fn run(mut self) {
         while self.switch.stage() != Stage::Over {
@@ -244,6 +251,9 @@ impl Producer {
         let mut history = self.client.history.borrow_mut();
         history.counts.acknowledged += batch.drafts.len() as u64;
         let partition = history.partition(queue.place);
+        if let Some(base) = base_offset.filter(|_| on_disk) {
+            partition.acknowledged_end = partition.acknowledged_end.max(base + batch.drafts.len() as i64);
+        }
         for (delta, number) in (first..).take(batch.drafts.len()).enumerate() {
             let offset = base_offset.map(|base| base + delta as i64);
             let id = RecordId { producer: self.plan.number, number };

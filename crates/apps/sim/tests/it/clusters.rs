@@ -8,7 +8,8 @@ use crate::seeds::from_environment;
 
 const USUALLY: u64 = 12;
 
-fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
+/// Plays seeds of a changed plan, none of which may violate an invariant.
+pub fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     let sums = run_many(
         1,
         seeds,
@@ -19,15 +20,16 @@ fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
     // A run in which little happens proves little.
     assert!(sums.counts.acknowledged > 10 * seeds, "{:?}", sums.counts);
+    assert!(sums.counts.unprotected <= seeds / 4, "too many seeds ended early: {:?}", sums.counts);
     sums.counts
 }
 
 /// Records on disk, and one kind of fault.
 pub fn only(fault: Fault, plan: &mut Plan) {
-    (plan.faults, plan.count) = (vec![fault], 10);
+    (plan.faults, plan.in_rounds, plan.count) = (vec![fault], false, 10);
     (plan.groups, plan.transactions, plan.churn, plan.reassignments, plan.deletions) =
         (0, None, false, false, false);
-    plan.ground.step_one_in = 0;
+    (plan.ground.step_one_in, plan.idle_topic) = (0, false);
     plan.topics.truncate(1);
     plan.topics[0].partitions = 3;
     plan.topics[0].configs.retain(|name, _| name == "min.insync.replicas");

@@ -3,6 +3,7 @@
 
 mod clock;
 mod clusters;
+mod combined_faults;
 mod compacted_replicas;
 mod cores;
 mod damaged_replicas;

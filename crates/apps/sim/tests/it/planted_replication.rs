@@ -12,14 +12,21 @@ const SEARCH: u64 = 300;
 const REPLICAS: &[&str] =
     &["committed_stays", "leader_has_committed", "in_sync_have_committed", "watermark_never_falls"];
 /// Replicas agree, and a producer was told something else.
-const TOLD: &[&str] = &["no_acknowledged_record_lost", "acknowledged_where_told"];
+const TOLD: &[&str] = &["leader_has_acknowledged", "no_acknowledged_record_lost", "acknowledged_where_told"];
+
+/// As [`finds_in`], with one kind of fault.
+fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Plan)) {
+    finds_in(invariants, bug, |plan| {
+        only(fault, plan);
+        change(plan);
+    });
+}
 
 /// Plays seeds until one of the invariants fails with the bug, and none without it.
-fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Plan)) {
+pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)) {
     let play = |seed, planted| {
         run_caught(seed, |seed| {
             cluster::run_with(seed, |plan| {
-                only(fault, plan);
                 change(plan);
                 plan.ground.planted = planted;
             })

@@ -1,0 +1,79 @@
+//! What an operator does for a partition whose in-sync and eligible replicas have all lost their records: an unclean election of
+//! the best intact copy. Such an election loses nothing, so all invariants go on holding.
+
+use std::time::Duration;
+
+use headwater_base::NodeId;
+use headwater_protocol::messages::alter_partition_reassignments_request::{
+    AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
+};
+use headwater_protocol::messages::alter_partition_reassignments_response::AlterPartitionReassignmentsResponse;
+use headwater_protocol::messages::elect_leaders_request::{ElectLeadersRequest, TopicPartitions};
+use headwater_protocol::messages::elect_leaders_response::ElectLeadersResponse;
+
+use super::copies::Assigned;
+use super::whole::{absent, replicas};
+use super::world::{Abort, World};
+use crate::client::{Client, Lost};
+
+/// Time that the cluster gets to elect a leader by itself.
+pub(super) const WAITS: Duration = Duration::from_secs(3);
+const UNCLEAN: i8 = 1;
+
+/// Takes the next step for each partition that waits for an unclean election.
+pub(super) fn intervene(world: &World) -> Result<(), Abort> {
+    if !world.has_lost_copies || absent(&world.servers).is_some() {
+        return Ok(());
+    }
+    for partition in world.assigned() {
+        let state = &partition.registration;
+        let mut trusted = state.isr.iter().chain(&state.eligible_leader_replicas);
+        if state.has_leader() || trusted.any(|node| world.has_copy(&partition, *node)) {
+            continue;
+        }
+        let best = best_copy(world, &partition)
+            .ok_or_else(|| Abort::Unprotected(format!("no intact copy of {} is left", partition.folder)))?;
+        let client = world.client.clone();
+        world.client.runtime.spawn_detached("operator", async move {
+            // The next round sees what became of it.
+            let _ = elect(&client, partition, best).await;
+        });
+    }
+    Ok(())
+}
+
+fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
+    let open = replicas(&world.servers).remove(&partition.id)?;
+    let intact = open.into_iter().filter(|(node, _)| world.has_copy(partition, *node));
+    let is_first = |node| partition.registration.preferred_replica() == node;
+    let best = intact.max_by_key(|(node, replica)| {
+        let last_epoch = replica.end_of_known_epoch(partition.registration.leader_epoch);
+        (last_epoch, is_first(*node))
+    });
+    best.map(|(node, _)| node)
+}
+
+/// An unclean election takes the first live replica, so the order of the replicas is changed in a round of its own.
+async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(), Lost> {
+    let (index, mut order) = (partition.id.partition.0, partition.registration.replicas.to_vec());
+    if order[0] == best {
+        client.tell(format_args!("the operator elects node {best} for {}", partition.folder));
+        let topics = vec![TopicPartitions { topic: partition.topic, partitions: vec![index] }];
+        let request =
+            ElectLeadersRequest { election_type: UNCLEAN, topic_partitions: Some(topics), timeout_ms: 1_000 };
+        let _: ElectLeadersResponse = client.ask(2, &request).await?;
+        client.history.borrow_mut().counts.unclean_elections += 1;
+        return Ok(());
+    }
+    client.tell(format_args!("the operator makes node {best} the first replica of {}", partition.folder));
+    order.sort_by_key(|node| *node != best);
+    let replicas = Some(order.iter().map(|node| node.0).collect());
+    let partitions = vec![ReassignablePartition { partition_index: index, replicas }];
+    let request = AlterPartitionReassignmentsRequest {
+        timeout_ms: 1_000,
+        allow_replication_factor_change: true,
+        topics: vec![ReassignableTopic { name: partition.topic, partitions }],
+    };
+    let _: AlterPartitionReassignmentsResponse = client.ask(1, &request).await?;
+    Ok(())
+}

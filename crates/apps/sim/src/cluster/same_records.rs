@@ -1,0 +1,119 @@
+//! The invariant `in_sync_serve_same`: in a cluster at rest, all replicas of a partition give a consumer the same records.
+//!
+//! Replicas compact and delete at different times. So records are compared from the highest log start offset on, and of a compacted
+//! topic only the last one of each key. Keys that transactions wrote are left out there: an aborted record may be gone on one replica.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use headwater_base::Offset;
+use headwater_records::{Scratch, batches, crc32c};
+use headwater_storage::partition::Partition;
+
+use super::replicas::read;
+use super::whole::replicas;
+use crate::invariants::{Violation, require};
+use crate::server::Server;
+
+const INVARIANT: &str = "in_sync_serve_same";
+const MAX_BATCH: usize = 1 << 20;
+
+/// A record, with checksums for its key and value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Served {
+    offset: Offset,
+    key: Option<u32>,
+    value: Option<u32>,
+    is_transactional: bool,
+}
+
+/// Compares the replicas of each partition. They must have the same high watermark.
+pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
+    for replicas in replicas(servers).values() {
+        let start = replicas.values().map(|it| it.extent().0).max().unwrap_or(Offset::ZERO);
+        let mut logs = Vec::new();
+        for (node, replica) in replicas {
+            let unreadable = |why| format!("{} on node {node}: {why}", replica.name);
+            let records = records(replica, start);
+            logs.push(records.map_err(|why| Violation { invariant: INVARIANT, what: unreadable(why) })?);
+        }
+        let Some((first_node, first)) = replicas.first_key_value() else { continue };
+        let views = views(logs, first.settings().topic.cleanup_compact);
+        for (node, view) in replicas.keys().zip(&views) {
+            let difference = view.symmetric_difference(&views[0]).next();
+            require(INVARIANT, difference.is_none(), || {
+                format!("{}: of the nodes {first_node} and {node} only one serves {difference:?}", first.name)
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// What has to be equal of each log.
+fn views(logs: Vec<Vec<Served>>, is_compacted: bool) -> Vec<BTreeSet<Served>> {
+    if !is_compacted {
+        return logs.into_iter().map(BTreeSet::from_iter).collect();
+    }
+    let transactional: BTreeSet<_> =
+        logs.iter().flatten().filter(|it| it.is_transactional).map(|it| it.key).collect();
+    let last_of_each_key = |log: Vec<Served>| {
+        let compared = log.into_iter().filter(|it| !transactional.contains(&it.key));
+        compared.map(|it| (it.key, it)).collect::<BTreeMap<_, _>>().into_values().collect()
+    };
+    logs.into_iter().map(last_of_each_key).collect()
+}
+
+/// The committed records from `start` on.
+fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<Served>, String> {
+    let end = replica.standing().ok_or("it is offline")?.high_watermark;
+    let (mut served, mut from) = (Vec::new(), start);
+    let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+    while from < end {
+        let bytes = read(replica, from).ok_or_else(|| format!("offset {from} cannot be read"))?;
+        let before = from;
+        for batch in batches(&bytes).map_while(Result::ok) {
+            batch.verify_crc().map_err(|error| format!("the batch at {}: {error}", batch.base_offset))?;
+            from = batch.next_offset();
+            if batch.is_control() {
+                continue;
+            }
+            for record in batch.records(&mut scratch, &mut space, MAX_BATCH).map_err(|it| it.to_string())? {
+                let record = record.map_err(|error| error.to_string())?;
+                let (key, value) = (record.key.map(crc32c), record.value.map(crc32c));
+                let is_transactional = batch.is_transactional();
+                served.push(Served { offset: record.offset, key, value, is_transactional });
+            }
+        }
+        if from <= before {
+            return Err(format!("no batch is served at offset {before}"));
+        }
+    }
+    served.retain(|record| record.offset >= start);
+    Ok(served)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Logs of `(offset, key)`; key 9 is written in transactions.
+    fn agree(logs: [&[(i64, u32)]; 2], is_compacted: bool) -> bool {
+        let served = |&(offset, key): &(i64, u32)| Served {
+            offset: Offset(offset),
+            key: Some(key),
+            value: None,
+            is_transactional: key == 9,
+        };
+        let views = views(logs.map(|log| log.iter().map(served).collect()).into(), is_compacted);
+        views[0] == views[1]
+    }
+
+    #[test]
+    fn only_what_compaction_may_remove_may_differ() {
+        let whole: &[(i64, u32)] = &[(0, 1), (1, 2), (2, 9), (3, 1)];
+        assert!(agree([whole, &[(1, 2), (3, 1)]], true));
+        assert!(!agree([whole, &[(1, 2), (3, 1)]], false));
+        assert!(!agree([whole, &[(0, 1), (1, 2)]], true), "the last record of a key is missing");
+        assert!(!agree([whole, &[(0, 3), (1, 2), (3, 1)]], true), "a record that the other never had");
+    }
+}

@@ -1,0 +1,56 @@
+//! Faults that lose records, or stop writes, only in combination. Any seed may draw these; here the kinds are given, so that few seeds
+//! suffice to find the planted bug.
+
+use std::collections::BTreeMap;
+
+use headwater_base::PlantedBug;
+use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
+use headwater_sim::cluster::{Fault, Plan};
+
+use crate::clusters::only;
+use crate::planted_replication::finds_in;
+
+/// A leader lacks what was committed or acknowledged.
+const LOST: &[&str] = &["leader_has_committed", "leader_has_acknowledged", "in_sync_have_committed"];
+
+/// Three brokers under a controller of their own, and these faults round after round.
+fn rounds(faults: &[Fault], plan: &mut Plan) {
+    only(faults[0], plan);
+    (plan.faults, plan.in_rounds, plan.count) = (faults.to_vec(), true, 3 * faults.len() as u64);
+    (plan.roles.voters, plan.roles.brokers) = (vec![1], vec![2, 3, 4]);
+}
+
+fn eligible_leader_replicas(level: i16, plan: &mut Plan) {
+    let features = (level > 0).then(|| (ELIGIBLE_LEADER_REPLICAS.to_owned(), level));
+    plan.roles.features = BTreeMap::from_iter(features);
+}
+
+fn failed_directory_with_idle_partitions(plan: &mut Plan) {
+    rounds(&[Fault::FailedDirectory, Fault::Resets], plan);
+    plan.idle_topic = true;
+}
+
+fn all_killed_and_a_new_disk(plan: &mut Plan) {
+    rounds(&[Fault::KillAll, Fault::LostDisk], plan);
+    eligible_leader_replicas(1, plan);
+}
+
+fn all_stopped_and_a_new_disk(plan: &mut Plan) {
+    rounds(&[Fault::StopAll, Fault::LostDisk], plan);
+    eligible_leader_replicas(0, plan);
+}
+
+#[test]
+fn replicas_that_rejoin_the_isr_without_a_fetch() {
+    finds_in(&["joins_after_fetch"], PlantedBug::RejoinsWithoutFetch, failed_directory_with_idle_partitions);
+}
+
+#[test]
+fn empty_last_known_leaders_that_are_elected() {
+    finds_in(LOST, PlantedBug::EmptyLastLeaderElected, all_killed_and_a_new_disk);
+}
+
+#[test]
+fn empty_replicas_that_stay_in_the_isr() {
+    finds_in(LOST, PlantedBug::EmptyReplicaStaysInSync, all_stopped_and_a_new_disk);
+}
