@@ -6,6 +6,7 @@
 
 mod dead;
 mod failures;
+mod planted;
 mod rules;
 mod sizes;
 mod source;
@@ -36,7 +37,13 @@ struct Allowed {
     reason: &'static str,
 }
 
+const OLDER_FORM: &str = "its planted bugs are older than the rule";
+
 const ALLOWED: &[Allowed] = &[
+    Allowed { path: "crates/core/controller/src/activate.rs", rule: "planted", reason: OLDER_FORM },
+    Allowed { path: "crates/core/controller/src/eligible_leaders.rs", rule: "planted", reason: OLDER_FORM },
+    Allowed { path: "crates/core/replica/src/watermark.rs", rule: "planted", reason: OLDER_FORM },
+    Allowed { path: "crates/shell/storage/src/replicas/remove.rs", rule: "planted", reason: OLDER_FORM },
     Allowed {
         path: "crates/core/disk/src/mem.rs",
         rule: "interior-mutability",
@@ -81,6 +88,7 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
     for source in sources {
         rules::check(source, &mut findings);
         sizes::check(source, &mut findings);
+        planted::check(source, &mut findings);
     }
     dead::check(sources, &mut findings);
     words::check(root, &mut findings)?;
