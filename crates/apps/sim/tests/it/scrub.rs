@@ -85,8 +85,6 @@ fn d7_replicas_that_are_damaged_in_different_places_repair_each_other() {
     let three = two_replicas(30);
     let whole = flip(&three.nodes[0], 1, 70);
     flip(&three.nodes[1], 5, 70);
-    // The new leader may hand back before the old one is repaired. The next handover follows after a minute.
-    three.sim.run_for(Duration::from_secs(60));
     three.until(|it| it.nodes[..2].iter().all(|node| segment(node, whole.len()) == whole));
 }
 

@@ -13,7 +13,7 @@ use super::{Partition, Role, State};
 /// Pause after the first handover of a damaged log. It doubles, because every replica may be damaged at the same offset.
 const FIRST_BACKOFF_MS: u64 = 60_000;
 const MAX_DOUBLINGS: u32 = 6;
-/// How long a damaged follower leads if it is elected. The previous leader may need that time to repair another range from it.
+/// How long a new leader keeps a damaged log. The previous leader may need that time to repair another range from it.
 const MIN_TENURE_MS: u64 = 3_000;
 
 /// Why a replica should leave the ISR.
@@ -54,6 +54,10 @@ impl Handover {
         self.draining == Some(epoch)
     }
 
+    pub(super) fn elected(&mut self, now_ms: u64) {
+        self.not_before_ms = self.not_before_ms.max(now_ms + MIN_TENURE_MS);
+    }
+
     pub(super) fn reset_backoff(&mut self) {
         (self.attempts, self.not_before_ms) = (0, 0);
     }
@@ -85,9 +89,6 @@ impl Partition {
     pub fn begin_handover(&self, impairment: Impairment) -> Option<Offset> {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         let led = if let Role::Leader { epoch, .. } = state.role { Some(epoch) } else { None };
-        if led.is_none() && impairment == Impairment::Damaged {
-            state.handover.not_before_ms = state.handover.not_before_ms.max(now_ms + MIN_TENURE_MS);
-        }
         let is_due = match impairment {
             Impairment::DiskFull => true,
             Impairment::Damaged => led.is_some() && now_ms >= state.handover.not_before_ms,

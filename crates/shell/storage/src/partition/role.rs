@@ -72,6 +72,7 @@ impl Partition {
             Role::Offline { .. } => Wakes::default(),
             _ if leads => {
                 state.log.assign_epoch(epoch);
+                state.handover.elected(self.now_ms());
                 if settings.planted == PlantedBug::ElectionCommitsAll {
                     state.high_watermark = state.log.log_end_offset();
                 }
