@@ -7,7 +7,7 @@ use headwater_base::PlantedBug;
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
 use headwater_sim::cluster::{Fault, Plan};
 
-use crate::clusters::only;
+use crate::clusters::{hold, only};
 use crate::planted_replication::finds_in;
 
 /// A leader lacks what was committed or acknowledged.
@@ -40,6 +40,20 @@ fn all_stopped_and_a_new_disk(plan: &mut Plan) {
     eligible_leader_replicas(0, plan);
 }
 
+fn full_disks(plan: &mut Plan) {
+    rounds(&[Fault::FullDisk, Fault::Resets], plan);
+}
+
+fn flipped_bits_and_new_disks(plan: &mut Plan) {
+    rounds(&[Fault::FlippedBit, Fault::LostDisk], plan);
+}
+
+#[test]
+fn flipped_bits_are_repaired_while_disks_are_replaced() {
+    let counts = hold(2, flipped_bits_and_new_disks);
+    assert!(counts.flipped_bits > 0 && counts.replaced_disks > 0, "{counts:?}");
+}
+
 #[test]
 fn replicas_that_rejoin_the_isr_without_a_fetch() {
     finds_in(&["joins_after_fetch"], PlantedBug::RejoinsWithoutFetch, failed_directory_with_idle_partitions);
@@ -53,4 +67,9 @@ fn empty_last_known_leaders_that_are_elected() {
 #[test]
 fn empty_replicas_that_stay_in_the_isr() {
     finds_in(LOST, PlantedBug::EmptyReplicaStaysInSync, all_stopped_and_a_new_disk);
+}
+
+#[test]
+fn leaders_with_a_full_disk_that_keep_leading() {
+    finds_in(&["becomes_writable"], PlantedBug::FullDiskStaysInIsr, full_disks);
 }
