@@ -1,6 +1,6 @@
 //! Avro, JSON Schema and Protobuf schemas as a Confluent-compatible registry sees them: the stored text, the normal
-//! form, the GUID and the compatibility rules. A [`RecordCodec`] validates the records of a schema and converts them
-//! to and from JSON; [`Frame`] reads the schema id in front of them.
+//! form, the GUID, the compatibility rules and inline tags. A [`RecordCodec`] validates the records of a schema and
+//! converts them to and from JSON; [`Frame`] reads the schema id in front of them.
 //!
 //! **Invariants.** The stored text is Confluent's byte for byte, because ids and GUIDs depend on it; `testdata/` has
 //! the recordings. Parsing a stored text gives the same text. Every call ends within the [`limits`] on any input, on
@@ -18,6 +18,7 @@ pub mod limits;
 mod protobuf;
 mod record;
 mod schema;
+mod tags;
 mod value;
 
 pub use error::SchemaError;
@@ -28,3 +29,4 @@ pub use record::{
     VALUE_ID_HEADER,
 };
 pub use schema::{Dependency, Policy, Schema, SchemaType};
+pub use tags::{EntityTags, EntityType};

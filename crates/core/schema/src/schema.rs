@@ -7,7 +7,7 @@ use crate::incompatibility::{READER, WRITER};
 use crate::json::{self, JsonSchema};
 use crate::limits::{MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES, check_size};
 use crate::protobuf::{self, ProtobufSchema};
-use crate::{Incompatibility, RecordCodec, SchemaError};
+use crate::{EntityTags, Incompatibility, RecordCodec, SchemaError, tags, value};
 
 /// The language of a schema: `schemaType` in the REST API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -166,6 +166,37 @@ impl Schema {
             }
             Model::Protobuf(schema) => RecordCodec::protobuf(protobuf::records::compile(schema)?),
         })
+    }
+
+    /// The records and fields that have inline tags. For Avro these include the referenced types that it uses.
+    pub fn tags(&self) -> Result<Vec<EntityTags>, SchemaError> {
+        match &self.0.model {
+            Model::Avro(schema) => {
+                let mut json = value::parse(&avro::print(schema, avro::Form::Resolved)?)?;
+                tags::list(|walk| avro::walk_entities(walk, &mut json, ""))
+            }
+            Model::Json(_) => {
+                let mut json = value::parse(self.canonical())?;
+                tags::list(|walk| json::walk_entities(walk, &mut json))
+            }
+            Model::Protobuf(schema) => schema.tags(),
+        }
+    }
+
+    /// The schema with inline tags added and then removed. Fails if a path is not that of an entity in the schema's
+    /// own text.
+    pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<Self, SchemaError> {
+        let text = if let Model::Protobuf(schema) = &self.0.model {
+            schema.with_tags(add, remove)?
+        } else {
+            let mut json = value::parse(self.canonical())?;
+            tags::edit(add, remove, |walk| match self.kind() {
+                SchemaType::Avro => avro::walk_entities(walk, &mut json, ""),
+                _ => json::walk_entities(walk, &mut json),
+            })?;
+            json.to_string()
+        };
+        Self::parse(self.kind(), &text, &self.dependencies())
     }
 
     /// The reasons why this schema cannot read data that was written with `writer`; none if it can. BACKWARD is

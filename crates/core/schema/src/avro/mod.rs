@@ -7,6 +7,7 @@ mod compatibility;
 mod parse;
 mod print;
 pub(crate) mod records;
+mod tags;
 mod validate;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ use crate::value::{Object, Value};
 pub(crate) use compatibility::incompatibilities;
 pub(crate) use parse::parse;
 pub(crate) use print::{Form, print};
+pub(crate) use tags::walk_entities;
 pub(crate) use validate::{validate, validate_normalized};
 
 /// A position in [`AvroSchema::nodes`].

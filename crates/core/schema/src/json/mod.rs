@@ -9,6 +9,7 @@ mod compatibility;
 mod pattern;
 pub(crate) mod records;
 mod references;
+mod tags;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +18,7 @@ use crate::value::{self, Value};
 use crate::{Dependency, SchemaError};
 
 pub(crate) use compatibility::incompatibilities;
+pub(crate) use tags::walk_entities;
 
 /// A position in [`JsonSchema::nodes`].
 type NodeId = usize;

@@ -14,12 +14,13 @@ mod print;
 pub(crate) mod records;
 mod scanner;
 mod symbols;
+mod tags;
 mod well_known;
 
 use ast::File;
 use symbols::Symbols;
 
-use crate::{Dependency, SchemaError};
+use crate::{Dependency, EntityTags, SchemaError};
 
 pub(crate) use compatibility::incompatibilities;
 
@@ -55,6 +56,17 @@ impl ProtobufSchema {
 
     pub fn without_extensions(&self) -> Result<String, SchemaError> {
         print::print(&normalize::without_extensions(self.file.clone()))
+    }
+
+    pub fn tags(&self) -> Result<Vec<EntityTags>, SchemaError> {
+        crate::tags::list(|walk| tags::walk_entities(walk, &mut self.file.messages.clone(), ""))
+    }
+
+    /// The text with the tags edited.
+    pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<String, SchemaError> {
+        let mut file = self.file.clone();
+        crate::tags::edit(add, remove, |walk| tags::walk_entities(walk, &mut file.messages, ""))?;
+        print::print(&file)
     }
 
     /// The `FileDescriptorProto` in base64. Fails if a type is not defined.

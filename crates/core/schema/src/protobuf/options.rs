@@ -106,22 +106,28 @@ fn list(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
     Ok(OptionValue::List(items))
 }
 
-/// The values of a repeated key become one list, in the position of the first.
 fn map(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
+    let mut entries = Vec::new();
+    while !scanner.eat(b'}')? {
+        entries.push((map_key(scanner)?, value(scanner)?));
+        let _ = scanner.eat(b',')? || scanner.eat(b';')?;
+    }
+    Ok(OptionValue::Map(merge_entries(entries)))
+}
+
+/// The values of a repeated key become one list, in the position of the first.
+pub fn merge_entries(written: impl IntoIterator<Item = (String, OptionValue)>) -> Vec<(String, OptionValue)> {
     let mut entries: Vec<(String, OptionValue)> = Vec::new();
     let mut positions = BTreeMap::new();
-    while !scanner.eat(b'}')? {
-        let key = map_key(scanner)?;
-        let value = value(scanner)?;
+    for (key, value) in written {
         let position = *positions.entry(key.clone()).or_insert(entries.len());
         match entries.get_mut(position) {
             None => entries.push((key, value)),
             Some((_, OptionValue::List(items))) => items.extend_from_slice(value.items()),
             Some((_, first)) => *first = OptionValue::List([first.items(), value.items()].concat()),
         }
-        let _ = scanner.eat(b',')? || scanner.eat(b';')?;
     }
-    Ok(OptionValue::Map(entries))
+    entries
 }
 
 /// A key with its colon, which is optional before a map. An extension keeps its square brackets.

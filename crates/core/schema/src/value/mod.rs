@@ -87,8 +87,26 @@ pub struct Object {
 
 impl Object {
     pub fn get(&self, name: &str) -> Option<&Value> {
+        self.position(name).map(|at| &self.members[at].1)
+    }
+
+    pub fn get_mut(&mut self, name: &str) -> Option<&mut Value> {
+        self.position(name).map(|at| &mut self.members[at].1)
+    }
+
+    fn position(&self, name: &str) -> Option<usize> {
         let found = self.by_name.binary_search_by(|at| self.members[*at].0.as_str().cmp(name)).ok()?;
-        Some(&self.members[self.by_name[found]].1)
+        Some(self.by_name[found])
+    }
+
+    /// Replaces or appends a member, or removes it if there is no value.
+    pub fn set(&mut self, name: &str, value: Option<Value>) {
+        let mut members = std::mem::take(&mut self.members);
+        match value {
+            Some(value) => members.push((name.to_owned(), value)),
+            None => members.retain(|(other, _)| other != name),
+        }
+        *self = members.into_iter().collect();
     }
 
     pub fn get_str(&self, name: &str) -> Option<&str> {
@@ -105,6 +123,10 @@ impl Object {
 
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Value)> {
         self.members.iter().map(|(name, value)| (name.as_str(), value))
+    }
+
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = (&str, &mut Value)> {
+        self.members.iter_mut().map(|(name, value)| (name.as_str(), value))
     }
 
     pub fn iter_sorted(&self) -> impl Iterator<Item = (&str, &Value)> {

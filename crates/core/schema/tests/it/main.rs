@@ -8,6 +8,7 @@ mod protobuf;
 mod recordings;
 mod records;
 mod seeded;
+mod tags;
 
 use headwater_schema::{Dependency, Schema, SchemaError, SchemaType};
 

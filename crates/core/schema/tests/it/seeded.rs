@@ -62,6 +62,9 @@ fn check_json_laws(codec: &RecordCodec, text: &str) -> bool {
 /// What must hold for every text. Returns whether it parses.
 fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
     let Ok(schema) = Schema::parse(kind, text, &[]) else { return false };
+    let tags = schema.tags().unwrap_or_else(|error| panic!("{error}: {text}"));
+    let untagged = schema.with_tags(&[], &tags).unwrap_or_else(|error| panic!("{error}: {text}"));
+    assert!(untagged.tags().is_ok_and(|left| left.len() < tags.len().max(1)), "{text}");
     if let Ok(codec) = schema.codec() {
         for text in [r#"{"a":1,"b":"x"}"#, "{}", "[1.5,null]", r#""a""#] {
             check_json_laws(&codec, text);

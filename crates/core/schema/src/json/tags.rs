@@ -1,0 +1,178 @@
+//! The entities of a JSON Schema. A path alternates between the kind of a subschema and the step into it, as in
+//! `object.lines.array.oneof.1.object.id`.
+//!
+//! Confluent numbers the subschemas of a combination by their kinds and titles, not in the order written. It also
+//! regards a list of types as an `anyof`, and several kinds of constraint in one subschema as an `allof`. These implied
+//! steps may be left out of a path.
+
+use super::Combinator;
+use crate::limits::Exhausted;
+use crate::tags::{EntityType, Walk};
+use crate::value::{Object, Value};
+
+/// The kinds of constraint, in the order in which they are numbered.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    Array,
+    Boolean,
+    /// By the step in a path: `allof`, `anyof` or `oneof`.
+    Combined(&'static str),
+    Conditional,
+    Const,
+    Empty,
+    Enum,
+    Not,
+    Null,
+    Number,
+    Object,
+    Reference,
+    String,
+}
+
+/// A path with and without the implied steps.
+#[derive(Default)]
+struct Path {
+    full: String,
+    short: String,
+}
+
+impl Path {
+    fn then(&self, walk: &mut Walk<'_>, step: &str) -> Result<Self, Exhausted> {
+        Ok(Self { full: walk.join(&self.full, step)?, short: walk.join(&self.short, step)? })
+    }
+
+    /// The path of one among several `kinds`, which implies a combination.
+    fn among(&self, walk: &mut Walk<'_>, step: &str, kinds: &[Kind], kind: Kind) -> Result<Self, Exhausted> {
+        let full = match kinds.iter().position(|it| *it == kind) {
+            Some(index) if kinds.len() > 1 => walk.join(&self.full, &format!("{step}.{index}"))?,
+            _ => walk.join("", &self.full)?,
+        };
+        Ok(Self { full, short: self.short.clone() })
+    }
+}
+
+const COMBINATIONS: [(Combinator, &str); 3] =
+    [(Combinator::All, "allof"), (Combinator::Any, "anyof"), (Combinator::One, "oneof")];
+
+/// The declared types, or those that keywords imply, sorted.
+fn types(schema: &Object) -> Vec<Kind> {
+    let of_name = |name: &Value| match name.as_str()? {
+        "array" => Some(Kind::Array),
+        "boolean" => Some(Kind::Boolean),
+        "null" => Some(Kind::Null),
+        "integer" | "number" => Some(Kind::Number),
+        "object" => Some(Kind::Object),
+        "string" => Some(Kind::String),
+        _ => None,
+    };
+    let mut types: Vec<Kind> = match schema.get("type") {
+        Some(Value::Array(names)) => names.iter().filter_map(of_name).collect(),
+        Some(name) => of_name(name).into_iter().collect(),
+        None => present(schema, [("items", Kind::Array), ("properties", Kind::Object)]).collect(),
+    };
+    types.sort_unstable();
+    types
+}
+
+fn present<const N: usize>(schema: &Object, keywords: [(&str, Kind); N]) -> impl Iterator<Item = Kind> {
+    keywords.into_iter().filter(|(keyword, _)| schema.get(keyword).is_some()).map(|(_, kind)| kind)
+}
+
+/// The one kind that the types of a subschema amount to.
+fn kind_of_types(types: &[Kind]) -> Option<Kind> {
+    if types.len() > 1 { Some(Kind::Combined("anyof")) } else { types.first().copied() }
+}
+
+/// The kinds of constraint in a subschema, sorted.
+fn kinds(schema: &Object) -> Vec<Kind> {
+    let combinations = COMBINATIONS.map(|(combinator, step)| (combinator.keyword(), Kind::Combined(step)));
+    let others = [
+        ("if", Kind::Conditional),
+        ("const", Kind::Const),
+        ("enum", Kind::Enum),
+        ("not", Kind::Not),
+        ("$ref", Kind::Reference),
+    ];
+    let mut kinds: Vec<Kind> = present(schema, combinations).chain(present(schema, others)).collect();
+    kinds.extend(kind_of_types(&types(schema)));
+    kinds.sort_unstable();
+    kinds
+}
+
+/// What orders the subschemas of a combination. Those that are equal in it stay in the order written.
+fn rank(schema: &Value) -> impl Ord + use<> {
+    let empty = Object::default();
+    let schema = schema.as_object().unwrap_or(&empty);
+    let kind = match kinds(schema)[..] {
+        [] => Kind::Empty,
+        [kind] => kind,
+        _ => Kind::Combined("allof"),
+    };
+    let texts = ["title", "description", "default"].map(|keyword| {
+        schema.get(keyword).map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+    });
+    let properties = schema.get("properties").and_then(Value::as_object).unwrap_or(&empty);
+    let names: Vec<String> = properties.iter_sorted().map(|(name, _)| name.to_owned()).collect();
+    (kind, texts, names.len(), names)
+}
+
+pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(), Exhausted> {
+    // A stack in place of recursion. Each subschema has its path, and whether it is that of a property.
+    let mut pending = vec![(root, Path::default(), false)];
+    while let Some((schema, path, is_property)) = pending.pop() {
+        let Value::Object(schema) = schema else { continue };
+        if is_property {
+            walk.visit_object(EntityType::Field, Some(&path.full), &[&path.short], schema);
+        }
+        let (kinds, types) = (kinds(schema), types(schema));
+        let typed = path.among(walk, "allof", &kinds, kind_of_types(&types).unwrap_or(Kind::Empty))?;
+        let object = typed.among(walk, "anyof", &types, Kind::Object)?.then(walk, "object")?;
+        if types.contains(&Kind::Object) {
+            // The tags of a property are listed only once, as those of the field.
+            let listed = Some(object.full.as_str()).filter(|_| !is_property);
+            walk.visit_object(EntityType::Record, listed, &[&object.full, &object.short], schema);
+        }
+        let first_child = pending.len();
+        for (keyword, value) in schema.iter_mut() {
+            let combination = COMBINATIONS.iter().find(|(combinator, _)| combinator.keyword() == keyword);
+            match (keyword, value, combination) {
+                ("properties" | "definitions" | "$defs", Value::Object(members), _) => {
+                    let scope =
+                        if keyword == "properties" { &object } else { &object.then(walk, keyword)? };
+                    for (name, member) in members.iter_mut() {
+                        pending.push((member, scope.then(walk, name)?, keyword == "properties"));
+                    }
+                }
+                (_, Value::Array(parts), Some((_, step))) => {
+                    let scope = path.among(walk, "allof", &kinds, Kind::Combined(step))?.then(walk, step)?;
+                    let mut parts: Vec<&mut Value> = parts.iter_mut().collect();
+                    parts.sort_by_cached_key(|part| rank(part));
+                    for (index, part) in parts.into_iter().enumerate() {
+                        pending.push((part, scope.then(walk, &index.to_string())?, false));
+                    }
+                }
+                ("items", items, _) => {
+                    pending.push((
+                        items,
+                        typed.among(walk, "anyof", &types, Kind::Array)?.then(walk, "array")?,
+                        false,
+                    ));
+                }
+                ("not", negated, _) => {
+                    pending.push((
+                        negated,
+                        path.among(walk, "allof", &kinds, Kind::Not)?.then(walk, "not")?,
+                        false,
+                    ));
+                }
+                ("if" | "then" | "else", branch, _) => {
+                    let scope = path.among(walk, "allof", &kinds, Kind::Conditional)?;
+                    pending.push((branch, scope.then(walk, &format!("conditional.{keyword}"))?, false));
+                }
+                _ => {}
+            }
+        }
+        pending[first_child..].reverse();
+    }
+    Ok(())
+}
