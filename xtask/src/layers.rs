@@ -237,12 +237,16 @@ const LAYERS: &[Row] = &[
     },
     // Judges any cluster; its own clients are ours.
     Row { folder: "crates/apps/history", ours: &["runtime", "client"], others: &[] },
-    // Writes good requests to make bad ones of them.
-    Row { folder: "crates/apps/hostile", ours: &["base", "protocol", "records"], others: &["rustls"] },
-    // The load generator shares nothing with what it measures.
-    Row { folder: "crates/apps/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
     // For tests only; dev-dependencies may point to any floor.
     Row { folder: "crates/apps/testkit", ours: &[], others: &[] },
+    // Writes good requests to make bad ones of them.
+    Row {
+        folder: "crates/apps/hostile",
+        ours: &["base", "protocol", "records", "testkit"],
+        others: &["rustls"],
+    },
+    // The load generator shares nothing with what it measures.
+    Row { folder: "crates/apps/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
     Row { folder: "xtask", ours: &["base"], others: &["flate2", "serde_json"] },
 ];
 

@@ -2,10 +2,14 @@
 
 use std::ops::Range;
 
-/// The seeds of a seeded test: `HEADWATER_SEEDS` of them, by default `count`.
+/// How many seeds a seeded test runs: `HEADWATER_SEEDS`, by default `count`.
+pub fn seed_count(count: u64) -> u64 {
+    std::env::var("HEADWATER_SEEDS").map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
+}
+
+/// The first [`seed_count`] seeds.
 pub fn seeds(count: u64) -> Range<u64> {
-    let given = std::env::var("HEADWATER_SEEDS").ok();
-    0..given.map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
+    0..seed_count(count)
 }
 
 /// A SplitMix64 generator.

@@ -137,7 +137,7 @@ mod tests {
     }
 
     fn rounds() -> u64 {
-        std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(200)
+        headwater_testkit::seed_count(200)
     }
 
     #[test]

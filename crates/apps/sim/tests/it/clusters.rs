@@ -4,8 +4,6 @@ use headwater_sim::cluster::{self, Fault, Plan};
 use headwater_sim::history::Counts;
 use headwater_sim::seeds::run_many;
 
-use crate::seeds::from_environment;
-
 const USUALLY: u64 = 12;
 
 /// Plays seeds of a changed plan, none of which may violate an invariant.
@@ -37,7 +35,7 @@ pub fn only(fault: Fault, plan: &mut Plan) {
 
 #[test]
 fn all_invariants_hold_in_clusters() {
-    let seeds = from_environment("HEADWATER_SEEDS").unwrap_or(USUALLY);
+    let seeds = headwater_testkit::seed_count(USUALLY);
     let counts = hold(seeds, |_| {});
     let each = [counts.failovers, counts.reassignments, counts.commits, counts.transactions];
     assert!(each.iter().all(|count| *count >= seeds / 2), "{counts:?}");

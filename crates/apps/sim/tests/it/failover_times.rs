@@ -13,13 +13,12 @@ use headwater_metadata::LeaderRecoveryState;
 use headwater_protocol::messages::alter_partition_request::AlterPartitionRequest;
 use headwater_sim::server::{Phase, Server};
 
-use crate::seeds::from_environment;
 use crate::three::{LOOK, TOPIC, Three, start};
 
 /// Holds the worst time of all seeds against its bound.
 #[allow(clippy::print_stdout)]
 fn at_most(bound_ms: u64, what: &str, time_ms: impl Fn(u64) -> u64) {
-    let seeds = 0..from_environment("HEADWATER_SEEDS").unwrap_or(2);
+    let seeds = 0..headwater_testkit::seed_count(2);
     let (worst_ms, seed) = seeds.map(|seed| (time_ms(seed), seed)).max().unwrap();
     println!("{what}: {worst_ms} ms");
     assert!(worst_ms <= bound_ms, "{what}: {worst_ms} ms with seed {seed}");
@@ -90,7 +89,7 @@ fn a_stop_loses_records(seed: u64, planted: PlantedBug) -> bool {
 
 #[test]
 fn a_stop_loses_nothing_at_acks_1() {
-    let seeds = 0..from_environment("HEADWATER_SEEDS").unwrap_or(10);
+    let seeds = 0..headwater_testkit::seed_count(10);
     assert_eq!(seeds.clone().find(|seed| a_stop_loses_records(*seed, PlantedBug::Nothing)), None);
     assert!((0..100).any(|seed| a_stop_loses_records(seed, PlantedBug::StopsUndrained)));
 }

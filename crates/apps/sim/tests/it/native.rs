@@ -398,7 +398,7 @@ fn play(seed: u64, planted: Planted) -> Played {
 
 #[test]
 fn the_native_client_loses_nothing() {
-    let count = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(20);
+    let count = headwater_testkit::seed_count(20);
     let seeds = match std::env::var("HEADWATER_SEED") {
         Ok(seed) => vec![seed.parse().unwrap()],
         Err(_) => (1..=count).collect(),

@@ -288,7 +288,7 @@ fn a_call_may_be_dropped_at_each_of_its_waits() {
 
 #[test]
 fn a_call_outlives_its_node() {
-    let count = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(4);
+    let count = headwater_testkit::seed_count(4);
     for seed in 1..=count {
         play(seed, async move |world| {
             for (number, call) in CALLS.iter().enumerate() {

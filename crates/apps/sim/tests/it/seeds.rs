@@ -17,7 +17,7 @@ fn all_invariants_hold_for_all_seeds() {
         assert!(report.violations.is_empty(), "seed {seed}: {:#?}", report.violations);
         return;
     }
-    let count = from_environment("HEADWATER_SEEDS").unwrap_or(USUALLY);
+    let count = headwater_testkit::seed_count(USUALLY);
     let sums = run_many(
         1,
         count,

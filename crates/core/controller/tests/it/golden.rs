@@ -5,6 +5,7 @@ use std::path::Path;
 
 use headwater_controller::Bootstrap;
 use headwater_metadata::MetadataVersion;
+use headwater_testkit::script::{Format, check_recording};
 
 use crate::world::{World, config};
 use crate::{administration, laws, requests, script};
@@ -20,7 +21,8 @@ fn check(name: &str) {
     let features = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
     world.activate(Bootstrap::new(MetadataVersion::LATEST, &features, &BTreeMap::new()));
     world.start_broker(1);
-    script::check(&folder.join(name), false, |command| {
+    check_recording(&folder.join(name), Format::Dashes, |command| {
+        let command = &script::lines(command)[..];
         if let Some(decision) = administration::run(&mut world, command) {
             return decision.answer;
         }

@@ -25,6 +25,7 @@ use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerReq
 use headwater_protocol::metadata::begin_transaction_record::BeginTransactionRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
+use headwater_testkit::script::{Format, check as check_script};
 
 use crate::requests::{flag, number, value};
 use crate::world::{World, config, directory, registration};
@@ -34,7 +35,7 @@ use crate::{acls, administration, in_sync, laws, requests, script, show};
 fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
     let mut world = World::new(config(1, true, &[]));
-    script::check(&path, std::env::var_os("UPDATE").is_some(), |command| run(&mut world, command));
+    check_script(&path, Format::Dashes, |command| run(&mut world, &script::lines(command)));
     laws::replay(&world);
 }
 

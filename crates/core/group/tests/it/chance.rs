@@ -233,7 +233,7 @@ fn play(seed: u64) {
 
 #[test]
 fn random_groups_come_to_rest() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(60);
+    let seeds = headwater_testkit::seed_count(60);
     for seed in 1..=seeds {
         play(seed);
     }

@@ -507,7 +507,7 @@ fn play(seed: u64) {
 
 #[test]
 fn random_consumer_groups_come_to_rest() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(20);
+    let seeds = headwater_testkit::seed_count(20);
     for seed in 1..=seeds {
         let played = std::panic::catch_unwind(|| play(seed));
         assert!(played.is_ok(), "seed {seed}");

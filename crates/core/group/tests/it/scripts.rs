@@ -37,6 +37,7 @@ use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGro
 use headwater_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
+use headwater_testkit::script::{self, Format};
 
 use crate::asked::{Answer, Input};
 use crate::consumer::{Reached, is_consumers, show_consumer_record, show_group, show_heartbeat, topic_id};
@@ -489,23 +490,12 @@ fn show_record(record: &GroupRecord) -> String {
 
 pub fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(format!("{name}.txt"));
-    let script = std::fs::read_to_string(&path).expect("the script");
-    let (mut world, mut player, mut played) = (World::new(), Player::default(), String::new());
-    for line in script.lines().filter(|line| !line.starts_with("    ")) {
-        let _ = writeln!(played, "{line}");
-        let words: Vec<&str> = line.split_whitespace().collect();
-        if words.is_empty() || line.starts_with('#') {
-            continue;
-        }
-        for result in player.line(&mut world, &words).lines() {
-            let _ = writeln!(played, "    {result}");
-        }
+    let (mut world, mut player) = (World::new(), Player::default());
+    script::check(&path, Format::Indented(4), |line| {
+        let output = player.line(&mut world, &line.split_whitespace().collect::<Vec<_>>());
         world.check_law();
-    }
-    if std::env::var_os("UPDATE").is_some() {
-        std::fs::write(&path, &played).expect("the script is writable");
-    }
-    assert_eq!(script, played, "{name}");
+        output.lines().map(str::to_owned).collect()
+    });
 }
 
 #[test]

@@ -297,7 +297,7 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
 fn what_stays_is_what_the_reference_keeps() {
     let Some(jars) = jars() else { return };
     let folder = Folder::new("compact");
-    let count = std::env::var("HEADWATER_SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(8);
+    let count = headwater_testkit::seed_count(8);
     let mut cases: Vec<Case> = (0..count.min(150)).map(Case::new).collect();
     play(&jars, &folder.0, &mut cases);
     assert!(

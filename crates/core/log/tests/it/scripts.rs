@@ -10,6 +10,7 @@ use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::{
     Append, AppendContext, Disk, Log, LogConfig, MemDisk, OpenContext, OpenMode, Origin, SyncKind,
 };
+use headwater_testkit::script::{self, Format};
 
 use crate::support::{DIR, NOW, Spec, contents, create, files, flip, open, sync};
 
@@ -239,22 +240,9 @@ impl Stage {
 
 /// Runs a script: every line that is not indented is a command, the indented lines behind it are what it printed.
 fn check(file: &Path) {
-    let text = std::fs::read_to_string(file).expect("the script can be read");
     let mut stage = Stage::new();
-    let mut out = String::new();
-    for line in text.lines().filter(|line| !line.starts_with("  ")) {
-        writeln!(out, "{line}").expect("a string takes everything");
-        if !line.is_empty() && !line.starts_with('#') {
-            for said in stage.run(line) {
-                writeln!(out, "  {said}").expect("a string takes everything");
-            }
-        }
-    }
+    script::check(file, Format::Indented(2), |line| stage.run(line));
     stage.replay_law();
-    if out != text {
-        assert!(std::env::var_os("UPDATE").is_some(), "{} prints:\n{out}", file.display());
-        std::fs::write(file, out).expect("the script can be written");
-    }
 }
 
 #[test]

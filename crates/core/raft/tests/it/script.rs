@@ -6,37 +6,18 @@ use std::path::Path;
 
 use headwater_base::PlantedBug;
 use headwater_raft::{Event, KRaftVersion, RaftLog};
+use headwater_testkit::script::{self, Format};
 
 use crate::world::World;
 
 fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
-    let script = std::fs::read_to_string(&path).expect("script");
     let mut world = new_world(KRaftVersion::V1, 1, 1);
-    let mut result = String::new();
-    let mut lines = script.lines().peekable();
-    while let Some(line) = lines.next() {
-        result.push_str(line);
-        result.push('\n');
-        if line.is_empty() || line.starts_with('#') {
-            continue;
-        }
-        while lines.next_if(|next| !next.is_empty()).is_some() {}
-        result.push_str("----\n");
+    script::check(&path, Format::Dashes, |line| {
         line.split(';').for_each(|command| run(command, &mut world));
         assert_eq!(world.ledger.broken, None, "{name}: {line}");
-        result.extend(
-            world.trace.iter_mut().flat_map(std::mem::take).map(|said| format!("{}\n", said.trim_end())),
-        );
-    }
-    if std::env::var_os("UPDATE").is_some() {
-        std::fs::write(&path, result).expect("written");
-    } else {
-        for (number, (now, before)) in (1..).zip(result.lines().zip(script.lines())) {
-            assert_eq!(now, before, "{name}:{number}: run with UPDATE=1 and look at the difference");
-        }
-        assert_eq!(result.len(), script.len(), "{name}: one is longer");
-    }
+        world.trace.iter_mut().flat_map(std::mem::take).map(|said| said.trim_end().to_owned()).collect()
+    });
 }
 
 fn new_world(version: KRaftVersion, voters: usize, nodes: usize) -> World {

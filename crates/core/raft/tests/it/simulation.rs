@@ -117,7 +117,7 @@ fn converge(world: &mut World) {
 
 #[test]
 fn b1_quorums_keep_their_invariants_and_converge() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(200);
+    let seeds = headwater_testkit::seed_count(200);
     let (mut batches, mut leaders) = (0, 0);
     for seed in 1..=seeds {
         let ledger = play(seed, PlantedBug::Nothing, false).ledger;

@@ -8,6 +8,7 @@ use std::path::Path;
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
 use headwater_replica::{Answer, Leader, Progress, Registration};
+use headwater_testkit::script::{self, Format};
 
 const EPOCH: LeaderEpoch = LeaderEpoch(5);
 
@@ -91,15 +92,8 @@ fn run(leader: &mut Leader, command: &str, arguments: &[&str]) -> String {
 
 fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
-    let script = std::fs::read_to_string(&path).expect("script");
-    let (mut leader, mut result) = (None, String::new());
-    let mut lines = script.lines().peekable();
-    while let Some(line) = lines.next() {
-        result += &format!("{line}\n");
-        if line.is_empty() || line.starts_with('#') {
-            continue;
-        }
-        while lines.next_if(|next| !next.is_empty()).is_some() {}
+    let mut leader = None;
+    script::check(&path, Format::Dashes, |line| {
         let words: Vec<&str> = line.split_whitespace().collect();
         let said = if words[0] == "lead" {
             leader = Some(lead(&words[1..]));
@@ -109,13 +103,9 @@ fn check(name: &str) {
         };
         let leader = leader.as_ref().expect("there is one");
         let isr: Vec<String> = leader.isr().iter().map(ToString::to_string).collect();
-        result += &format!("----\n{said}watermark {} isr {}\n", leader.high_watermark(), isr.join(","));
-    }
-    if std::env::var_os("UPDATE").is_some() {
-        std::fs::write(&path, result).expect("written");
-    } else {
-        assert_eq!(result, script, "{name}: run with UPDATE=1 and look at the difference");
-    }
+        let state = format!("watermark {} isr {}", leader.high_watermark(), isr.join(","));
+        said.lines().map(str::to_owned).chain([state]).collect()
+    });
 }
 
 #[test]

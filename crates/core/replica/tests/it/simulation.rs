@@ -9,7 +9,7 @@ const SEARCH: u64 = 20_000;
 
 #[test]
 fn all_invariants_hold_for_all_seeds() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1_000);
+    let seeds = headwater_testkit::seed_count(1_000);
     for seed in 1..=seeds {
         assert_eq!(World::play(seed, PlantedBug::Nothing), Ok(()), "seed {seed}");
     }

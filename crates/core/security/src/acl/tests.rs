@@ -144,7 +144,7 @@ impl Case {
 
 #[test]
 fn s1_the_rules_are_those_of_the_model() {
-    let rounds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(5_000);
+    let rounds = headwater_testkit::seed_count(5_000);
     let mut allowed = 0;
     for seed in 0..rounds {
         let case = Case::of(seed);

@@ -41,7 +41,7 @@ fn what_cannot_be_used_says_why() {
 fn any_text_is_read_or_refused() {
     const PARTS: [&str; 16] =
         ["RULE:", "DEFAULT", "/", "\\", "$1", "$", "(", ")", ".*", ",", " ", "L", "U", "ü", "CN=", "{"];
-    let rounds: u64 = std::env::var("HEADWATER_SEEDS").ok().and_then(|it| it.parse().ok()).unwrap_or(2_000);
+    let rounds: u64 = headwater_testkit::seed_count(2_000);
     let (notation, mut read) = (Notation::new().expect("valid"), 0);
     for seed in 0..rounds {
         let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;

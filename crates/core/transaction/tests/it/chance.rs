@@ -113,7 +113,7 @@ fn play(seed: u64, version: i16) -> usize {
 
 #[test]
 fn one_producer_at_a_time_and_one_outcome() {
-    let rounds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(100);
+    let rounds = headwater_testkit::seed_count(100);
     for version in [0, 1, 2] {
         let committed: usize = (0..rounds).map(|seed| play(seed, version)).sum();
         assert!(committed as u64 > rounds * 3, "too little happened: {committed}");

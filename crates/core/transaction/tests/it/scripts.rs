@@ -5,16 +5,16 @@
 //! `version 2`, `restart`, `disk broken`, `disk whole`, `describe A`, `list`, `list states=Ongoing`, `epoch A 32766` (brings it there).
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use headwater_base::ProducerId;
+use headwater_testkit::script::{self, Format};
 use headwater_transaction::{
     AbortTimedOut, AddPartitions, DescribeTransaction, Effect, EndTransaction, InitProducerId,
     ListTransactions, MarkersWritten, ProducerIdAndEpoch, TransactionState, VerifyPartitions,
 };
 
 use crate::world::{
-    World, compare, partition, producer, read, show_code, show_effect, show_outcome, show_producer,
+    World, partition, producer, show_code, show_effect, show_outcome, show_producer, testdata,
 };
 
 struct Player {
@@ -185,20 +185,11 @@ impl Player {
 }
 
 fn check(name: &str) {
-    let name = format!("{name}.txt");
-    let script = read(&name);
-    let (mut player, mut played) = (Player { world: World::new(0), told: BTreeMap::new() }, String::new());
-    for line in script.lines().filter(|line| !line.starts_with("    ")) {
-        let _ = writeln!(played, "{line}");
-        let words: Vec<&str> = line.split_whitespace().collect();
-        if words.is_empty() || line.starts_with('#') {
-            continue;
-        }
-        for result in player.line(&words) {
-            let _ = writeln!(played, "    {}", result.trim_end());
-        }
-    }
-    compare(&name, &script, &played);
+    let mut player = Player { world: World::new(0), told: BTreeMap::new() };
+    script::check(&testdata(&format!("{name}.txt")), Format::Indented(4), |line| {
+        let output = player.line(&line.split_whitespace().collect::<Vec<_>>());
+        output.iter().map(|it| it.trim_end().to_owned()).collect()
+    });
 }
 
 #[test]

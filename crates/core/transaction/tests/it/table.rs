@@ -2,12 +2,13 @@
 
 use std::fmt::Write as _;
 
+use headwater_testkit::script;
 use headwater_transaction::{
     AddPartitions, EndTransaction, InitProducerId, MarkersWritten, ProducerIdAndEpoch, TransactionState,
     VerifyPartitions,
 };
 
-use crate::world::{World, compare, partition, producer, read, show_code, show_outcome, show_producer};
+use crate::world::{World, partition, producer, show_code, show_outcome, show_producer, testdata};
 
 const ID: &str = "A";
 
@@ -110,7 +111,6 @@ fn table(version: i16) -> String {
 #[test]
 fn t4_each_request_in_each_state() {
     for version in [0, 2] {
-        let name = format!("table_{version}.txt");
-        compare(&name, &read(&name), &table(version));
+        script::compare(&testdata(&format!("table_{version}.txt")), &table(version));
     }
 }

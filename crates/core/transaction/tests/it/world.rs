@@ -1,6 +1,6 @@
 //! A shard with its log and a clock that is moved by hand.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, PartitionIndex, ProducerEpoch, ProducerId, TopicPartition};
@@ -172,16 +172,6 @@ pub fn show_effect(effect: &Effect) -> String {
     }
 }
 
-/// Compares a file of expectations, or writes it.
-pub fn compare(name: &str, expected: &str, found: &str) {
-    if std::env::var_os("UPDATE").is_some() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
-        std::fs::write(path, found).expect("the file is writable");
-    }
-    assert_eq!(expected, found, "{name}");
-}
-
-pub fn read(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
-    std::fs::read_to_string(path).unwrap_or_default()
+pub fn testdata(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name)
 }

@@ -36,5 +36,5 @@ impl Random {
 
 /// How many rounds a test runs: `HEADWATER_SEEDS`, or `quick`.
 pub fn rounds(quick: u64) -> u64 {
-    std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(quick)
+    headwater_testkit::seed_count(quick)
 }

@@ -21,7 +21,7 @@ fn first_violation(seeds: u64, planted: PlantedBug) -> Option<(u64, Violation)> 
 
 #[test]
 fn invariants_hold() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(100);
+    let seeds = headwater_testkit::seed_count(100);
     if let Some((seed, Violation { invariant, what })) = first_violation(seeds, PlantedBug::Nothing) {
         panic!("seed {seed}: {invariant}: {what}");
     }

@@ -321,7 +321,7 @@ fn lives(seed: u64) -> (u64, usize) {
 
 #[test]
 fn power_losses_at_any_moment_lose_nothing_that_was_answered() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(100);
+    let seeds = headwater_testkit::seed_count(100);
     let total: usize = (1..=seeds).map(|seed| lives(seed).1).sum();
     assert!(total as u64 > 10 * seeds, "the lives do something: {total}");
 }

@@ -409,7 +409,7 @@ fn check(seed: u64, world: &World, sent: u64, bounded: bool) {
 
 #[test]
 fn nothing_is_lost_doubled_or_out_of_order() {
-    let seeds = std::env::var("HEADWATER_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(300);
+    let seeds = headwater_testkit::seed_count(300);
     for seed in 0..seeds {
         round(seed);
     }
