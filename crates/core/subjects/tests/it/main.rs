@@ -1,5 +1,7 @@
 //! The registry as a machine over its log. The recordings of Confluent's registry are replayed in `headwater-registry`.
 
+#![allow(clippy::unwrap_used)]
+
 mod rules;
 mod seeded;
 
