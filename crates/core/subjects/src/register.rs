@@ -24,14 +24,7 @@ impl Registry {
         request: &SchemaRequest,
         normalize: bool,
     ) -> Result<Decision<Entry>, Error> {
-        request.rule_set.iter().try_for_each(|rules| rules.validate())?;
-        subject.validate()?;
-        if subject.is_context() || subject.context() == Context::GLOBAL {
-            return Err(Error::new(
-                ErrorCode::InvalidSubject,
-                format!("'{subject}' names a context, not a subject."),
-            ));
-        }
+        validate(subject, request)?;
         let config = self.effective_config(subject);
         let is_import = self.effective_mode(subject) == Mode::Import;
         let id = request.id.filter(|id| *id >= 0);
@@ -75,13 +68,7 @@ impl Registry {
             }
             let reasons =
                 self.incompatibilities(&config, &definition, &schema, self.live_entries(subject).rev());
-            if !reasons.is_empty() {
-                let message = format!(
-                    "The schema is incompatible with an earlier schema of subject '{subject}'. Details: [{}]",
-                    reasons.join(", ")
-                );
-                return Err(Error::new(ErrorCode::IncompatibleSchema, message));
-            }
+            require_compatible(subject, &reasons)?;
             if request.version > 0 && request.version != next_version {
                 let message = format!(
                     "The next version of subject '{subject}' is {next_version}, not {}.",
@@ -224,4 +211,27 @@ fn complete(
             Some(Box::new(definition.metadata.unwrap_or_default().with_version(Some(version))));
     }
     definition
+}
+
+fn validate(subject: &Subject, request: &SchemaRequest) -> Result<(), Error> {
+    request.rule_set.iter().try_for_each(|rules| rules.validate())?;
+    subject.validate()?;
+    if subject.is_context() || subject.context() == Context::GLOBAL {
+        return Err(Error::new(
+            ErrorCode::InvalidSubject,
+            format!("'{subject}' names a context, not a subject."),
+        ));
+    }
+    Ok(())
+}
+
+fn require_compatible(subject: &Subject, reasons: &[String]) -> Result<(), Error> {
+    if reasons.is_empty() {
+        return Ok(());
+    }
+    let details = reasons.join(", ");
+    let message = format!(
+        "The schema is incompatible with an earlier schema of subject '{subject}'. Details: [{details}]"
+    );
+    Err(Error::new(ErrorCode::IncompatibleSchema, message))
 }
