@@ -48,7 +48,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub(super) const ALL: [Self; 18] = [
+    pub(super) const ALL: [Self; 20] = [
         Self::Kill,
         Self::Stop,
         Self::Freeze,
@@ -63,6 +63,8 @@ impl Fault {
         Self::SlowDisk,
         Self::DiskErrors,
         Self::FailedDirectory,
+        Self::FullDisk,
+        Self::FlippedBit,
         Self::LostDisk,
         Self::ClockJump,
         Self::LonePowerLoss,
