@@ -2,6 +2,7 @@
 //! suffice to find the planted bug.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use headwater_base::PlantedBug;
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
@@ -12,6 +13,8 @@ use crate::planted_replication::finds_in;
 
 /// A leader lacks what was committed or acknowledged.
 const LOST: &[&str] = &["leader_has_committed", "leader_has_acknowledged", "in_sync_have_committed"];
+/// Replicas have different records below their high watermarks.
+const DIVERGED: &[&str] = &["committed_stays", "in_sync_serve_same"];
 
 /// Three brokers under a controller of their own, and these faults round after round.
 fn rounds(faults: &[Fault], plan: &mut Plan) {
@@ -44,6 +47,22 @@ fn full_disks(plan: &mut Plan) {
     rounds(&[Fault::FullDisk, Fault::Resets], plan);
 }
 
+/// A leader is cut off with records of its own. Its successor compacts, and a copy of that log leads with an old high watermark.
+fn compacted_copy_leads(plan: &mut Plan) {
+    rounds(&[Fault::Isolation, Fault::LostDisk, Fault::KillAll], plan);
+    plan.gap = Duration::from_secs(4);
+    plan.shape
+        .overrides
+        .insert("replica.high.watermark.checkpoint.interval.ms".to_owned(), "60000".to_owned());
+    let configs = [
+        ("cleanup.policy", "compact"),
+        ("segment.ms", "200"),
+        ("min.cleanable.dirty.ratio", "0"),
+        ("min.insync.replicas", "1"),
+    ];
+    plan.topics[0].configs = configs.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+}
+
 fn flipped_bits_and_new_disks(plan: &mut Plan) {
     rounds(&[Fault::FlippedBit, Fault::LostDisk], plan);
 }
@@ -72,4 +91,9 @@ fn empty_replicas_that_stay_in_the_isr() {
 #[test]
 fn leaders_with_a_full_disk_that_keep_leading() {
     finds_in(&["becomes_writable"], PlantedBug::FullDiskStaysInIsr, full_disks);
+}
+
+#[test]
+fn followers_that_append_on_top_of_unproven_records() {
+    finds_in(DIVERGED, PlantedBug::UnprovenRecordsKept, compacted_copy_leads);
 }
