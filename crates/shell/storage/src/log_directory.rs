@@ -216,6 +216,12 @@ impl LogDirectory {
         has_room
     }
 
+    /// The same for work that can wait. A refusal does not make the directory count as full: records may still fit.
+    #[must_use]
+    pub fn take_spare_room(&self, bytes: u64) -> bool {
+        self.room.take(bytes, &*self.disk, &self.path)
+    }
+
     /// Notes that a batch of so many bytes found no space.
     pub fn out_of_space(&self, bytes: u64) {
         if self.room.refused(bytes) {

@@ -72,7 +72,7 @@ async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) ->
             .run(move || {
                 let step = if moving || !lies_in(&log, &on_disk) {
                     Err(LogError::Replaced(log.name.to_string()))
-                } else if on_disk.take_room(piece) {
+                } else if on_disk.take_spare_room(piece) {
                     log.compact(&mut under.compaction, &terms, piece, &mut under.old)
                 } else {
                     Err(no_room(&log))
