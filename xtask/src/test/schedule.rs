@@ -1,4 +1,7 @@
 //! Which ring begins next: the first in the list whose predecessors are over and for which the machine has room.
+//!
+//! A ring that is ready and waits for room reserves it: later rings begin only in what is left. Otherwise small rings would keep the
+//! builds waiting, and with them every ring that depends on a build.
 
 use super::rings::{Load, Ring};
 
@@ -20,10 +23,24 @@ impl Capacity {
 pub fn next(waiting: &[&Ring], running: &[&Ring], capacity: Capacity) -> Option<usize> {
     let taken: u32 = running.iter().map(|ring| capacity.needed(ring)).sum();
     let free = capacity.0.saturating_sub(taken);
+    let mut reserved = 0;
     waiting.iter().position(|ring| {
         let is_open = |name: &&str| running.iter().chain(waiting).any(|other| other.name == *name);
-        let ready = !ring.after.iter().any(is_open);
-        ready && if ring.load == Load::Alone { running.is_empty() } else { capacity.needed(ring) <= free }
+        if ring.after.iter().any(is_open) {
+            return false;
+        }
+        if ring.load == Load::Alone {
+            return running.is_empty();
+        }
+        let needed = capacity.needed(ring);
+        // Rings that run beside the reserving one must still fit when it begins.
+        let smaller: u32 =
+            running.iter().map(|ring| capacity.needed(ring)).filter(|load| *load < reserved).sum();
+        let fits = needed <= free && reserved + smaller + needed <= capacity.0;
+        if reserved == 0 && needed > free {
+            reserved = needed;
+        }
+        fits
     })
 }
 
@@ -73,6 +90,15 @@ mod tests {
         assert_eq!(order(&rings, "groups"), ["groups", "connect"]);
         assert_eq!(order(&rings, "crowd"), ["groups", "unit", "connect", "crowd"]);
         assert_eq!(order(&rings[3..], "crowd"), ["crowd"]);
+    }
+
+    #[test]
+    fn small_rings_do_not_keep_a_large_one_waiting() {
+        let [unit, one, other] = [("unit", 150), ("one", 50), ("other", 50)]
+            .map(|(name, load)| ring(name, Load::Cores(load), &[]));
+        assert_eq!(next(&[&unit, &other], &[&one, &one], Capacity(200)), None);
+        assert_eq!(next(&[&unit, &other], &[&one], Capacity(200)), Some(0));
+        assert_eq!(next(&[&unit, &other], &[&unit], Capacity(200)), Some(1));
     }
 
     #[test]
