@@ -6,8 +6,8 @@ use super::run_files::Running;
 
 /// The nodes, a line each.
 pub fn table(nodes: &[Running]) -> String {
-    // Scripts read the first four columns by position, so new ones follow them.
-    let mut table = Table::new(&["PORT", "STATE", "PROCESS", "DATA", "SERVICES"]);
+    // Directories can have spaces, so they are last.
+    let mut table = Table::new(&["PORT", "STATE", "PROCESS", "SERVICES", "DATA"]);
     for node in nodes {
         let port = node.port().map_or_else(|| "-".to_owned(), |port| port.to_string());
         let state = match (node.is_ready(), node.owned) {
@@ -16,7 +16,7 @@ pub fn table(nodes: &[Running]) -> String {
             (true, false) => "ready",
         };
         let services = node.services.as_deref().unwrap_or("-").to_owned();
-        table.row([port, state.to_owned(), node.pid.to_string(), node.data.join(", "), services]);
+        table.row([port, state.to_owned(), node.pid.to_string(), services, node.data.join(", ")]);
     }
     table.leave_out_unused(&["SERVICES"]);
     table.render(Screen::of_process())
