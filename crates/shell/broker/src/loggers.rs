@@ -49,6 +49,7 @@ pub const KNOWN: &[&str] = &[
     "headwater_storage::partition",
     "headwater_storage::replicas",
     "headwater_storage::room",
+    "headwater_storage::scrub",
     "headwater_storage::stop",
     "headwater_storage::strays",
 ];
