@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_base::{NodeId, Uuid};
-use headwater_metadata::{Loaded, LocalChanges};
+use headwater_metadata::{Loaded, LocalChanges, directory};
 
 use crate::Storage;
 pub use lost::LogEvidence;
@@ -54,6 +54,12 @@ impl Replicas {
             // From now on a damaged log may be replaced.
             let (topics, _) = self.storage.partitions.topics();
             touched.extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
+            // The previous process may have reported a loss and ended before it reported the replica's new directory.
+            let has_lost_replica = |id: &Uuid| {
+                let mut partitions = image.topics.by_id(*id).into_iter().flat_map(|topic| topic.partitions());
+                partitions.any(|(_, state)| state.directory(self.node_id()) == Some(directory::LOST))
+            };
+            touched.extend(topics.iter().map(|topic| topic.id).filter(has_lost_replica));
         }
         let opened = self.open_new(image, &touched).await;
         for topic in touched {
