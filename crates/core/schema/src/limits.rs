@@ -15,7 +15,8 @@ pub const MAX_INCOMPATIBILITIES: usize = 100;
 pub const RECORD_VALUES_PER_BYTE: usize = 32;
 /// The values that a record may have whatever its size.
 pub const RECORD_BASE_VALUES: usize = 1024;
-/// The longest JSON text of a record that is parsed, and the longest record that is encoded from JSON.
+/// The longest JSON text of a record that is parsed, and the longest record that is encoded from JSON or printed from
+/// Protobuf. Validating a binary record needs no memory, and has no such limit.
 pub const MAX_RECORD_BYTES: usize = 16 << 20;
 /// The most values in the JSON text of one record. Each takes about 100 bytes of memory while it is parsed.
 pub const MAX_JSON_VALUES: usize = 1 << 20;

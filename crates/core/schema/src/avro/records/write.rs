@@ -16,7 +16,7 @@ use crate::value::number::as_float;
 use crate::value::{Object, Value};
 
 /// The steps that building the error of a failed attempt is worth.
-const STEPS_PER_FAILURE: usize = 8;
+const STEPS_PER_FAILURE: usize = 32;
 
 pub fn encode(
     schema: &AvroSchema,

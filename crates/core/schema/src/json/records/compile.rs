@@ -15,9 +15,14 @@ use crate::value::Value;
 use crate::value::decimal::Decimal;
 use crate::{Dependency, SchemaError};
 
+const BASE_STEPS: usize = 128 << 10;
+
 pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator, SchemaError> {
     let (document, documents) = (parse_document(text)?, parse_dependencies(dependencies)?);
     let (resolver, root) = Resolver::new(&document, &documents)?;
+    // A short pattern can expand to a long program, so the budget and with it the memory follow the size of the text.
+    let text_bytes = text.len() + dependencies.iter().map(|dependency| dependency.text.len()).sum::<usize>();
+    let budget = Budget::new((BASE_STEPS + 16 * text_bytes).min(MAX_STEPS));
     let mut compiler = Compiler {
         resolver,
         nodes: Vec::new(),
@@ -26,7 +31,7 @@ pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator,
         resources: BTreeMap::new(),
         anchors: BTreeMap::new(),
         dynamic_anchors: BTreeMap::new(),
-        budget: Budget::new(MAX_STEPS),
+        budget,
     };
     compiler.schedule(root);
     while !compiler.queue.is_empty() {

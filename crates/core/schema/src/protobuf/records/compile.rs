@@ -24,11 +24,10 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
     let well_known = WELL_KNOWN.map(|text| parse::parse(text).expect("the well-known files parse"));
     let mut index =
         Index { types: BTreeMap::new(), extends: Vec::new(), name_bytes: Budget::new(MAX_NAME_BYTES) };
-    // The well-known types come last and replace any copy, because their JSON form depends on their fields.
+    well_known.iter().try_for_each(|file| index.file(file, true))?;
     for file in schema.dependencies.iter().map(|(_, file)| file).chain([&schema.file]) {
         index.file(file, false)?;
     }
-    well_known.iter().try_for_each(|file| index.file(file, true))?;
     let mut compiler = Compiler {
         types: &index.types,
         extensions: BTreeMap::new(),
@@ -137,7 +136,10 @@ impl<'a> Index<'a> {
             }
             self.add_extends(&name, &message.extends, declared.is_proto3)?;
         }
-        self.types.insert(name, declared);
+        // A later definition replaces an earlier one, unless the JSON form of the type depends on its fields.
+        if declared.is_well_known || Special::of(&name).is_none() {
+            self.types.insert(name, declared);
+        }
         Ok(())
     }
 }
@@ -201,8 +203,7 @@ impl<'a> Compiler<'a> {
                 });
             }
         }
-        let special = Special::of(name).filter(|_| declared.is_well_known);
-        self.result.messages[id] = Message { special, ..message_of(name, fields) };
+        self.result.messages[id] = Message { special: Special::of(name), ..message_of(name, fields) };
         Ok(())
     }
 
@@ -318,18 +319,36 @@ fn message_of(full_name: &str, mut fields: Vec<Field>) -> Message {
     fields.retain(|field| (1..=MAX_FIELD_NUMBER as u64).contains(&field.number));
     fields.sort_by_key(|field| field.number);
     fields.dedup_by_key(|field| field.number);
+    let by_name = assign_names(&mut fields);
     let positions = |wanted: fn(Cardinality) -> bool| {
         (0..fields.len()).filter(|at| wanted(fields[*at].cardinality)).collect()
     };
-    let names = |name: fn(&Field) -> &String| fields.iter().map(name).cloned().zip(0..);
     Message {
         full_name: full_name.to_owned(),
-        by_name: names(|field| &field.name).chain(names(|field| &field.json_name)).collect(),
+        by_name,
         required: positions(|it| it == Cardinality::Required),
         implicit: positions(|it| !matches!(it, Cardinality::Required | Cardinality::Optional)),
         fields,
         ..Message::default()
     }
+}
+
+/// Returns the positions by name. A registry accepts fields with the same name or JSON name, which JSON could not tell
+/// apart: a repeated name gets the field's number, and a JSON name that is taken becomes the declared name.
+fn assign_names(fields: &mut [Field]) -> BTreeMap<String, usize> {
+    let mut by_name = BTreeMap::new();
+    for (position, field) in fields.iter_mut().enumerate() {
+        if by_name.contains_key(&field.name) {
+            field.name = format!("{}#{}", field.name, field.number);
+        }
+        by_name.insert(field.name.clone(), position);
+    }
+    for (position, field) in fields.iter_mut().enumerate() {
+        if *by_name.entry(field.json_name.clone()).or_insert(position) != position {
+            field.json_name.clone_from(&field.name);
+        }
+    }
+    by_name
 }
 
 fn scalar(type_name: &str, is_proto3: bool) -> Option<Kind> {

@@ -13,7 +13,7 @@ use super::special::{self, Special};
 use super::wire::{Raw, WireType, read_tag, read_value};
 use super::{Cardinality, Field, Kind, Message, MessageId, Messages, deeper, undefined};
 use crate::error::Quoted;
-use crate::record::{JsonOptions, JsonWriter, Walked, stop};
+use crate::record::{JsonOptions, JsonWriter, Walked, check_length, stop};
 use crate::value::JsonString;
 use crate::value::number::{java_double, java_float};
 
@@ -24,6 +24,7 @@ pub fn to_json(
     options: JsonOptions,
     out: JsonWriter<'_>,
 ) -> Walked {
+    check_length(record.len())?;
     check_message(messages, id, record, 0)?;
     Printer { messages, options, out }.message(id, &[Raw { bits: 0, bytes: record }], 0)
 }
@@ -78,7 +79,7 @@ impl Printer<'_> {
         match message.special {
             None => {
                 self.out.put('{')?;
-                self.members(message, values, depth)?;
+                self.members(message, &values, depth)?;
                 self.out.put('}')
             }
             Some(Special::Any) => self.any(last(of(&values, 0)).bytes, last(of(&values, 1)), depth),
@@ -91,24 +92,32 @@ impl Printer<'_> {
         }
     }
 
-    fn members(&mut self, message: &Message, mut values: Values<'_>, depth: usize) -> Walked {
-        if self.options.protobuf_defaults {
-            message.implicit.iter().for_each(|position| _ = values.entry(*position).or_default());
-        }
-        for (position, list) in &values {
+    fn members(&mut self, message: &Message, values: &Values<'_>, depth: usize) -> Walked {
+        let defaults = if self.options.protobuf_defaults { message.implicit.as_slice() } else { &[] };
+        let mut absent = defaults.iter().filter(|position| !values.contains_key(position)).peekable();
+        for (position, list) in values {
+            while let Some(earlier) = absent.next_if(|absent| *absent < position) {
+                self.member(&message.fields[*earlier], &[], depth)?;
+            }
             let field = &message.fields[*position];
-            let is_default = match field.cardinality {
-                Cardinality::Implicit => last(list).bits == 0 && last(list).bytes.is_empty(),
+            let is_default = match (field.cardinality, &field.kind) {
+                (Cardinality::Implicit, Kind::Integer(integer)) => integer.decode(last(list).bits) == 0,
+                (Cardinality::Implicit, Kind::Enum(_)) => last(list).bits as i32 == 0,
+                (Cardinality::Implicit, _) => last(list).bits == 0 && last(list).bytes.is_empty(),
                 _ => list.is_empty(),
             };
             if self.options.protobuf_defaults || !is_default {
-                self.out.separate()?;
-                let name = if self.options.protobuf_declared_names { &field.name } else { &field.json_name };
-                self.out.put(format_args!("{}:", JsonString(name)))?;
-                self.field(field, list, depth).map_err(|stop| stop.in_field(&field.name))?;
+                self.member(field, list, depth)?;
             }
         }
-        Ok(())
+        absent.try_for_each(|position| self.member(&message.fields[*position], &[], depth))
+    }
+
+    fn member(&mut self, field: &Field, values: &[Raw<'_>], depth: usize) -> Walked {
+        self.out.separate()?;
+        let name = if self.options.protobuf_declared_names { &field.name } else { &field.json_name };
+        self.out.put(format_args!("{}:", JsonString(name)))?;
+        self.field(field, values, depth).map_err(|stop| stop.in_field(&field.name))
     }
 
     fn field(&mut self, field: &Field, values: &[Raw<'_>], depth: usize) -> Walked {
@@ -197,7 +206,7 @@ impl Printer<'_> {
                 self.out.put(",\"value\":")?;
                 self.message(id, &[content], depth)?;
             } else {
-                self.members(message, read_values(message, &[content])?, depth + 1)?;
+                self.members(message, &read_values(message, &[content])?, depth + 1)?;
             }
         } else {
             self.out.put(",\"value\":")?;

@@ -123,6 +123,8 @@ fn validation_is_bounded() {
         assert!(is_above_limit(r##"{"additionalProperties":{"$ref":"#"}}"##, &objects));
         assert!(is_above_limit(r#"{"pattern":"^(a+)+$"}"#, &format!(r#""{}b""#, "a".repeat(99))));
         assert!(!is_above_limit(r##"{"items":{"$ref":"#"},"uniqueItems":true}"##, &nested(MAX_DEPTH / 2)));
+        let expanding = register(Json, r#"{"pattern":"((ab){500}){500}"}"#, &[]).expect("it is valid");
+        assert!(expanding.codec().is_err_and(|error| error.is_limit()));
         assert!(is_above_limit("{}", &nested(MAX_DEPTH + 1)));
         assert!(is_above_limit("{}", &format!("[{}0]", "0,".repeat(MAX_JSON_VALUES))));
         assert!(is_above_limit("{}", &" ".repeat(MAX_RECORD_BYTES + 1)));

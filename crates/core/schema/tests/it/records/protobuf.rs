@@ -25,6 +25,7 @@ fn malformed_records_are_refused_and_unknown_fields_are_not() {
             "980102 9a01020406 a2010401000000",
             r#"{"packed":["1","2","3"],"unpacked":[1]}"#,
         ),
+        ("everything.proto", "088080808010 80018080808010", "{}"),
         ("everything.proto", "0a00", "an_int32: expected a varint, found a length-delimited value"),
         ("everything.proto", "b20100 0801 b201030a01ff", "lines[1].sku: a string is not UTF-8"),
         ("everything.proto", "7205 61", "a_string: it ends 4 bytes too early"),
@@ -114,6 +115,23 @@ fn types_come_from_references_and_from_descriptors() {
     let undefined = "lines[x]: its type 'Line' is defined neither in the schema nor in its references";
     assert_round_trips(&incomplete, &[("{}", r#"{"lines":{}}"#), (text, undefined)]);
     assert!(Schema::parse(Protobuf, "enum E { A = 0; }", &[]).is_ok_and(|it| it.codec().is_err()));
+}
+
+#[test]
+fn a_schema_may_define_a_well_known_name() {
+    let own = codec(Protobuf, "syntax = 'proto3'; package google.type; message Date { string text = 1; }");
+    assert_round_trips(&own, &[(r#"{"text":"a"}"#, r#"{"text":"a"}"#)]);
+    let special = codec(Protobuf, "syntax = 'proto3'; package google.protobuf; message Value {}");
+    assert_round_trips(&special, &[("[true]", "[true]")]);
+}
+
+#[test]
+fn fields_with_the_same_name_stay_apart() {
+    let text = "syntax = 'proto3'; message M { int32 a_b = 1; int32 aB = 2; int32 c = 3; int32 c = 4; }";
+    let codec = Schema::parse(Protobuf, text, &[]).and_then(|it| it.codec()).expect("it compiles");
+    let (record, json) = (vec![8, 1, 16, 2, 24, 3, 32, 4], r#"{"a_b":1,"aB":2,"c":3,"c#4":4}"#);
+    assert_eq!(to_json(&codec, &record).as_deref(), Ok(json));
+    assert_eq!(from_json(&codec, json), Ok(record));
 }
 
 /// Puts the bytes into a length-delimited field with a tag, `count` times.

@@ -266,6 +266,28 @@ mod tests {
         }
     }
 
+    #[test]
+    fn any_sequence_of_tokens_is_refused_or_runs() {
+        let tokens: Vec<&str> = r"( ) ) (?: (?= (?<! (?<n> (?i) [ [^ ] - { } {2} {0,} , * + ? | ^ $ . a é 1 \ \1 \k<n> \u \x \c \p{ \b L"
+            .split(' ')
+            .collect();
+        let mut compiled = 0;
+        for seed in 0..seeds(200).end.max(50) {
+            let mut random = Random::new(seed);
+            for _ in 0..10 {
+                let pattern: String = (0..random.below(8)).map(|_| *random.pick(&tokens)).collect();
+                if let Ok(Ok(regex)) = Regex::new(&pattern, &mut Budget::new(100_000)) {
+                    assert!(
+                        regex.is_match("aé1 é", &mut Budget::new(100_000)).is_ok(),
+                        "seed {seed}: {pattern}"
+                    );
+                    compiled += 1;
+                }
+            }
+        }
+        assert!(compiled >= 100, "only {compiled} patterns compiled");
+    }
+
     fn random_pattern(random: &mut Random, depth: usize) -> String {
         let piece = |random: &mut Random| match random.below(if depth == 0 { 5 } else { 8 }) {
             0 => (*random.pick(&["^", "$", r"\b"])).to_owned(),
