@@ -25,6 +25,7 @@ mod record;
 mod references;
 mod register;
 mod state;
+mod tags;
 
 pub use association::{Association, AssociationFilter};
 pub use config::{CompatibilityLevel, Config};
@@ -36,3 +37,4 @@ pub use name::{Context, Subject, SubjectPrefix, VersionSelector};
 pub use read::Deleted;
 pub use record::{Decision, Record};
 pub use state::{Entry, Registry};
+pub use tags::TagRequest;

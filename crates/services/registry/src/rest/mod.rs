@@ -38,6 +38,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/subjects/{subject}/versions/{version}", get(subjects::version).delete(subjects::delete_version)),
         ("/subjects/{subject}/versions/{version}/schema", get(subjects::text)),
         ("/subjects/{subject}/versions/{version}/referencedby", get(subjects::referenced_by)),
+        ("/subjects/{subject}/versions/{version}/tags", post(subjects::edit_tags)),
         ("/schemas", get(schemas::list)),
         ("/schemas/types", get(schemas::types)),
         ("/schemas/ids/{id}", get(schemas::by_id)),

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use headwater_subjects::{Deleted, Entry, Registry, SchemaRequest, SubjectPrefix, VersionSelector};
+use headwater_subjects::{
+    Deleted, Entry, Registry, SchemaRequest, SubjectPrefix, TagRequest, VersionSelector,
+};
 
 use super::Reply;
 use super::call::Call;
@@ -81,6 +83,13 @@ pub(super) async fn register(call: Call) -> Reply {
         call.json(&View { subject: None, ..View::from(&entry) })
     };
     call.write(state, move |state| state.register(&subject, &request, normalize), respond).await
+}
+
+pub(super) async fn edit_tags(call: Call) -> Reply {
+    let (request, version, state): (TagRequest, _, _) = (call.body()?, call.version()?, call.latest().await?);
+    let subject = call.changeable_subject(&state).await?;
+    let respond = async |entry| call.json(&View { subject: None, ..View::from(&entry) });
+    call.write(state, move |state| state.edit_tags(&subject, version, &request), respond).await
 }
 
 pub(super) async fn delete(call: Call) -> Reply {

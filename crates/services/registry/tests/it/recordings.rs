@@ -59,8 +59,6 @@ fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
 fn is_excepted(path: &str) -> bool {
     // Jetty's HTML page; the community edition drops rule sets silently. Both are tested below.
     path.starts_with("/subjects/a%01b/") || path.starts_with("/subjects/rs/")
-        // Editing tags is not implemented.
-        || path.ends_with("/tags")
 }
 
 #[test]
@@ -100,11 +98,9 @@ fn responses_and_records_equal_the_recordings() {
     let is_compared = |(key, _): &(String, _)| {
         !["NOOP", "__headwater.max.id", "\"rs\""].iter().any(|word| key.contains(word))
     };
-    let mut recorded = recorded_topic();
-    assert!(recorded.pop().unwrap().1.unwrap().contains("confluent:tags"));
     let written: Vec<_> =
         topic(broker.bootstrap_servers(), Vec::new()).into_iter().filter(is_compared).collect();
-    assert_eq!(written, recorded.into_iter().filter(is_compared).collect::<Vec<_>>());
+    assert_eq!(written, recorded_topic().into_iter().filter(is_compared).collect::<Vec<_>>());
 }
 
 #[test]
