@@ -37,13 +37,7 @@ struct Allowed {
     reason: &'static str,
 }
 
-const OLDER_FORM: &str = "its planted bugs are older than the rule";
-
 const ALLOWED: &[Allowed] = &[
-    Allowed { path: "crates/core/controller/src/activate.rs", rule: "planted", reason: OLDER_FORM },
-    Allowed { path: "crates/core/controller/src/eligible_leaders.rs", rule: "planted", reason: OLDER_FORM },
-    Allowed { path: "crates/core/replica/src/watermark.rs", rule: "planted", reason: OLDER_FORM },
-    Allowed { path: "crates/shell/storage/src/replicas/remove.rs", rule: "planted", reason: OLDER_FORM },
     Allowed {
         path: "crates/core/disk/src/mem.rs",
         rule: "interior-mutability",

@@ -10,7 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::PlantedBug;
+use headwater_base::{Offset, PlantedBug};
 use headwater_metadata::{ConfigResource, MetadataVersion};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::abort_transaction_record::AbortTransactionRecord;
@@ -20,7 +20,7 @@ use headwater_protocol::metadata::end_transaction_record::EndTransactionRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 
 use crate::decide::Decision;
-use crate::state::Controller;
+use crate::state::{Controller, State};
 
 /// The records with which a cluster begins: what `storage format` leaves in `bootstrap.checkpoint`.
 #[derive(Clone, Debug, PartialEq)]
@@ -104,10 +104,17 @@ fn abort() -> MetadataRecord {
 pub struct Activate(pub Bootstrap);
 
 impl Controller {
+    /// The offset at which the open metadata transaction began, and the state before it.
+    fn open_transaction(&self) -> Option<(Offset, &State)> {
+        if self.planted == PlantedBug::MetadataTransactionLeftOpen {
+            return None;
+        }
+        self.before_transaction.as_ref().map(|(offset, state)| (*offset, &**state))
+    }
+
     /// The records of activation, and a sentence for the log.
     pub(crate) fn activate(&self, bootstrap: &Bootstrap) -> Decision<String> {
-        let open = self.before_transaction.as_ref().map(|(offset, state)| (*offset, state));
-        let open = open.filter(|_| self.planted != PlantedBug::MetadataTransactionLeftOpen);
+        let open = self.open_transaction();
         // The level that holds when the open transaction is aborted.
         let version = match &open {
             Some((_, before)) => before.image.features.metadata_version(),

@@ -51,7 +51,10 @@ impl Controller {
 
     /// The records that have to follow these changes of configuration.
     pub(crate) fn eligibility_cleared(&self, changes: &[MetadataRecord]) -> Vec<MetadataRecord> {
-        if !self.has_eligible_leaders() || self.planted == PlantedBug::EligibleUnderOtherMinimum {
+        if self.planted == PlantedBug::EligibleUnderOtherMinimum {
+            return Vec::new();
+        }
+        if !self.has_eligible_leaders() {
             return Vec::new();
         }
         let clear = |record: &MetadataRecord| match record {

@@ -28,14 +28,18 @@ impl Leader {
         end <= self.high_watermark || in_sync.all(|(_, follower)| follower.end_offset >= Some(end))
     }
 
-    /// Moves the high watermark as far as all hold the records who are in sync or may be held for it; true if it moved.
+    /// Advances the high watermark to the smallest log end offset in the maximal ISR; true if it moved.
     ///
-    /// With too few in sync it stands still: a consumer would else read what the next leader may not have. A replica that has caught up
-    /// and may join holds it back too; else it could never reach it. `brokers` are those that may be in sync, with their epochs.
+    /// Below `min.insync.replicas` it does not move, or a consumer could read what the next leader lacks. A replica that has caught up
+    /// and may join the ISR also counts, or it could never reach the high watermark. `brokers` are the eligible ones, with their epochs.
     pub fn advance(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> bool {
-        if self.is_under_min_isr() && self.planted != PlantedBug::CommitsUnderMinIsr {
-            return false;
+        if self.planted == PlantedBug::CommitsUnderMinIsr {
+            return self.advance_to(self.smallest_end(brokers, now_ms));
         }
+        !self.is_under_min_isr() && self.advance_to(self.smallest_end(brokers, now_ms))
+    }
+
+    fn smallest_end(&self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Offset {
         let counts = |node: NodeId| {
             self.is_maybe_in_sync(node)
                 || (self.followers[&node].is_caught_up(self.end_offset, now_ms, self.max_lag_ms)
@@ -43,14 +47,19 @@ impl Leader {
         };
         let ends = self.followers.iter().filter(|(node, _)| counts(**node));
         let ends = ends.map(|(_, follower)| follower.end_offset.unwrap_or(Offset::NONE));
-        let reached = match self.planted {
-            PlantedBug::CommitsByCount => ends.max().into_iter().fold(self.held, Offset::min),
-            PlantedBug::CommitsUnheld => ends.min().unwrap_or(self.held),
-            PlantedBug::UnheardNotCounted => {
-                ends.filter(|end| *end != Offset::NONE).fold(self.held, Offset::min)
-            }
-            _ => ends.fold(self.held, Offset::min),
-        };
+        if self.planted == PlantedBug::CommitsByCount {
+            return ends.max().into_iter().fold(self.held, Offset::min);
+        }
+        if self.planted == PlantedBug::CommitsUnheld {
+            return ends.min().unwrap_or(self.held);
+        }
+        if self.planted == PlantedBug::UnheardNotCounted {
+            return ends.filter(|end| *end != Offset::NONE).fold(self.held, Offset::min);
+        }
+        ends.fold(self.held, Offset::min)
+    }
+
+    fn advance_to(&mut self, reached: Offset) -> bool {
         let moves = reached > self.high_watermark;
         if moves {
             self.high_watermark = reached;

@@ -28,9 +28,10 @@ impl Replicas {
             partition.close(ErrorCode::UnknownTopicOrPartition).wake();
         }
         for gone in removed.iter().filter(|gone| !is_deleted(gone)) {
-            if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index)
-                && self.storage.runtime.planted() != PlantedBug::ReassignedStays
-            {
+            if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index) {
+                if self.storage.runtime.planted() == PlantedBug::ReassignedStays {
+                    continue;
+                }
                 partition.close(ErrorCode::NotLeaderOrFollower).wake();
                 tracing::info!(partition = %partition.name, "the replica was reassigned to another broker; deleting its log");
                 partitions.push(partition);
