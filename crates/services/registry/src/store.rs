@@ -115,17 +115,24 @@ impl Store {
         }
     }
 
+    /// Makes a new writer. Another instance can fence it before its first record; that record is a NOOP, so it is safe to try again.
+    async fn fence(&self) -> Result<ExclusiveWriter> {
+        let deadline = Instant::now() + STEP_TIMEOUT;
+        loop {
+            match self.log.exclusive_writer(&self.transactional_id, entry(Record::noop())).await {
+                Err(error) if error.is_fenced() && Instant::now() < deadline => {}
+                outcome => return outcome,
+            }
+        }
+    }
+
     /// Waits for this instance's turn to write, and fences all other writers if it has not yet. Afterwards the state is complete.
     pub(crate) async fn lock(&self) -> Result<WriteLock<'_>> {
         let mut slot = self.writer.lock().await;
         let (writer, fenced_at) =
             match slot.take().filter(|(_, fenced_at)| fenced_at.elapsed() < FENCE_LIFETIME) {
                 Some(current) => current,
-                None => {
-                    let writer =
-                        self.log.exclusive_writer(&self.transactional_id, entry(Record::noop())).await;
-                    (writer.inspect_err(|error| self.note(error))?, Instant::now())
-                }
+                None => (self.fence().await.inspect_err(|error| self.note(error))?, Instant::now()),
             };
         *slot = Some((writer, fenced_at));
         Ok(WriteLock { store: self, slot })
