@@ -1,10 +1,13 @@
 //! The write-back cache of one store: deserialized values by stored key, evicted by the CLOCK algorithm.
 
+use std::collections::BTreeSet;
 use std::hash::Hasher;
+use std::ops::RangeInclusive;
 
 use hashbrown::HashTable;
 use rustc_hash::FxHasher;
 
+use super::layout::Segmented;
 use crate::record::{Headers, Origin, Value};
 
 /// The heap memory of an entry beside its key and value: the entry itself, its index slot, and allocation headers.
@@ -37,6 +40,8 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct Cache {
     index: HashTable<u32>,
+    /// Built by the first call of [`Cache::windows`], which most stores never need.
+    window_index: Option<WindowIndex>,
     entries: Vec<Entry>,
     free: Vec<usize>,
     dirty: Vec<usize>,
@@ -47,6 +52,16 @@ pub(super) struct Cache {
     hand: usize,
     update_count: u64,
     bytes: usize,
+}
+
+/// The entries of a window or session store, ordered by the hash of their serialized key, then by time and slot.
+struct WindowIndex {
+    layout: Segmented,
+    entries: BTreeSet<(u64, i64, usize)>,
+}
+
+fn window_index_entry(layout: Segmented, key: &[u8], slot: usize) -> (u64, i64, usize) {
+    (hash(layout.split(key).0), layout.time(key), slot)
 }
 
 fn hash(key: &[u8]) -> u64 {
@@ -77,6 +92,20 @@ impl Cache {
         Some(self.last)
     }
 
+    /// The cached windows of a serialized key in a range of time, in the order of their stored keys.
+    pub fn windows(&mut self, layout: Segmented, key: &[u8], times: RangeInclusive<i64>) -> Vec<&Entry> {
+        let index = self.window_index.get_or_insert_with(|| {
+            let used = self.entries.iter().enumerate().filter(|(_, entry)| !entry.key.is_empty());
+            let entries = used.map(|(slot, entry)| window_index_entry(layout, &entry.key, slot)).collect();
+            WindowIndex { layout, entries }
+        });
+        let range = (hash(key), *times.start(), 0)..=(hash(key), *times.end(), usize::MAX);
+        let candidates = index.entries.range(range).map(|(_, _, slot)| &self.entries[*slot]);
+        let mut found: Vec<_> = candidates.filter(|entry| layout.split(&entry.key).0 == key).collect();
+        found.sort_unstable_by_key(|entry| &entry.key);
+        found
+    }
+
     /// Adds a clean entry for a key that has none.
     pub fn insert(&mut self, key: &[u8], value: Option<Value>, timestamp: i64, value_size: usize) -> usize {
         let entry = Entry {
@@ -102,6 +131,9 @@ impl Cache {
         }
         let entries = &self.entries;
         self.index.insert_unique(hash(key), slot as u32, |slot| hash(&entries[*slot as usize].key));
+        if let Some(index) = &mut self.window_index {
+            index.entries.insert(window_index_entry(index.layout, key, slot));
+        }
         self.resize(slot, value_size);
         self.last = slot;
         slot
@@ -159,6 +191,9 @@ impl Cache {
             }
             let indexed = self.index.find_entry(hash(&entry.key), |other| *other as usize == slot);
             indexed.expect("each entry is in the index").remove();
+            if let Some(index) = &mut self.window_index {
+                index.entries.remove(&window_index_entry(index.layout, &entry.key, slot));
+            }
             (entry.key, entry.value) = (Box::default(), None);
             self.bytes -= entry.size;
             self.free.push(slot);

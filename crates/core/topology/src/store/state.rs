@@ -2,6 +2,9 @@
 //!
 //! With a cache, an update changes only the cached value. It is serialized, stored, logged and emitted when the cache is flushed.
 //! A scan first writes changed values to the byte store, without logging or emitting them, so it need not merge two sources.
+//!
+//! As in Kafka Streams, a windowed table's retention does not apply to its cache. That shows in a cogroup: each input has its own
+//! stream time, so a lagging input can update a window that another input has pushed past the retention.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -42,6 +45,8 @@ pub(crate) struct State {
     recent: Option<RecentWindows>,
     keep_old: bool,
     writer: Writer,
+    /// The largest window start that the cache has flushed.
+    flushed_time: i64,
     /// The segments that may have entries.
     segments: BTreeSet<i64>,
     /// Windows from this time on have not been emitted and must not expire.
@@ -72,6 +77,7 @@ impl State {
             recent: (cached && matches!(spec.layout, Layout::Segmented(_))).then(RecentWindows::default),
             keep_old,
             writer: Writer::new(spec.layout),
+            flushed_time: -1,
             segments: segments.into_iter().collect(),
             keep_from: if indexed { 0 } else { i64::MAX },
             sequence: 0,
@@ -201,9 +207,26 @@ impl State {
         result.map(drop)
     }
 
-    /// The retained windows of a key that start in a range, or its sessions that end in it, in that order. Changes the key's window.
+    /// The windows of a key that start in a range, or its sessions that end in it, in that order. Changes the key's window.
     pub fn fetch(&mut self, key: &mut StoreKey, times: RangeInclusive<i64>) -> Result<Vec<(Window, Row)>> {
-        let times = self.readable_from().max(*times.start()).max(0)..=*times.end();
+        let (from, to, readable_from) = (0.max(*times.start()), *times.end(), self.readable_from());
+        let retained = self.fetch_retained(key, from.max(readable_from)..=to)?;
+        if from >= readable_from || from > to || !self.is_cached_table() {
+            return Ok(retained);
+        }
+        let layout = self.spec.segmented();
+        let expired = self.cache().windows(layout, key.serialized(), from..=to.min(readable_from - 1));
+        let expired = expired.into_iter().filter_map(|entry| {
+            Some((layout.window(&entry.key), Row { value: entry.value.clone()?, timestamp: entry.timestamp }))
+        });
+        Ok(expired.chain(retained).collect())
+    }
+
+    fn fetch_retained(
+        &mut self,
+        key: &mut StoreKey,
+        times: RangeInclusive<i64>,
+    ) -> Result<Vec<(Window, Row)>> {
         if times.is_empty() {
             return Ok(Vec::new());
         }
@@ -285,6 +308,14 @@ impl State {
         self.write_entry(slot)?;
         let entry = self.cache.as_mut().expect("a store with a cache").entry(slot);
         entry.dirty = false;
+        if let Layout::Segmented(layout) = self.spec.layout
+            && !self.spec.has_sessions()
+        {
+            // Kafka Streams reads the old value from below its cache, where the retention applies.
+            let time = layout.time(&entry.key);
+            entry.old.take_if(|_| time <= self.flushed_time - layout.retention_ms);
+            self.flushed_time = self.flushed_time.max(time);
+        }
         let mut record = AnyRecord::new(None, entry.value.clone(), entry.timestamp, entry.origin);
         (record.old, record.headers) = (entry.old.take(), std::mem::take(&mut entry.headers));
         if record.value.is_none() && !entry.existed {
@@ -398,14 +429,19 @@ impl State {
         self.cache.as_mut().expect("a store with a cache")
     }
 
-    /// The earliest window that reads return.
+    /// The earliest window that is read from the byte store.
     fn readable_from(&self) -> i64 {
         let margin_ms = if self.is_cached() { self.spec.cache_margin_ms() } else { 0 };
         self.writer.retained_from().saturating_sub(margin_ms)
     }
 
-    fn is_expired(&self, key: &StoreKey) -> bool {
+    fn is_cached_table(&self) -> bool {
+        self.is_cached() && self.spec.emitter.is_some()
+    }
+
+    fn is_expired(&mut self, key: &StoreKey) -> bool {
         matches!(self.spec.layout, Layout::Segmented(layout) if layout.time(key.stored()) < self.readable_from())
+            && !(self.is_cached_table() && self.cache().find(key.stored()).is_some())
     }
 
     fn observe(&mut self, key: &[u8]) {
