@@ -139,7 +139,12 @@ pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i
     let mut state = core.state.borrow_mut();
     let Some(it) = state.partitions.get_mut(key) else { return };
     match spec {
-        Some(spec) => it.seek(it.position, Some(spec)),
+        Some(spec) => {
+            if let Some(position) = position {
+                tracing::warn!(partition = %key, position, to = ?spec, "the fetch position is out of range; resetting the offset");
+            }
+            it.seek(it.position, Some(spec));
+        }
         None => {
             it.failed = true;
             let message = match position {
