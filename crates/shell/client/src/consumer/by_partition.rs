@@ -33,6 +33,7 @@ impl Consumer {
     pub fn poll_partition(&self, partition: &TopicPartition, max_records: usize) -> Result<PartitionBatch> {
         let core = &self.core;
         let state = &mut *core.state.borrow_mut();
+        state.is_polled_by_partition = true;
         if let Some(error) = state.errors.pop_front() {
             return Err(error);
         }

@@ -319,6 +319,7 @@ fn take_partition(
     (offset, version): (i64, u64),
 ) {
     let mut state = core.state.borrow_mut();
+    let is_polled_by_partition = state.is_polled_by_partition;
     let Some(it) = state.partitions.get_mut(key).filter(|it| it.version == version) else { return };
     let code = ErrorCode::from_code(data.error_code);
     if code.is_error() {
@@ -339,7 +340,12 @@ fn take_partition(
         let aborted = data.aborted_transactions.unwrap_or_default();
         aborted.into_iter().map(|it| (it.producer_id, it.first_offset)).collect()
     });
-    let fetched = Fetched::new(source.clone(), range, offset, aborted, core.config.check_crcs);
+    // Without a copy, each slow partition would keep whole responses in memory, with the records of all other partitions.
+    let (source, range) = match is_polled_by_partition {
+        true => (Arc::new(source[range.clone()].to_vec()), 0..range.len()),
+        false => (source.clone(), range),
+    };
+    let fetched = Fetched::new(source, range, offset, aborted, core.config.check_crcs);
     it.fetched.push_back(fetched);
 }
 

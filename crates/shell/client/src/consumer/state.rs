@@ -133,6 +133,8 @@ pub(super) struct State {
     /// The partition with which the next poll begins.
     pub(super) turn: usize,
     pub(super) next_version: u64,
+    /// Whether the program reads each partition at its own pace.
+    pub(super) is_polled_by_partition: bool,
 }
 
 /// How many errors are kept for poll.
