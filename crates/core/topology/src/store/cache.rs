@@ -64,7 +64,7 @@ fn window_index_entry(layout: Segmented, key: &[u8], slot: usize) -> (u64, i64, 
     (hash(layout.split(key).0), layout.time(key), slot)
 }
 
-fn hash(key: &[u8]) -> u64 {
+pub(super) fn hash(key: &[u8]) -> u64 {
     let mut hasher = FxHasher::default();
     hasher.write(key);
     hasher.finish()

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use super::cache::Cache;
+use super::cache::{Cache, hash};
 use super::layout::{Segmented, StoreKey};
 use crate::record::{Row, Value};
 use crate::window::Window;
@@ -58,15 +58,29 @@ impl List {
 }
 
 #[derive(Default)]
-pub(super) struct RecentWindows(Cache);
+pub(super) struct RecentWindows {
+    lists: Cache,
+    /// Fingerprints of the keys of recent misses, by hash. Empty until the first.
+    missed: Vec<u16>,
+}
 
 impl RecentWindows {
+    const MISSED_SLOTS: usize = 8_192;
+
+    /// Records a miss. Returns whether the key has probably missed a short time ago.
+    pub fn record_miss(&mut self, key: &StoreKey) -> bool {
+        self.missed.resize(Self::MISSED_SLOTS, 0);
+        let hash = hash(key.with_length());
+        let fingerprint = (hash >> 48) as u16;
+        std::mem::replace(&mut self.missed[hash as usize % Self::MISSED_SLOTS], fingerprint) == fingerprint
+    }
+
     pub fn bytes(&self) -> usize {
-        self.0.bytes()
+        self.lists.bytes()
     }
 
     pub fn evict(&mut self) {
-        self.0.evict();
+        self.lists.evict();
     }
 
     /// The windows of a key in a range, if its list covers that.
@@ -84,10 +98,12 @@ impl RecentWindows {
     /// Starts a list with all windows of a key from a time on.
     pub fn fill(&mut self, key: &StoreKey, from: i64, items: Vec<Item>) {
         let size = items.iter().map(|item| item.size).sum();
-        let slot =
-            self.0.find(key.with_length()).unwrap_or_else(|| self.0.insert(key.with_length(), None, -1, 0));
-        self.0.entry(slot).value = Some(Value::new(List { from, items, size }));
-        self.0.resize(slot, size);
+        let slot = self
+            .lists
+            .find(key.with_length())
+            .unwrap_or_else(|| self.lists.insert(key.with_length(), None, -1, 0));
+        self.lists.entry(slot).value = Some(Value::new(List { from, items, size }));
+        self.lists.resize(slot, size);
     }
 
     /// Applies a put, or without a row a deletion.
@@ -107,11 +123,16 @@ impl RecentWindows {
     }
 
     fn with_list<T>(&mut self, key: &StoreKey, time: i64, work: impl FnOnce(&mut List) -> T) -> Option<T> {
-        let slot = (self.bytes() > 0).then(|| self.0.find(key.with_length()))??;
-        let list =
-            self.0.entry(slot).value.as_mut().map(Value::get_mut::<List>).filter(|list| list.from <= time)?;
+        let slot = (self.bytes() > 0).then(|| self.lists.find(key.with_length()))??;
+        let list = self
+            .lists
+            .entry(slot)
+            .value
+            .as_mut()
+            .map(Value::get_mut::<List>)
+            .filter(|list| list.from <= time)?;
         let (result, size) = (work(list), list.size);
-        self.0.resize(slot, size);
+        self.lists.resize(slot, size);
         Some(result)
     }
 }

@@ -245,6 +245,10 @@ impl State {
         }
         let items = self.scan_windows(key, &(*times.start()..=i64::MAX))?;
         let recent = self.recent.as_mut().expect("checked above");
+        // One side of a one-to-many join reads each key once. Its list would collect all the other side's records for no reader.
+        if items.is_empty() && self.cache.is_none() && !recent.record_miss(key) {
+            return Ok(Vec::new());
+        }
         recent.fill(key, *times.start(), items);
         Ok(recent.fetch(key, &times).expect("just filled"))
     }

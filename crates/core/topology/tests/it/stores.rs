@@ -210,7 +210,7 @@ fn the_cache_stays_within_its_limit_and_keeps_a_hot_key() {
 }
 
 #[test]
-fn joins_and_sessions_of_a_hot_key_read_the_byte_store_once_and_give_the_uncached_result() {
+fn joins_and_sessions_of_a_hot_key_are_read_from_the_cache_and_give_the_uncached_result() {
     let [(_, uncached), (cached, output)] = [0, 1 << 20].map(|cache_bytes| {
         let mut task = task_of(TaskConfig { cache_bytes, ..TaskConfig::default() }, |app| {
             let stream = app.stream(&topic("in"));
@@ -224,7 +224,22 @@ fn joins_and_sessions_of_a_hot_key_read_the_byte_store_once_and_give_the_uncache
         (task.metrics(), (joined.collect::<Vec<_>>(), entries(task.store(2))))
     });
     assert_eq!(output, uncached);
-    assert_eq!(cached.cache_misses, 3, "one scan of each store");
+    assert_eq!(cached.cache_misses, 4, "one scan of each store, and the join's first, which is empty");
+}
+
+#[test]
+fn a_join_caches_a_key_without_matches_from_its_second_read_on() {
+    let mut task = task_of(TaskConfig { cache_bytes: 1 << 20, ..TaskConfig::default() }, |app| {
+        let stream = app.stream(&topic("in"));
+        let joined = stream.join("join", stream.filter(|_, _| false), Within::of(millis(3)));
+        joined.map_values(|(a, b)| a + &b).to(&topic("out"));
+    });
+    let after_each_record = [0, 1, 2].map(|offset| {
+        add(&mut task, 0, offset, offset, b"");
+        task.process(at(0), 1).expect("processed");
+        (task.metrics().cache_bytes > 0, task.metrics().cache_hits)
+    });
+    assert_eq!(after_each_record, [(false, 0), (true, 0), (true, 1)]);
 }
 
 #[test]
