@@ -62,6 +62,7 @@ pub use processor::{
 pub use record::{Data, Header, Record};
 pub use store::{
     Entry, Materialized, MemoryStore, Order, ReadStore, Restorer, Store, StoreError, StoreKind, StoreSpec,
+    WindowFilter,
 };
 pub use task::{
     Clock, CommitOffset, Environment, InputRecord, OutputRecord, Partitioning, Schedule, Task, TaskConfig,

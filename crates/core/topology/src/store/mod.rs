@@ -9,6 +9,7 @@
 //! | `state`, `cache`, `recent` | a store inside a task: changelog records, write-back cache of values, read cache of windows |
 
 mod cache;
+mod filter;
 mod layout;
 mod query;
 mod recent;
@@ -23,6 +24,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Bound;
 
+pub use filter::WindowFilter;
 pub(crate) use layout::{Layout, Segmented, Shape, StoreKey, prefix_end};
 pub use query::Entry;
 pub use spec::{Materialized, StoreKind, StoreSpec};

@@ -3,7 +3,8 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use headwater_topology::{Order, ReadStore, Store, StoreError};
+use fjall::Slice;
+use headwater_topology::{Order, ReadStore, Store, StoreError, StoreSpec, WindowFilter};
 
 use super::checkpoint::Checkpoint;
 use super::committed::key_range;
@@ -12,8 +13,8 @@ use super::{Lease, StoreStatus};
 /// The memory of a buffered write beyond its key and value: two allocations and its share of a tree node.
 const ENTRY_OVERHEAD_BYTES: usize = 72;
 
-/// A key and its value; `None` is a deletion.
-type Writes = BTreeMap<Box<[u8]>, Option<Box<[u8]>>>;
+/// A key and its value; `None` is a deletion. A commit moves a `Slice` into the database without a copy.
+type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
 /// The end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
 
@@ -35,6 +36,8 @@ pub(crate) struct BufferedStore {
     lease: Lease,
     changes: Changes,
     uncommitted_bytes: usize,
+    /// Describes the committed contents.
+    filter: Option<WindowFilter>,
     /// The position that the store has with the changes. It is stored by the next commit.
     pub(crate) checkpoint: Checkpoint,
 }
@@ -42,7 +45,19 @@ pub(crate) struct BufferedStore {
 impl BufferedStore {
     pub(super) fn new(lease: Lease) -> BufferedStore {
         let checkpoint = lease.store.checkpoint();
-        BufferedStore { lease, changes: Changes::default(), uncommitted_bytes: 0, checkpoint }
+        BufferedStore { lease, changes: Changes::default(), uncommitted_bytes: 0, filter: None, checkpoint }
+    }
+
+    /// From now on, a window store on disk skips the reads that cannot find anything there.
+    pub(crate) fn enable_filter(&mut self, spec: &StoreSpec) -> Result<(), headwater_topology::Error> {
+        if self.lease.store.is_on_disk() {
+            self.filter = WindowFilter::open(spec, &*self.lease.store)?;
+        }
+        Ok(())
+    }
+
+    fn filter_excludes(&self, from: &[u8], to: &[u8]) -> bool {
+        self.filter.as_ref().is_some_and(|filter| filter.excludes(from, to))
     }
 
     pub(crate) fn uncommitted_bytes(&self) -> usize {
@@ -59,6 +74,10 @@ impl BufferedStore {
             return Ok(());
         }
         self.uncommitted_bytes = 0;
+        if let Some(filter) = &mut self.filter {
+            self.changes.deleted_ranges.iter().for_each(|(from, to)| filter.delete_range(from, to));
+            self.changes.writes.keys().for_each(|key| filter.insert(key));
+        }
         self.lease.store.commit(std::mem::take(&mut self.changes), &self.checkpoint)
     }
 
@@ -77,7 +96,7 @@ impl BufferedStore {
             )));
         }
         self.uncommitted_bytes += value.map_or(0, <[u8]>::len);
-        match self.changes.writes.insert(key.into(), value.map(Box::from)) {
+        match self.changes.writes.insert(key.into(), value.map(Slice::from)) {
             Some(old) => self.uncommitted_bytes -= old.map_or(0, |old| old.len()),
             None => self.uncommitted_bytes += key.len() + ENTRY_OVERHEAD_BYTES,
         }
@@ -91,7 +110,7 @@ impl BufferedStore {
         order: Order,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
-        while to.is_none_or(|to| from < to) {
+        while to.is_none_or(|to| from < to && !self.filter_excludes(from, to)) {
             let mut deleted = None;
             self.lease.store.scan(from, to, order, &mut |key, value| {
                 deleted = self.changes.deleted_range_of(key);
@@ -111,7 +130,7 @@ impl BufferedStore {
         &self,
         range: (&[u8], Option<&[u8]>),
         order: Order,
-        writes: impl Iterator<Item = (&'a Box<[u8]>, &'a Option<Box<[u8]>>)>,
+        writes: impl Iterator<Item = (&'a Box<[u8]>, &'a Option<Slice>)>,
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
         let is_after = |a: &[u8], b: &[u8]| match order {
@@ -140,7 +159,9 @@ impl ReadStore for BufferedStore {
     fn get(&self, key: &[u8]) -> Result<Option<Cow<'_, [u8]>>, StoreError> {
         match self.changes.writes.get(key) {
             Some(written) => Ok(written.as_deref().map(Cow::Borrowed)),
-            None if self.changes.deleted_range_of(key).is_some() => Ok(None),
+            None if self.changes.deleted_range_of(key).is_some() || self.filter_excludes(key, key) => {
+                Ok(None)
+            }
             None => self.lease.store.get(key),
         }
     }

@@ -13,7 +13,7 @@ use super::checkpoint::Checkpoint;
 use super::disk::{Disk, MAX_KEY_BYTES};
 use super::{Changes, StoreId};
 
-type Entries = BTreeMap<Box<[u8]>, Box<[u8]>>;
+type Entries = BTreeMap<Box<[u8]>, fjall::Slice>;
 
 enum Backend {
     Memory(RwLock<Entries>),

@@ -30,8 +30,10 @@ const FORMAT_VERSION: u8 = 1;
 const STORES: &[u8] = b"\0\0\0\0s";
 const GARBAGE: &[u8] = b"\0\0\0\0g";
 /// Small memtables save memory, and merging more of them at once makes up for the extra compactions.
-const MEMTABLE_BYTES: u64 = 6 << 20;
-const LEVEL_0_TABLES: u8 = 8;
+const MEMTABLE_BYTES: u64 = 10 << 20;
+/// fjall throttles writes from 20 on.
+const LEVEL_0_TABLES: u8 = 16;
+const TABLE_BYTES: u64 = 32 << 20;
 /// fjall's first worker passes compactions on, and spins while all others are busy. With two workers that took a fifth of the CPU time.
 const WORKER_THREADS: usize = 4;
 /// The smallest limit that fjall accepts. The journal is replayed at a start.
@@ -129,10 +131,12 @@ impl Disk {
         let database = builder.worker_threads(WORKER_THREADS).open()?;
         // Partitioned filters and indexes are read in blocks, so that large state works with a small cache.
         let partitioned = || PartitioningPolicy::new([false, true]);
+        let compaction =
+            Leveled::default().with_l0_threshold(LEVEL_0_TABLES).with_table_target_size(TABLE_BYTES);
         let keyspace = database.keyspace("state", || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(MEMTABLE_BYTES)
-                .compaction_strategy(Arc::new(Leveled::default().with_l0_threshold(LEVEL_0_TABLES)))
+                .compaction_strategy(Arc::new(compaction))
                 .filter_block_partitioning_policy(partitioned())
                 .index_block_partitioning_policy(partitioned())
         })?;
@@ -207,7 +211,7 @@ impl Disk {
             full_key.truncate(4);
             full_key.extend_from_slice(&key);
             match value {
-                Some(value) => batch.insert(&self.keyspace, &*full_key, &*value),
+                Some(value) => batch.insert(&self.keyspace, &*full_key, value),
                 None => batch.remove(&self.keyspace, &*full_key),
             }
         }

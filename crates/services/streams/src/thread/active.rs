@@ -71,7 +71,7 @@ impl ActiveTask {
     pub(super) fn new(
         instance: &Instance,
         id: TaskId,
-        stores: Vec<BufferedStore>,
+        mut stores: Vec<BufferedStore>,
         inputs: Vec<TaskInput>,
     ) -> Result<Self> {
         let (config, store_count) = (&instance.config, stores.len());
@@ -80,11 +80,15 @@ impl ActiveTask {
             max_idle_ms: config.max_idle_ms,
             ..Default::default()
         };
-        stores.iter().for_each(|store| store.set_status(StoreStatus::Active));
+        let subtopology = &instance.topology.subtopologies()[id.subtopology];
+        for (store, index) in stores.iter_mut().zip(&subtopology.stores) {
+            store.enable_filter(&instance.topology.stores()[*index])?;
+            store.set_status(StoreStatus::Active);
+        }
         let stores = stores.into_iter().map(|store| Box::new(store) as Box<dyn Store>).collect();
         let mut task =
             guarded(id, || Task::new(&instance.topology, id.subtopology, id.partition, stores, task_config))?;
-        let repartition_topics = &instance.topology.subtopologies()[id.subtopology].repartition_source_topics;
+        let repartition_topics = &subtopology.repartition_source_topics;
         let input = |(index, TaskInput { partition, exists, committed })| {
             if let Some(CommittedOffset { offset, metadata, .. }) = &committed {
                 task.resume(index, *offset, metadata);

@@ -2,6 +2,7 @@
 
 use headwater_client::Record;
 use headwater_streams::TaskState;
+use headwater_streams::prelude::{Builder, Within, seconds};
 
 use crate::support::*;
 
@@ -74,4 +75,31 @@ async fn a_standby_takes_over_without_restoring_again() {
     first.close().await.unwrap();
     eventually(300, async || stored_words(&second).await).await;
     assert_eq!(second.metrics().restored_records, restored);
+}
+
+#[tokio::test]
+async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
+    let cluster = Cluster::start(&[("left", 1), ("right", 1), ("out", 1)]);
+    let app = Builder::new("app");
+    let [left, right] = ["left", "right"].map(|name| app.stream(&text_topic(name)));
+    left.join("join", right, Within::of(seconds(100))).map_values(|(a, b)| a + &b).to(&text_topic("out"));
+    let application = cluster.application(app.build().unwrap()).exactly_once().cache_bytes(0);
+    // A segment has 100 s. After the restart, `c` goes into the existing segment and `d` into a new one.
+    let runs: [&[_]; 2] = [
+        &[("left", "ab", 1), ("right", "ax", 2)],
+        &[("left", "c", 3), ("left", "d", 100), ("right", "bcyd", 101)],
+    ];
+    for steps in runs {
+        let running = application.clone().start().await.unwrap();
+        for (topic, keys, time_s) in steps {
+            let end = cluster.committed(topic).await + keys.len() as i64;
+            let record =
+                |key: String| Record::new(*topic, key.clone()).with_key(key).with_timestamp(time_s * 1000);
+            cluster.write(keys.chars().map(String::from).map(record)).await;
+            eventually(end, async || cluster.committed(topic).await).await;
+        }
+        running.close().await.unwrap();
+    }
+    let joined: Vec<_> = cluster.read("out", 4).await.iter().map(|record| text(&record.value)).collect();
+    assert_eq!(joined, ["aa", "bb", "cc", "dd"]);
 }
