@@ -94,7 +94,7 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
         for (topic, keys, time_s) in steps {
             let end = cluster.committed(topic).await + keys.len() as i64;
             let record =
-                |key: String| Record::new(*topic, key.clone()).with_key(key).with_timestamp(time_s * 1000);
+                |key: String| Record::new(topic, key.clone()).with_key(key).with_timestamp(time_s * 1000);
             cluster.write(keys.chars().map(String::from).map(record)).await;
             eventually(end, async || cluster.committed(topic).await).await;
         }
