@@ -150,7 +150,12 @@ impl Kafka {
                 let asked = questions.clone();
                 let outcome = match leader {
                     ..0 => Err(headwater_client::Error::api(ErrorCode::LeaderNotAvailable, None).into()),
-                    _ => kafka.run(async move |admin| Ok(admin.list_offsets(asked, isolation).await)).await,
+                    _ => {
+                        let list = async move |admin: &Admin| {
+                            Ok(admin.list_offsets_of_existing_topics(asked, isolation).await)
+                        };
+                        kafka.run(list).await
+                    }
                 };
                 match outcome {
                     Ok(each) => {
@@ -257,4 +262,34 @@ where
             }
         }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_test_broker::TestBroker;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_topic_that_was_deleted_after_it_was_listed_fails_only_its_own_offsets() {
+        let broker = TestBroker::builder().topic("kept", 1).topic("deleted", 1).start().unwrap();
+        let kafka = Kafka::new(SharedAdmin::builder(broker.bootstrap_servers()).build().unwrap(), "");
+        let topics = kafka.metadata(None).await.unwrap().topics;
+        let list = async || kafka.offsets(&topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await;
+        let (kept, deleted) = (partition("kept", 0), partition("deleted", 0));
+        assert_eq!(offset_in(&list().await, &deleted), Some(0));
+
+        kafka.admin.delete_topic("deleted").await.unwrap();
+        // The broker applies the deletion after the controller has responded.
+        for _ in 0..3_000 {
+            let offsets = list().await;
+            assert_eq!(offset_in(&offsets, &kept), Some(0));
+            if let Err(error) = &offsets[&deleted] {
+                assert_eq!(error.kind, ErrorKind::NotFound);
+                return;
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        panic!("the deleted topic still has an offset");
+    }
 }

@@ -130,7 +130,8 @@ impl Sampler {
                 store.record(resource, "size_bytes", times.clone(), size as f64);
             }
         }
-        if seconds > 0.0 {
+        // Without any topic's rate, the cluster's rate is unknown, not zero.
+        if seconds > 0.0 && (!rates.is_empty() || metadata.topics.is_empty()) {
             let external = metadata
                 .topics
                 .iter()

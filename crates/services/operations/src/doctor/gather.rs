@@ -95,7 +95,7 @@ impl<'a> Reader<'a> {
         isolation: IsolationLevel,
     ) -> impl Iterator<Item = (TopicPartition, i64, i64)> {
         let wanted = self.partitions.iter().map(|name| (name.clone(), spec)).collect();
-        let listed = self.admin.list_offsets(wanted, isolation).await.into_iter();
+        let listed = self.admin.list_offsets_of_existing_topics(wanted, isolation).await.into_iter();
         listed.filter_map(|(name, it)| {
             it.ok().filter(|it| it.offset >= 0).map(|it| (name, it.offset, it.timestamp))
         })

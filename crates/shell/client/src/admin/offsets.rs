@@ -12,7 +12,7 @@ use headwater_protocol::messages::list_offsets_request::{
 use super::{Admin, Each};
 use crate::error::check;
 use crate::net::cluster::Cluster;
-use crate::net::spread::{Answers, by_topic};
+use crate::net::spread::{Answers, Routing, by_topic};
 use headwater_runtime::Tick;
 
 /// Which offset of a partition.
@@ -88,7 +88,17 @@ impl Cluster {
         isolation: IsolationLevel,
         deadline: Tick,
     ) -> Answers<ListedOffset> {
-        self.spread("listOffsets", questions, deadline, async |link, batch| {
+        self.list_offsets_at(Routing::Leader, questions, isolation, deadline).await
+    }
+
+    async fn list_offsets_at(
+        &self,
+        routing: Routing,
+        partitions: Vec<(TopicPartition, OffsetSpec)>,
+        isolation: IsolationLevel,
+        deadline: Tick,
+    ) -> Answers<ListedOffset> {
+        self.spread_at(routing, "listOffsets", partitions, deadline, async |link, batch| {
             let specs = batch.iter().map(|(_, spec)| spec.lowest_version());
             let lowest = specs.chain([if isolation == IsolationLevel::ReadCommitted { 2 } else { 1 }]).max();
             let version = link.ready().await?.pick(ApiKey::ListOffsets, lowest.unwrap_or(1), i16::MAX)?;
@@ -137,6 +147,18 @@ impl Admin {
         isolation: IsolationLevel,
     ) -> Each<TopicPartition, ListedOffset> {
         self.cluster.list_offsets(questions, isolation, self.api_deadline()).await
+    }
+
+    /// As [`Admin::list_offsets`], but the partitions of an unknown topic fail at once with UNKNOWN_TOPIC_OR_PARTITION. Use it
+    /// after listing topics: one that was deleted in between does not delay the others' results until the timeout.
+    pub async fn list_offsets_of_existing_topics(
+        &self,
+        partitions: Vec<(TopicPartition, OffsetSpec)>,
+        isolation: IsolationLevel,
+    ) -> Each<TopicPartition, ListedOffset> {
+        self.cluster
+            .list_offsets_at(Routing::LeaderOfExistingTopic, partitions, isolation, self.api_deadline())
+            .await
     }
 
     /// Deletes the records before an offset (−1: all that consumers may read); gives where each log begins now.

@@ -6,7 +6,7 @@ use headwater_protocol::messages::describe_producers_response::{PartitionRespons
 
 use super::{Admin, Each};
 use crate::error::{Error, Result};
-use crate::net::spread::by_topic;
+use crate::net::spread::{Routing, by_topic};
 
 impl Admin {
     /// Who produces to partitions, as their leaders know it.
@@ -33,8 +33,9 @@ impl Admin {
     ) -> Each<TopicPartition, Vec<ProducerState>> {
         let deadline = self.api_deadline();
         let questions = partitions.iter().map(|it| (it.clone(), ())).collect();
+        let routing = broker.map_or(Routing::Leader, Routing::Broker);
         self.cluster
-            .spread_at(broker, "describeProducers", questions, deadline, async |link, batch| {
+            .spread_at(routing, "describeProducers", questions, deadline, async |link, batch| {
                 let topic = |(name, partitions): (String, Vec<(i32, ())>)| TopicRequest {
                     name,
                     partition_indexes: partitions.into_iter().map(|(index, ())| index).collect(),

@@ -14,6 +14,17 @@ use headwater_link::Link;
 /// What a question about one partition gave.
 pub(crate) type Answers<T> = Vec<(TopicPartition, Result<T>)>;
 
+/// Which broker gets the request for a partition.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Routing {
+    /// Its leader. An unknown topic is retried, because it may be new.
+    Leader,
+    /// Its leader. A topic that is missing from the metadata fails at once.
+    LeaderOfExistingTopic,
+    /// This broker, whether or not it is the leader (`StaticBrokerStrategy`).
+    Broker(i32),
+}
+
 impl Cluster {
     /// Asks the leaders of `questions` with `ask` until every one has an answer or the deadline has passed. Errors that
     /// may pass are asked again.
@@ -24,13 +35,13 @@ impl Cluster {
         deadline: Tick,
         ask: impl AsyncFn(&Link, Vec<(TopicPartition, Q)>) -> Result<Answers<T>>,
     ) -> Answers<T> {
-        self.spread_at(None, name, questions, deadline, ask).await
+        self.spread_at(Routing::Leader, name, questions, deadline, ask).await
     }
 
-    /// As [`Cluster::spread`], or one broker that is asked about all partitions, whoever leads them (`StaticBrokerStrategy`).
+    /// As [`Cluster::spread`], with a choice of routing.
     pub(crate) async fn spread_at<Q: Clone, T>(
         &self,
-        broker: Option<i32>,
+        routing: Routing,
         name: &str,
         questions: Vec<(TopicPartition, Q)>,
         deadline: Tick,
@@ -42,9 +53,9 @@ impl Cluster {
         let mut rounds = 0_u32;
         while !open.is_empty() {
             let keys: Vec<TopicPartition> = open.keys().cloned().collect();
-            let by_node = match broker {
-                Some(node) => BTreeMap::from([(node, keys)]),
-                None => self.leaders(&keys, deadline, &mut done, &mut last).await,
+            let by_node = match routing {
+                Routing::Broker(node) => BTreeMap::from([(node, keys)]),
+                _ => self.leaders(&keys, routing, deadline, &mut done, &mut last).await,
             };
             // Side by side: a slow broker makes nobody wait for the others.
             let open_now = &open;
@@ -64,7 +75,10 @@ impl Cluster {
                 match outcome {
                     Ok(answers) => answers.into_iter().for_each(|(key, answer)| match answer {
                         // Nobody else is asked.
-                        Err(error) if broker.is_some() && error.is(ErrorCode::NotLeaderOrFollower) => {
+                        Err(error)
+                            if matches!(routing, Routing::Broker(_))
+                                && error.is(ErrorCode::NotLeaderOrFollower) =>
+                        {
                             done.insert(key, Err(error));
                         }
                         answer => self.sort_out(key, answer, &mut done, &mut last),
@@ -118,6 +132,7 @@ impl Cluster {
     async fn leaders<T>(
         &self,
         keys: &[TopicPartition],
+        routing: Routing,
         deadline: Tick,
         done: &mut BTreeMap<TopicPartition, Result<T>>,
         last: &mut BTreeMap<TopicPartition, Error>,
@@ -147,7 +162,12 @@ impl Cluster {
                 None => {
                     let code = refusals.get(&key.topic).copied().unwrap_or(ErrorCode::LeaderNotAvailable);
                     let error = unanswered.clone().unwrap_or_else(|| no_leader(code, key));
-                    self.sort_out(key.clone(), Err(error), done, last);
+                    if routing == Routing::LeaderOfExistingTopic && code == ErrorCode::UnknownTopicOrPartition
+                    {
+                        done.insert(key.clone(), Err(error));
+                    } else {
+                        self.sort_out(key.clone(), Err(error), done, last);
+                    }
                 }
             }
         }
