@@ -83,7 +83,7 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
     let app = Builder::new("app");
     let [left, right] = ["left", "right"].map(|name| app.stream(&text_topic(name)));
     left.join("join", right, Within::of(seconds(100))).map_values(|(a, b)| a + &b).to(&text_topic("out"));
-    let application = cluster.application(app.build().unwrap()).cache_bytes(0);
+    let application = cluster.application(app.build().unwrap()).exactly_once().cache_bytes(0);
     // A segment has 100 s. After the restart, `c` goes into the existing segment and `d` into a new one.
     let runs: [&[_]; 2] = [
         &[("left", "ab", 1), ("right", "ax", 2)],

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use headwater_client::admin::IsolationLevel;
 use headwater_client::consumer::ResetPolicy;
 use headwater_client::shared::{SharedAdmin, SharedConsumer, SharedProducer};
-use headwater_client::{OwnedRecord, PartitionIndex, Record, TopicPartition};
+use headwater_client::{ErrorCode, OwnedRecord, PartitionIndex, Record, TopicPartition};
 use headwater_streams::Application;
 use headwater_streams::prelude::*;
 use headwater_test_broker::TestBroker;
@@ -130,7 +130,15 @@ impl Cluster {
 
     /// The sum of the group's committed offsets in a topic.
     pub async fn committed(&self, topic: &str) -> i64 {
-        let offsets = self.admin().list_group_offsets("app").await.unwrap();
+        let (admin, began) = (self.admin(), Instant::now());
+        let offsets = loop {
+            match admin.list_group_offsets("app").await {
+                Err(error) if error.is(ErrorCode::UnstableOffsetCommit) && began.elapsed() < TIME_LIMIT => {
+                    tokio::time::sleep(Duration::from_millis(10)).await;
+                }
+                offsets => break offsets.unwrap(),
+            }
+        };
         offsets.iter().filter(|(partition, _)| partition.topic == topic).map(|(_, it)| it.offset).sum()
     }
 }
