@@ -1,7 +1,8 @@
 """MirrorMaker 2's connectors in a worker, and `headwater mirror`, between two brokers."""
 import json
 import subprocess
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -64,6 +65,20 @@ class Cluster:
         consumer = Consumer({**self.settings, "group.id": group})
         consumer.commit(offsets=[TopicPartition(topic, partition, offset) for partition, offset in offsets.items()], asynchronous=False)
         consumer.close()
+
+    @contextmanager
+    def pending_commit(self, group: str, topic: str) -> Iterator[None]:
+        """Keeps a transaction open that commits an offset of the group, and then aborts it."""
+        consumer = Consumer({**self.settings, "group.id": group})
+        producer = Producer({**self.settings, "transactional.id": group, "transaction.timeout.ms": 600_000})
+        producer.init_transactions(60)
+        producer.begin_transaction()
+        producer.send_offsets_to_transaction([TopicPartition(topic, 0, 0)], consumer.consumer_group_metadata(), 60)
+        consumer.close()
+        try:
+            yield
+        finally:
+            producer.abort_transaction(60)
 
     def committed(self, group: str, topic: str) -> dict[int, int]:
         consumer = Consumer({**self.settings, "group.id": group})
@@ -142,9 +157,10 @@ def the_rest(connect: Connect, source: Cluster, target: Cluster, original: list[
     for done in *admin.incremental_alter_configs([ConfigResource("topic", "orders", incremental_configs=[change])]).values(), \
             *admin.create_partitions([NewPartitions("orders", PARTITIONS + 1)]).values():
         done.result(60)
-    connect.create("mirror-checkpoint", connector("Checkpoint", source.bootstrap, target.bootstrap))
-    connect.create("mirror-heartbeat", connector("Heartbeat", source.bootstrap, target.bootstrap))
-    must_follow(READ_PART)
+    with source.pending_commit("billing", "orders"):
+        connect.create("mirror-checkpoint", connector("Checkpoint", source.bootstrap, target.bootstrap))
+        connect.create("mirror-heartbeat", connector("Heartbeat", source.bootstrap, target.bootstrap))
+        must_follow(READ_PART)
     # A group that is reset in the source must not stay ahead in the target.
     source.commit("billing", "orders", offsets_at(original, 0.2))
     must_follow(0.2)

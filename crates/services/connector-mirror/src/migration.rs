@@ -12,7 +12,7 @@ use headwater_connector_api::{
 };
 
 use crate::checkpoint::store::{Checkpoints, Syncs};
-use crate::checkpoint::{self, group_offsets, list_groups, remote_partition};
+use crate::checkpoint::{self, PendingOffsets, group_offsets, list_groups, remote_partition};
 use crate::flow::{Cluster, Flow};
 use crate::naming::IDENTITY_POLICY;
 use crate::settings::SOURCE_DEFAULTS;
@@ -233,7 +233,9 @@ impl Monitor {
         self.syncs.refresh().await?;
         let (in_target, mut states) = (list_groups(flow, target).await?, BTreeMap::new());
         for group in list_groups(flow, source).await? {
-            let mut offsets = group_offsets(flow, source, &group.id).await?;
+            // A stopped group is not ready before its last transaction has ended.
+            let pending = if has_members(&group) { PendingOffsets::Ignore } else { PendingOffsets::Fail };
+            let mut offsets = group_offsets(flow, source, &group.id, pending).await?;
             offsets.retain(|partition, _| translatable.contains_key(partition));
             let state = if offsets.is_empty() {
                 continue;
@@ -242,7 +244,7 @@ impl Monitor {
             } else if in_target.iter().any(|it| it.id == group.id && has_members(it)) {
                 GroupState::Switched
             } else {
-                let committed = group_offsets(flow, target, &group.id).await?;
+                let committed = group_offsets(flow, target, &group.id, PendingOffsets::Fail).await?;
                 let checkpoints = self.checkpoints.state();
                 let is_final = offsets.iter().all(|(partition, upstream)| {
                     let key = (group.id.clone(), remote_partition(flow, partition));

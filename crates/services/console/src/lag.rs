@@ -131,7 +131,7 @@ impl GroupState {
         if self.is_share() {
             return self.load_share_offsets(kafka).await;
         }
-        for (partition, committed) in within_timeout(kafka.admin.list_group_offsets(&self.id)).await? {
+        for (partition, committed) in within_timeout(kafka.admin.last_committed_offsets(&self.id)).await? {
             self.partitions.entry(partition).or_default().committed = Some(committed.offset);
         }
         Ok(())

@@ -113,7 +113,11 @@ async fn wait_for_commits(admin: &SharedAdmin, first_cancellations: i64) -> Resu
     for (group, offset) in
         [(billing::GROUP, 1), (rebooking::GROUP, first_cancellations), (pipeline::SINK_GROUP, 1)]
     {
-        while !admin.list_group_offsets(group).await?.iter().any(|(_, committed)| committed.offset >= offset)
+        while !admin
+            .last_committed_offsets(group)
+            .await?
+            .iter()
+            .any(|(_, committed)| committed.offset >= offset)
         {
             tokio::time::sleep(POLL_INTERVAL).await;
         }

@@ -249,7 +249,7 @@ fn sink_group(worker: &Worker, connector: &ConnectorConfig) -> Result<(SharedAdm
 }
 
 async fn committed(admin: &SharedAdmin, group: &str) -> Result<BTreeMap<TopicPartition, i64>, ConnectError> {
-    let offsets = admin.list_group_offsets(group).await.map_err(connect_error)?;
+    let offsets = admin.last_committed_offsets(group).await.map_err(connect_error)?;
     Ok(offsets.into_iter().map(|(key, committed)| (key, committed.offset)).collect())
 }
 

@@ -38,12 +38,25 @@ pub(crate) async fn list_groups(
     Ok(groups)
 }
 
+/// What to do if an open transaction is committing one of a group's offsets.
+#[derive(Clone, Copy)]
+pub(crate) enum PendingOffsets {
+    /// Read the last committed offset. A running exactly-once application often has pending offsets.
+    Ignore,
+    /// Fail with a retriable error.
+    Fail,
+}
+
 pub(crate) async fn group_offsets(
     flow: &Flow,
     (cluster, admin): (Cluster, &SharedAdmin),
     group: &str,
+    pending: PendingOffsets,
 ) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
-    let outcome = admin.list_group_offsets(group).await;
+    let outcome = match pending {
+        PendingOffsets::Ignore => admin.last_committed_offsets(group).await,
+        PendingOffsets::Fail => admin.list_group_offsets(group).await,
+    };
     let offsets = flow.tolerate(cluster, &format!("Cannot read the offsets of group {group}"), outcome)?;
     Ok(offsets.into_iter().flatten().filter(|(_, committed)| committed.offset >= 0).collect())
 }

@@ -7,7 +7,7 @@ use headwater_client::{ErrorCode, TopicPartition};
 use headwater_connector_api::{Fields, Result, SourceBatch, SourceTask, async_trait};
 
 use super::store::{CheckpointMap, Checkpoints, Syncs};
-use super::{group_offsets, list_groups, remote_partition};
+use super::{PendingOffsets, group_offsets, list_groups, remote_partition};
 use crate::flow::{Cluster, Flow, Timer, internal_record, now_ms};
 use crate::formats::Checkpoint;
 use crate::settings::interval;
@@ -84,7 +84,8 @@ impl CheckpointTask {
     }
 
     async fn checkpoints_of(&self, group: &str) -> Result<Vec<Checkpoint>> {
-        let offsets = group_offsets(&self.flow, self.admins.of(Cluster::Source), group).await?;
+        let offsets =
+            group_offsets(&self.flow, self.admins.of(Cluster::Source), group, PendingOffsets::Ignore).await?;
         let checkpoint = |(source, committed): (TopicPartition, CommittedOffset)| {
             let key = (group.to_owned(), remote_partition(&self.flow, &source));
             let previous = self.emitted.get(&key).map(|it| (it.upstream, it.downstream));
@@ -109,7 +110,8 @@ impl CheckpointTask {
 
     /// Moves a group forward in the target. It moves it back only from an offset that this connector has committed.
     async fn commit(&mut self, group: &str, checkpoints: &[Checkpoint]) -> Result<()> {
-        let current = group_offsets(&self.flow, self.admins.of(Cluster::Target), group).await?;
+        let current =
+            group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail).await?;
         let key = |checkpoint: &Checkpoint| (group.to_owned(), checkpoint.target.clone());
         let is_due = |it: &&Checkpoint| match current.get(&it.target).map(|committed| committed.offset) {
             Some(offset) if offset > it.downstream => self.committed.get(&key(it)) == Some(&offset),

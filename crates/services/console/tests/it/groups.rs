@@ -3,6 +3,7 @@
 use std::net::TcpListener;
 use std::time::Duration;
 
+use headwater_client::consumer::GroupMetadata;
 use headwater_client::messages::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Subtopology, Topology,
 };
@@ -60,6 +61,27 @@ fn lag_is_in_records_and_in_time_and_markers_are_no_lag() {
     assert_eq!(group(&world)["rebalances"], Value::Null);
     world.send(&format!("DELETE /group?id={}", encoded(ID)), Value::Null).ok();
     world.get(&format!("/group?id={}", encoded(ID))).error(404, "no group");
+}
+
+#[test]
+fn a_group_has_its_lag_while_a_transaction_commits_its_offsets() {
+    let world = World::new(TestBroker::builder().topic("t", 1), &[]);
+    world.produce((0..5).map(|_| Record::new("t", "a")));
+    commit(&world, 1);
+    block_on(async {
+        let builder = SharedProducer::builder(world.broker.bootstrap_servers());
+        let mut producer = builder.build_transactional("tx").await.unwrap();
+        let transaction = producer.begin().await.unwrap();
+        let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
+        transaction
+            .send_offsets(&GroupMetadata::new(ID, "", -1), [(partition, 3.into())].into())
+            .await
+            .unwrap();
+        let summary = world.get("/groups").ok()[0].take();
+        assert_eq!((&summary["lag"], &summary["error"]), (&json!(4), &Value::Null));
+        transaction.commit().await.unwrap();
+    });
+    wait_for("the commit is visible", || (group(&world)["summary"]["lag"] == 2).then_some(()));
 }
 
 #[test]

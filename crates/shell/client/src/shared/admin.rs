@@ -205,11 +205,30 @@ impl SharedAdmin {
     /// The committed offsets of a group.
     ///
     /// # Errors
-    /// When its coordinator does not answer in time.
+    /// UNSTABLE_OFFSET_COMMIT while a transaction is committing one of them, or a timeout.
     pub async fn list_group_offsets(&self, group: &str) -> Result<Vec<(TopicPartition, CommittedOffset)>> {
+        self.group_offsets(group, true).await
+    }
+
+    /// As [`Self::list_group_offsets`], but ignores the pending offsets of open transactions. Use it to monitor a running group.
+    ///
+    /// # Errors
+    /// When its coordinator does not respond in time.
+    pub async fn last_committed_offsets(
+        &self,
+        group: &str,
+    ) -> Result<Vec<(TopicPartition, CommittedOffset)>> {
+        self.group_offsets(group, false).await
+    }
+
+    async fn group_offsets(
+        &self,
+        group: &str,
+        require_stable: bool,
+    ) -> Result<Vec<(TopicPartition, CommittedOffset)>> {
         let group = group.to_owned();
         self.run(async move |admin| {
-            let offsets = admin.list_group_offsets(&group, None, true).await?;
+            let offsets = admin.list_group_offsets(&group, None, require_stable).await?;
             let known = offsets.into_iter().filter_map(|(partition, offset)| match offset {
                 Ok(offset) => offset.map(|offset| Ok((partition, offset))),
                 Err(error) => Some(Err(error)),
