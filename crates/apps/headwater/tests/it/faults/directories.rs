@@ -36,12 +36,12 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     assert_eq!(client.read_all("new", 0).len(), 1);
 }
 
-/// Everything in a folder, as a cleaner of temporary files removes it.
+/// Removes the files below a directory, as a cleanup job would. Skips `.tmp` files, which the running node is about to rename.
 fn remove_files(folder: &Path) {
     for entry in std::fs::read_dir(folder).unwrap().map(Result::unwrap) {
         if entry.file_type().unwrap().is_dir() {
             remove_files(&entry.path());
-        } else {
+        } else if entry.path().extension().is_none_or(|extension| extension != "tmp") {
             std::fs::remove_file(entry.path()).unwrap();
         }
     }
