@@ -272,14 +272,15 @@ mod tests {
 
     #[tokio::test]
     async fn a_topic_that_was_deleted_after_it_was_listed_fails_only_its_own_offsets() {
-        let broker = TestBroker::builder().topic("kept", 1).topic("deleted", 1).start().unwrap();
-        let kafka = Kafka::new(SharedAdmin::builder(broker.bootstrap_servers()).build().unwrap(), "");
-        let topics = kafka.metadata(None).await.unwrap().topics;
+        let broker = TestBroker::builder().topic("kept", 1).topic("deleted", 1).start().expect("a broker");
+        let kafka =
+            Kafka::new(SharedAdmin::builder(broker.bootstrap_servers()).build().expect("a client"), "");
+        let topics = kafka.metadata(None).await.expect("metadata").topics;
         let list = async || kafka.offsets(&topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await;
         let (kept, deleted) = (partition("kept", 0), partition("deleted", 0));
         assert_eq!(offset_in(&list().await, &deleted), Some(0));
 
-        kafka.admin.delete_topic("deleted").await.unwrap();
+        kafka.admin.delete_topic("deleted").await.expect("the topic exists");
         // The broker applies the deletion after the controller has responded.
         for _ in 0..3_000 {
             let offsets = list().await;
