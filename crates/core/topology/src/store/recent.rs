@@ -26,6 +26,11 @@ impl Item {
         let (position, window) = (position(layout, stored_key), layout.window(stored_key));
         Item { position, window, row, size: size_of::<Item>() + value_size }
     }
+
+    /// The start of a window, or the end of a session.
+    pub fn time(&self) -> i64 {
+        self.position.0
+    }
 }
 
 fn position(layout: Segmented, stored_key: &[u8]) -> Position {
@@ -65,6 +70,8 @@ pub(super) struct RecentWindows {
 }
 
 impl RecentWindows {
+    /// The most windows after a requested range that are read to start a list.
+    pub const MAX_READ_AHEAD: usize = 8;
     const MISSED_SLOTS: usize = 8_192;
 
     /// Records a miss. Returns whether the key has probably missed a short time ago.

@@ -235,16 +235,17 @@ impl State {
             return Ok(found);
         }
         self.misses += u64::from(self.recent.is_some());
-        // A list has no upper bound, so none is started for a range in the past.
-        if self.recent.is_none() || *times.end() < self.writer.observed {
-            return Ok(self
-                .scan_windows(key, &times)?
-                .into_iter()
-                .map(|item| (item.window, item.row))
-                .collect());
-        }
-        let items = self.scan_windows(key, &(*times.start()..=i64::MAX))?;
-        let recent = self.recent.as_mut().expect("checked above");
+        // A list has no upper bound. The lagging side of a join reads ranges in the past, and gets one only if few windows follow.
+        let end = if self.recent.is_some() { i64::MAX } else { *times.end() };
+        let mut later = 0;
+        let mut items = self.scan_windows(key, &(*times.start()..=end), |item| {
+            later += usize::from(item.time() > *times.end());
+            later <= RecentWindows::MAX_READ_AHEAD
+        })?;
+        let Some(recent) = self.recent.as_mut().filter(|_| later <= RecentWindows::MAX_READ_AHEAD) else {
+            items.truncate(items.len() - later);
+            return Ok(items.into_iter().map(|item| (item.window, item.row)).collect());
+        };
         // One side of a one-to-many join reads each key once. Its list would collect all the other side's records for no reader.
         if items.is_empty() && self.cache.is_none() && !recent.record_miss(key) {
             return Ok(Vec::new());
@@ -253,32 +254,34 @@ impl State {
         Ok(recent.fetch(key, &times).expect("just filled"))
     }
 
-    fn scan_windows(&mut self, key: &mut StoreKey, times: &RangeInclusive<i64>) -> Result<Vec<Item>> {
+    /// Stops after the first window for which `continues` returns false.
+    fn scan_windows(
+        &mut self,
+        key: &mut StoreKey,
+        times: &RangeInclusive<i64>,
+        mut continues: impl FnMut(&Item) -> bool,
+    ) -> Result<Vec<Item>> {
         self.write_through()?;
         let layout = self.spec.segmented();
         let mut from = std::mem::take(&mut self.scratch);
-        let (mut found, mut failure) = (Vec::new(), None);
+        let (mut found, mut outcome) = (Vec::new(), Ok(true));
         for segment in
             self.segments.range(times.start() / layout.segment_ms()..=times.end() / layout.segment_ms())
         {
-            query::scan_segment(
-                &*self.store,
-                layout,
-                key,
-                *segment,
-                times,
-                &mut from,
-                &mut |key, stored| {
-                    match self.decode(stored) {
-                        Ok(row) => found.push(Item::new(layout, key, row, stored.len())),
-                        Err(error) => failure = Some(error),
-                    }
-                    failure.is_none()
-                },
-            )?;
+            let mut visit = |key: &[u8], stored: &[u8]| {
+                outcome = self.decode(stored).map(|row| {
+                    found.push(Item::new(layout, key, row, stored.len()));
+                    found.last().is_some_and(&mut continues)
+                });
+                outcome == Ok(true)
+            };
+            query::scan_segment(&*self.store, layout, key, *segment, times, &mut from, &mut visit)?;
+            if outcome != Ok(true) {
+                break;
+            }
         }
         self.scratch = from;
-        failure.map_or(Ok(found), Err)
+        outcome.map(|_| found)
     }
 
     /// The stored keys of all windows in a range of the time index.

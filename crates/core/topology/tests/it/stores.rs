@@ -243,6 +243,29 @@ fn a_join_caches_a_key_without_matches_from_its_second_read_on() {
 }
 
 #[test]
+fn the_lagging_side_of_a_join_is_cached_unless_many_windows_follow() {
+    for (later, hits) in [(8, 1), (9, 0), (20, 0)] {
+        let mut task = task_of(TaskConfig { cache_bytes: 1 << 20, ..TaskConfig::default() }, |app| {
+            let stream = app.stream(&topic("in"));
+            let [left, right] =
+                [false, true].map(|lags| stream.filter(move |_, value| (value == "-") == lags));
+            let joined = left.join("join", right, Within::of(millis(3)).grace(minutes(4)));
+            joined.map_values(|(a, b)| a + &b).to(&topic("out"));
+        });
+        // Twenty windows reach into a second segment.
+        (0..=later)
+            .for_each(|offset| add(&mut task, 0, offset, offset * 10_000, offset.to_string().as_bytes()));
+        task.process(at(0), usize::MAX).expect("processed");
+        let hits_before = task.metrics().cache_hits;
+        (1..=2).for_each(|time| add(&mut task, 0, later + time, time, b"-"));
+        task.process(at(0), usize::MAX).expect("processed");
+        let joined = task.output().filter(|record| record.topic == "out").filter_map(|record| record.value);
+        assert_eq!(joined.collect::<Vec<_>>(), [b"0-"; 2]);
+        assert_eq!(task.metrics().cache_hits - hits_before, hits, "{later} later windows");
+    }
+}
+
+#[test]
 fn a_cached_session_is_extended_at_the_end_of_its_gap() -> Result<(), Error> {
     let app = Builder::new("app");
     app.stream(&topic("in")).group_by_key().sessions(SessionWindows::with_gap(millis(1))).count("sessions");
