@@ -1,6 +1,9 @@
 //! The producer against a broker in this process. `conformance/scenarios/errors` kills the example and the broker.
 #![allow(clippy::unwrap_used)]
 
+#[rustfmt::skip]
+mod api_ec0ba18;
+
 use std::path::PathBuf;
 use std::time::Duration;
 

@@ -2,6 +2,9 @@
 
 #![allow(clippy::unwrap_used)]
 
+#[cfg(all(feature = "avro", feature = "json", feature = "protobuf"))]
+#[rustfmt::skip]
+mod api_ec0ba18;
 mod client;
 #[cfg(all(feature = "avro", feature = "json", feature = "protobuf"))]
 mod typed;

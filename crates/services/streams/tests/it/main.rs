@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used)]
 
+#[rustfmt::skip]
+mod api_ec0ba18;
 mod dependencies;
 mod failures;
 mod processing;

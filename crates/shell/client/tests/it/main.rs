@@ -3,6 +3,8 @@
 
 #[rustfmt::skip]
 mod api_e51ce38;
+#[rustfmt::skip]
+mod api_ec0ba18;
 mod assignors;
 mod classic_member;
 mod consumer_member;
