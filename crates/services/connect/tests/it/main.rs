@@ -5,6 +5,7 @@
 mod connectors;
 mod errors;
 mod lifecycle;
+mod released;
 mod safety;
 mod support;
 mod workers;

@@ -1,0 +1,149 @@
+//! Released settings keep their name, type, default and accepted values. New settings and plugins are allowed.
+//!
+//! `tests/released/RELEASE.tsv` has a row for each setting of each `ConfigDef`. To record a release, add it to `RELEASES` and run this
+//! test at that commit with `UPDATE=1` and `--all-features`. An existing file is never rewritten.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use headwater_connect::CONNECTORS;
+use headwater_connect_data::{
+    ConfigDef, Properties, Setting, Support, Validator, converters, predicates, transforms,
+};
+use headwater_connector_api::Plugin;
+
+// The crate does not export the settings that all connectors share, and the REST API omits their validators.
+#[path = "../../src/config/common.rs"]
+mod common;
+
+const RELEASES: &[&str] = &["ec0ba18"];
+
+/// A custom validator is recorded as those of these values that it accepts.
+const SAMPLES: &[&str] = &[
+    "",
+    "-1",
+    "0",
+    "1",
+    "a",
+    "a:b",
+    "a:int32",
+    "/a",
+    "(",
+    "UTC",
+    "UTF-8",
+    "https://example.com",
+    "62.0",
+    "2026-01-01",
+    "a:header",
+];
+
+/// Each plugin's type and class, with its definition.
+fn definitions() -> BTreeMap<String, ConfigDef> {
+    let mut all = BTreeMap::new();
+    let topic_creation = Properties::from([("topic.creation.groups".to_owned(), "GROUP".to_owned())]);
+    for plugin in CONNECTORS {
+        let kind = if matches!(plugin, Plugin::Source(_)) { "source" } else { "sink" };
+        all.insert(format!("{kind} {}", plugin.connector().class()), plugin.connector().config_def());
+        all.insert(format!("every {kind}"), common::definition(*plugin, &topic_creation));
+    }
+    all.extend(transforms::ALL.iter().map(|it| (format!("transformation {}", it.class), (it.config_def)())));
+    all.extend(predicates::ALL.iter().map(|it| (format!("predicate {}", it.class), (it.config_def)())));
+    all.extend(converters::ALL.iter().map(|it| (format!("converter {}", it.class), (it.config_def)())));
+    all.extend(
+        converters::HEADER.iter().map(|it| (format!("header_converter {}", it.class), (it.config_def)())),
+    );
+    all.extend(
+        headwater_registry_converters::ALL
+            .iter()
+            .map(|it| (format!("converter {}", it.class), it.config_def())),
+    );
+    all
+}
+
+/// Whether the plugin belongs to a feature that this build does not have.
+fn is_disabled(plugin: &str) -> bool {
+    let features = [
+        (".mongodb.", cfg!(feature = "mongodb")),
+        (".s3.", cfg!(feature = "aws")),
+        (".lambda.", cfg!(feature = "aws")),
+    ];
+    let is_connector = plugin.starts_with("source ") || plugin.starts_with("sink ");
+    is_connector && features.iter().any(|(package, enabled)| plugin.contains(package) && !enabled)
+}
+
+/// Name, type, whether it is required, default and accepted values.
+fn row(setting: &Setting) -> String {
+    let accepted = match (&setting.support, setting.validator) {
+        (Support::Ignored, _) => "ignored".to_owned(),
+        (Support::Refused(_), _) => "refused".to_owned(),
+        (Support::Obeyed, None) => "any".to_owned(),
+        (Support::Obeyed, Some(Validator::Custom(check))) => {
+            format!("Custom({:?})", Vec::from_iter(SAMPLES.iter().filter(|value| check(value).is_ok())))
+        }
+        (Support::Obeyed, Some(validator)) => format!("{validator:?}"),
+    };
+    let required = if setting.required { "required" } else { "optional" };
+    let default = setting.default.as_ref().map_or("null".to_owned(), |value| format!("{value:?}"));
+    [setting.name.as_str(), setting.setting_type.name(), required, &default, &accepted].join("\t")
+}
+
+fn record(definitions: &BTreeMap<String, ConfigDef>) -> String {
+    let sections = definitions.iter().map(|(plugin, definition)| {
+        let mut rows: Vec<_> = definition.settings().iter().map(|setting| row(setting) + "\n").collect();
+        rows.sort();
+        format!("{plugin}\n{}", rows.concat())
+    });
+    Vec::from_iter(sections).join("\n")
+}
+
+fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<String> {
+    let mut changes = Vec::new();
+    for mut lines in recorded.split("\n\n").map(str::lines) {
+        let plugin = lines.next().unwrap();
+        let Some(definition) = definitions.get(plugin) else {
+            changes.extend((!is_disabled(plugin)).then(|| format!("{plugin} is missing")));
+            continue;
+        };
+        for released in lines {
+            let name = released.split('\t').next().unwrap();
+            let current = definition.setting(name).map_or("missing".to_owned(), row);
+            if current != released {
+                changes.push(format!("{plugin}\n  released: {released}\n  current:  {current}"));
+            }
+        }
+    }
+    changes
+}
+
+#[test]
+fn released_settings_are_unchanged() {
+    let definitions = definitions();
+    for release in RELEASES {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/released/{release}.tsv"));
+        if std::env::var_os("UPDATE").is_some() && !path.exists() {
+            std::fs::write(&path, record(&definitions)).unwrap();
+        }
+        let changes = changes(&std::fs::read_to_string(path).unwrap(), &definitions);
+        assert!(changes.is_empty(), "changed since {release}:\n{}", changes.join("\n"));
+    }
+}
+
+#[test]
+fn a_changed_setting_is_reported_and_a_new_one_is_not() {
+    let plugin = |settings: Vec<Setting>| {
+        BTreeMap::from([(
+            "sink Test".to_owned(),
+            settings.into_iter().fold(ConfigDef::new(), ConfigDef::define),
+        )])
+    };
+    let size = || Setting::int("size").default(5);
+    let recorded = record(&plugin(vec![size()]));
+    assert!(changes(&recorded, &plugin(vec![Setting::int("new"), size().doc("Reworded.")])).is_empty());
+    assert_eq!(changes(&recorded, &BTreeMap::new()), ["sink Test is missing"]);
+    let (renamed, retyped) = (Setting::int("length").default(5), Setting::long("size").default(5));
+    for changed in
+        [renamed, retyped, size().default(6), size().at_least(1), size().required(), size().ignored()]
+    {
+        assert_eq!(changes(&recorded, &plugin(vec![changed.clone()])).len(), 1, "{changed:?}");
+    }
+}
