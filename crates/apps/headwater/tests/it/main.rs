@@ -38,6 +38,8 @@ mod quotas;
 mod recover;
 mod refused_batches;
 mod released;
+#[cfg(feature = "services")]
+mod released_platform;
 mod restarts;
 mod retention;
 mod saved_files;

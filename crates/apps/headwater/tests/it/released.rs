@@ -196,7 +196,7 @@ fn contents(node: &Access) -> String {
     text.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
-/// The archives of all releases, in the order of their names: those of clusters, or the others.
+/// The archives of all releases, in the order of their names: those of clusters, or those of single brokers.
 fn archives(of_clusters: bool) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
     let entries = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -205,6 +205,7 @@ fn archives(of_clusters: bool) -> Vec<PathBuf> {
         releases.flat_map(|release| entries(&release).collect::<Vec<_>>()).collect();
     archives.retain(|path| path.extension().is_some_and(|it| it == "zst"));
     archives.retain(|path| name_of(path).starts_with("cluster-") == of_clusters);
+    archives.retain(|path| name_of(path) != "platform");
     archives.sort();
     archives
 }
@@ -247,7 +248,7 @@ fn check_authentication(access: &Access) {
     assert_eq!(topics_of_alice("wrong").unwrap_err().code(), Some(ErrorCode::SaslAuthenticationFailed));
 }
 
-fn compare(archive: &Path, found: &str) {
+pub fn compare(archive: &Path, found: &str) {
     let name = name_of(archive);
     let expected = archive.with_file_name(format!("{name}.expected"));
     if std::env::var_os("UPDATE").is_some() && !expected.exists() {
@@ -261,7 +262,7 @@ fn compare(archive: &Path, found: &str) {
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
     let archives = archives(false);
-    assert!(archives.len() >= 8, "{archives:?}");
+    assert!(archives.len() >= 11, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));
@@ -269,16 +270,22 @@ fn what_a_release_stored_is_read_by_every_later_build() {
     });
 }
 
-/// The nodes of a cluster remember their ports, so this test runs itself again in its own network namespace. Its own PID namespace
-/// ends the nodes whatever happens.
+/// The nodes of a cluster remember their ports.
 #[test]
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
+    in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
+        let archives = archives(true);
+        assert!(archives.len() >= 2, "{archives:?}");
+        archives.iter().for_each(|archive| check_cluster(archive));
+    });
+}
+
+/// Runs the named test again in its own network namespace, and `body` there. Its own PID namespace ends the nodes whatever happens.
+pub fn in_namespace(test: &str, body: impl FnOnce()) {
     const INSIDE: &str = "HEADWATER_TEST_IN_NAMESPACE";
     const NAMESPACES: [&str; 3] = ["-Urnpf", "--mount-proc", "--kill-child"];
     if std::env::var_os(INSIDE).is_some() {
-        let archives = archives(true);
-        assert!(!archives.is_empty());
-        return archives.iter().for_each(|archive| check_cluster(archive));
+        return body();
     }
     let allowed = Command::new("unshare").args(NAMESPACES).args(["ip", "link", "set", "lo", "up"]).output();
     if !allowed.is_ok_and(|output| output.status.success()) {
@@ -289,9 +296,10 @@ fn a_cluster_of_a_release_is_read_by_every_later_build() {
     // The shell stays process 1, and reaps the nodes.
     inner.args(NAMESPACES).args(["sh", "-c", "ip link set lo up && \"$@\"; exit $?", "sh"]);
     inner.arg(std::env::current_exe().unwrap()).env(INSIDE, "1");
-    let output =
-        inner.args(["--exact", "released::a_cluster_of_a_release_is_read_by_every_later_build"]).output();
-    let said = String::from_utf8(output.unwrap().stdout).unwrap();
+    // Temporary directories are named after the process id, which is the same in all these namespaces.
+    let temporary = Folder::new();
+    let output = inner.env("TMPDIR", temporary.path()).args(["--exact", test]).output().unwrap();
+    let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(said.contains("test result: ok. 1 passed"), "{said}");
 }
 
