@@ -122,7 +122,8 @@ def against(results):
             gains.append(share if figure.higher else 1 / max(share, 1e-9))
             out.append(f"| {row.name} | {row.promise.text} | {figure.label} | {spread(before)} | {spread(now)} | {share:.2f}× |")
     middle = f"{len(gains)} figures; in the middle this binary is {statistics.median(gains):.2f} times as good." if gains else "Nothing was measured."
-    return "\n".join([*out, "", middle])
+    failures = [f"- Failed: {subject}, {id}: {why}" for subject in ("earlier", "headwater") for id, why in results[subject]["failures"].items()]
+    return "\n".join([*out, "", middle, *failures])
 
 
 def spent(results, row):

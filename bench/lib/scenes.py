@@ -74,27 +74,29 @@ class Bench:
         """Yields behind every step, so that two brokers can be measured in turn."""
         self.results.context["fdatasync_us"] = sync_times_us(self.work, 400)
         if self.wants("start-fresh", "start-again"):
-            self.attempt("start-fresh", self.starts)
-            yield
+            for number in range(5 * self.options.rounds if self.options.against else 3 if self.options.quick else 5):
+                self.attempt("start-fresh", lambda: self.start_twice(number))
+                yield
         loads = [row for row in LOADS if self.wants(row.id)]
         if loads or self.wants("idle", "connections", "loaded", "tool-", "kcat-"):
             yield from self.one_broker(loads)
         for id, scene in (("compaction", self.compaction), ("partitions-10000", lambda: self.partitions(10)),
                           ("partitions-100000", lambda: self.partitions(100))):
             if self.wants(id) and not (id == "partitions-100000" and self.subject == "kafka"):
-                self.attempt(id, scene)
-                yield
+                # Kafka needs minutes for one round of this row; two builds of Headwater can repeat it.
+                for _ in range(self.options.rounds if self.options.against and id == "partitions-10000" else 1):
+                    self.attempt(id, scene)
+                    yield
         if self.subject == "headwater" and self.wants("binary"):
             self.attempt("binary", self.binary)
 
-    def starts(self):
-        for number in range(3 if self.options.quick else 5):
-            broker = Broker(self.subject, os.path.join(self.work, f"start-{number}"))
-            ready = broker.start()["ready_ms"]
-            self.tell("start-fresh", ready_ms=ready, cpu_s=broker.cpu_s())
-            broker.end()
-            self.tell("start-again", ready_ms=broker.start()["ready_ms"])
-            broker.remove()
+    def start_twice(self, number: int) -> None:
+        broker = Broker(self.subject, os.path.join(self.work, f"start-{number}"))
+        ready = broker.start()["ready_ms"]
+        self.tell("start-fresh", ready_ms=ready, cpu_s=broker.cpu_s())
+        broker.end()
+        self.tell("start-again", ready_ms=broker.start()["ready_ms"])
+        broker.remove()
 
     def one_broker(self, loads):
         """Rest, loads and clients with one process, as it grows old."""
@@ -128,7 +130,7 @@ class Bench:
 
     def loads(self, broker, rows):
         passes = ["warm-up", *(f"round {number} of {self.options.rounds}" for number in range(1, self.options.rounds + 1))]
-        if self.subject == "headwater" and profiles.works():
+        if self.subject == "headwater" and not self.options.against and profiles.works():
             passes.append("profile")
         for number, name in enumerate(passes):
             topics = []
@@ -177,6 +179,9 @@ class Bench:
             return
         run["sync_s"] = seconds_to_sync()
         self.results.add(row, run)
+        if self.options.against:
+            # Both builds get the same load and nothing else.
+            return
         if "keeps_time" in run and self.subject == "headwater":
             self.results.add(row, run["keeps_time"], self.results.floor)
         if row.under_way and self.subject == "headwater":

@@ -113,7 +113,9 @@ def upgrade(checks: Checks, cluster: Cluster) -> None:
     checks.check("a rolling upgrade", cluster.roll, workload, HEADWATER)
     checks.check("a rolling downgrade", cluster.roll, workload, released)
     checks.check("a second rolling upgrade", cluster.roll, workload, HEADWATER)
-    checks.check("the release refuses a cluster whose new features are enabled", refuses_new_features, cluster, released)
+    # Later releases support every feature of this build.
+    if os.environ["RELEASE"] == "e51ce38":
+        checks.check("the release refuses a cluster whose new features are enabled", refuses_new_features, cluster, released)
     checks.check("no client failed, and the group got all records", workload.stop)
     checks.check("each acknowledged record is there once", workload.verify, PLAIN)
 
