@@ -193,12 +193,16 @@ impl Runtime {
 
     /// As [`Runtime::spawn_local`], without a handle: a little less memory per task.
     pub fn spawn_detached(&self, name: &'static str, future: impl Future<Output = ()> + 'static) {
+        self.spawn_boxed(name, Box::pin(future));
+    }
+
+    /// Not generic, so that tokio's task code is compiled once and not for each type of future.
+    fn spawn_boxed(&self, name: &'static str, future: LocalBoxFuture<'static, ()>) {
         match &self.ground {
             Ground::Real(_) => {
-                let _ = name;
                 tokio::task::spawn_local(future);
             }
-            Ground::Sim(node) => sim::spawn(node, None, name, Box::pin(future)),
+            Ground::Sim(node) => sim::spawn(node, None, name, future),
         }
     }
 
@@ -209,11 +213,12 @@ impl Runtime {
         F: FnOnce(Runtime) -> Made + Send + 'static,
         Made: Future<Output = ()> + 'static,
     {
+        self.spawn_boxed_on(core, name, Box::new(move |runtime| Box::pin(make(runtime))));
+    }
+
+    fn spawn_boxed_on(&self, core: usize, name: &'static str, make: real::mailbox::SpawnFn) {
         match &self.ground {
-            Ground::Real(shared) => {
-                let _ = name;
-                shared.spawn_on(core, Box::new(move |runtime| Box::pin(make(runtime))));
-            }
+            Ground::Real(shared) => shared.spawn_on(core, make),
             Ground::Sim(node) => {
                 let runtime = self.clone();
                 sim::spawn(node, Some(core), name, Box::pin(async move { make(runtime).await }));

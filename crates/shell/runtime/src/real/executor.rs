@@ -9,6 +9,7 @@ use rustix::time::{ClockId, clock_gettime};
 use std::cell::Cell;
 use std::future::Future;
 use std::io;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::JoinHandle;
@@ -158,18 +159,24 @@ impl RealGround {
 
     /// Runs `main` on the control core until it ends; then all tasks on all cores are dropped and the threads end.
     pub fn block_on<F: Future>(self, main: impl FnOnce(Runtime) -> F) -> F::Output {
+        let runtime = self.runtime();
+        let mut output = None;
+        self.block_on_dyn(pin!(async { output = Some(main(runtime).await) }));
+        output.expect("`main` has completed")
+    }
+
+    /// Not generic, so that tokio's scheduler is compiled once and not for each caller.
+    fn block_on_dyn(self, main: Pin<&mut dyn Future<Output = ()>>) {
         let control = self.shared.data_cores();
         enter_core(&self.shared, control);
         let runtime = self.runtime.clone();
         let shared = self.shared.clone();
-        let output = self.control.block_on(async {
-            let mailbox_runtime = runtime.clone();
-            tokio::task::spawn_local(async move { shared.cores[control].serve(mailbox_runtime).await });
+        self.control.block_on(async {
+            tokio::task::spawn_local(async move { shared.cores[control].serve(runtime).await });
             tokio::task::spawn_local(alarms::serve());
-            main(runtime).await
+            main.await;
         });
         leave_core();
-        output
     }
 }
 
