@@ -20,11 +20,27 @@ use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
-use headwater_protocol::{ApiKey, Gap, Message as _, Reader, Request, Writer, header};
+use headwater_protocol::{ApiKey, EncodeError, Gap, Message as _, Reader, Request, Writer, header};
 
 use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::login::{Login, Step};
 use crate::versions::Versions;
+
+/// The object-safe part of [`Request`], so that the code that sends a request is not compiled for each API.
+pub(crate) trait DynRequest {
+    fn api_key(&self) -> ApiKey;
+    fn encode_body(&self, writer: &mut Writer, version: i16) -> std::result::Result<(), EncodeError>;
+}
+
+impl<R: Request> DynRequest for R {
+    fn api_key(&self) -> ApiKey {
+        R::API
+    }
+
+    fn encode_body(&self, writer: &mut Writer, version: i16) -> std::result::Result<(), EncodeError> {
+        self.encode_message(writer, version)
+    }
+}
 
 /// How many requests may wait for their answer on one connection at most.
 pub const MAX_IN_FLIGHT: usize = 1024;
@@ -200,6 +216,16 @@ impl ConnectionMachine {
         request: &R,
         deadline_ms: Option<u64>,
     ) -> Result<Outgoing> {
+        self.request_dyn(token, version, request, deadline_ms)
+    }
+
+    pub(crate) fn request_dyn(
+        &mut self,
+        token: u64,
+        version: i16,
+        request: &dyn DynRequest,
+        deadline_ms: Option<u64>,
+    ) -> Result<Outgoing> {
         // The one request of a login takes nobody's place.
         if self.in_flight() >= self.max_in_flight + usize::from(self.is_logging_in()) {
             return Err(LinkError::new(LinkErrorKind::TooManyInFlight, "too many requests are in flight"));
@@ -207,28 +233,28 @@ impl ConnectionMachine {
         self.encode(token, version, request, deadline_ms)
     }
 
-    fn encode<R: Request>(
+    fn encode(
         &mut self,
         token: u64,
         version: i16,
-        request: &R,
+        request: &dyn DynRequest,
         deadline_ms: Option<u64>,
     ) -> Result<Outgoing> {
+        let key = request.api_key();
         let correlation_id = self.next_correlation_id;
-        let refused = |error| {
-            LinkError::new(LinkErrorKind::UnsupportedVersion, format!("{}: {error}", R::API.row().name))
-        };
+        let refused =
+            |error| LinkError::new(LinkErrorKind::UnsupportedVersion, format!("{}: {error}", key.row().name));
         let mut writer = Writer::new();
         let frame = writer.begin_frame();
-        header::write_request_header(&mut writer, R::API, version, correlation_id, Some(&self.client_id))
-            .and_then(|()| request.encode_message(&mut writer, version))
+        header::write_request_header(&mut writer, key, version, correlation_id, Some(&self.client_id))
+            .and_then(|()| request.encode_body(&mut writer, version))
             .map_err(refused)?;
         writer.end_frame(frame);
         self.next_correlation_id = correlation_id.checked_add(1).unwrap_or(0);
         if let Some(deadline_ms) = deadline_ms {
             let is_own = matches!(token, NEGOTIATION | LOGIN);
             let queue = if self.is_logging_in() && !is_own { &mut self.held } else { &mut self.in_flight };
-            queue.push_back(InFlight { correlation_id, key: R::API, version, deadline_ms, token });
+            queue.push_back(InFlight { correlation_id, key, version, deadline_ms, token });
         }
         let (bytes, gaps) = writer.into_parts();
         Ok(Outgoing { bytes, gaps })

@@ -1,0 +1,340 @@
+//! The task that owns a connection's socket: it connects, authenticates, writes requests and reads responses.
+
+use std::cell::RefCell;
+use std::future::{Future, poll_fn};
+use std::io::{self, IoSlice};
+use std::pin::{Pin, pin};
+use std::rc::Rc;
+use std::task::Poll;
+use std::time::Duration;
+
+use headwater_base::config::host_port::HostPort;
+use headwater_login::Credentials;
+use headwater_runtime::{Runtime, Sleep, Tick};
+
+use super::{Answer, CONNECTED, Inner, LinkConfig, LinkState, NOT_CONNECTED};
+use crate::error::{LinkError, LinkErrorKind, Result};
+use crate::frames::Frames;
+use crate::machine::Incoming;
+use crate::security::PendingCredentials;
+use crate::transport::Transport;
+use crate::versions::Versions;
+
+pub(super) struct Task {
+    inner: Rc<Inner>,
+    runtime: Runtime,
+    config: Rc<LinkConfig>,
+    frames: Frames,
+    last_used: Tick,
+    /// When the login is repeated.
+    log_in_at: Tick,
+    /// Whether a request has been answered, beside those of the connection itself.
+    was_served: bool,
+}
+
+/// The part of a session after which the login is repeated, in hundredths; chance adds up to ten more.
+const SESSION_PERCENT: u64 = 85;
+
+/// How many parts are given to the system at once.
+const MAX_PARTS: usize = 64;
+
+impl Task {
+    pub(super) fn new(inner: Rc<Inner>, runtime: &Runtime, config: &Rc<LinkConfig>) -> Task {
+        Task {
+            inner,
+            runtime: runtime.clone(),
+            config: config.clone(),
+            frames: Frames::new(config.max_response_bytes),
+            last_used: runtime.now(),
+            log_in_at: Tick::NEVER,
+            was_served: false,
+        }
+    }
+
+    pub(super) async fn run(mut self, address: HostPort, failures: u32) {
+        let error = match self.prepare(address, failures).await {
+            Ok((transport, credentials)) => {
+                tracing::debug!(name: CONNECTED, "connected to {}", self.inner.name);
+                match self.drive(&transport, credentials).await {
+                    Ok(()) => LinkError::new(
+                        LinkErrorKind::Disconnected,
+                        format!("connection to {} closed", self.inner.name),
+                    ),
+                    // The peer accepted the connection, but closed it or speaks another protocol.
+                    Err(error) if error.is_retried() && self.inner.versions.borrow().is_none() => {
+                        tracing::debug!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
+                        error
+                    }
+                    Err(error) => error,
+                }
+            }
+            Err(error) if self.inner.is_quiet.get() => error,
+            Err(error) => {
+                // Otherwise nothing tells why a consumer is given nothing. How often it is said follows from
+                // `reconnect.backoff.max.ms`.
+                tracing::warn!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
+                error
+            }
+        };
+        tracing::debug!("{}: {error}", self.inner.name);
+        self.inner.close(&error);
+    }
+
+    /// Credentials come first: the other end does not wait long for a login.
+    async fn prepare(
+        &mut self,
+        address: HostPort,
+        failures: u32,
+    ) -> Result<(Transport, Option<Credentials>)> {
+        let credentials = match self.credentials() {
+            Some(pending) => Some(pending.await?),
+            None => None,
+        };
+        Ok((self.connect(address, failures).await?, credentials))
+    }
+
+    fn credentials(&self) -> Option<PendingCredentials> {
+        Some(self.config.security.login.clone()?.credentials(&self.runtime))
+    }
+
+    async fn connect(&mut self, address: HostPort, failures: u32) -> Result<Transport> {
+        let refused = |error: io::Error| LinkError::new(LinkErrorKind::Disconnected, error.to_string());
+        let host = address.host.clone();
+        let addresses = self.runtime.resolve(&address.host, address.port).await.map_err(refused)?;
+        let allowed = self.config.setup_timeout.after(failures.max(1), self.runtime.random_u64());
+        let mut last = LinkError::new(LinkErrorKind::Disconnected, format!("{address}: no address"));
+        for address in addresses {
+            let connect = self.runtime.connect(address);
+            match self.runtime.timeout(Duration::from_millis(allowed), connect).await {
+                Ok(Ok(stream)) => {
+                    let Some(encryption) = &self.config.security.encryption else {
+                        return Ok(Transport::Plain(stream));
+                    };
+                    let encrypted = encryption.connect(&host, stream).map_err(|error| {
+                        LinkError::new(LinkErrorKind::Handshake, format!("{}: {error}", self.inner.name))
+                    })?;
+                    return Ok(Transport::Encrypted(RefCell::new(encrypted)));
+                }
+                Ok(Err(error)) => last = refused(error),
+                Err(_) => {
+                    let message = format!("connect to {address}: not done within {allowed} ms");
+                    last = LinkError::new(LinkErrorKind::Disconnected, message);
+                }
+            }
+            if self.inner.closing.get() {
+                break;
+            }
+        }
+        Err(last)
+    }
+
+    /// Moves bytes until the connection ends; `Ok` when this side ends it.
+    async fn drive(&mut self, transport: &Transport, credentials: Option<Credentials>) -> Result<()> {
+        if self.config.asks_versions {
+            if let Some(credentials) = credentials {
+                self.inner.machine.borrow_mut().log_in_first(credentials, random(&self.runtime));
+            }
+            let outgoing = self.inner.machine.borrow_mut().start(self.own_deadline_ms())?;
+            self.inner.put_own(outgoing);
+        } else if let Some(credentials) = credentials {
+            self.log_in(&credentials)?;
+        } else {
+            self.inner.opened(Versions::default());
+        }
+        let mut timer: Option<(Tick, Pin<Box<Sleep>>)> = None;
+        // Requests go on while the credentials of the next login are waited for.
+        let mut renewal: Option<PendingCredentials> = None;
+        loop {
+            if self.log_in_at <= self.runtime.now() {
+                self.log_in_at = Tick::NEVER;
+                renewal = self.credentials();
+            }
+            // The other end may have said why it takes no more.
+            let blocked = self.flush(transport).or_else(|error| self.fill(transport).and(Err(error)))?;
+            self.fill(transport)?;
+            if !blocked && !self.inner.outbox.borrow().is_empty() {
+                continue;
+            }
+            let now = self.runtime.now();
+            if self.is_over(now)? {
+                return Ok(());
+            }
+            let due = self.next_due(now);
+            if timer.as_ref().is_none_or(|(armed, _)| *armed <= now || due < *armed) {
+                timer = Some((due, Box::pin(self.runtime.sleep_until(due))));
+            }
+            let mut notified = pin!(self.inner.wake.notified());
+            let renewed = poll_fn(|context| {
+                if let Some(Poll::Ready(credentials)) = renewal.as_mut().map(|it| it.as_mut().poll(context)) {
+                    return Poll::Ready(Some(credentials));
+                }
+                let readable = transport.poll_readable(context).is_ready();
+                let writable = blocked && transport.poll_writable(context).is_ready();
+                let woken = notified.as_mut().poll(context).is_ready();
+                let timeout =
+                    timer.as_mut().is_some_and(|(_, sleep)| sleep.as_mut().poll(context).is_ready());
+                if readable || writable || woken || timeout { Poll::Ready(None) } else { Poll::Pending }
+            });
+            if let Some(credentials) = renewed.await {
+                renewal = None;
+                self.log_in(&credentials?)?;
+            }
+        }
+    }
+
+    /// The moment by which a request of the connection itself must be answered. What encryption and logins take counts as time
+    /// to connect, as in the reference: it is longer than some tools wait for a request.
+    fn own_deadline_ms(&self) -> u64 {
+        let LinkConfig { security, request_timeout_ms, setup_timeout, .. } = &*self.config;
+        let is_secured = security.encryption.is_some() || security.login.is_some();
+        let setup_ms = if is_secured { setup_timeout.after(1, self.runtime.random_u64()) } else { 0 };
+        (self.runtime.now() + Duration::from_millis(setup_ms.max(*request_timeout_ms))).as_millis()
+    }
+
+    fn log_in(&self, credentials: &Credentials) -> Result<()> {
+        let (random, deadline_ms) = (random(&self.runtime), self.own_deadline_ms());
+        let outgoing = self.inner.machine.borrow_mut().log_in(credentials, random, deadline_ms)?;
+        self.inner.put_own(outgoing);
+        Ok(())
+    }
+
+    fn is_over(&self, now: Tick) -> Result<bool> {
+        let machine = self.inner.machine.borrow();
+        if let Some(name) = machine.expired(now.as_millis()) {
+            let message = format!("{}: {name} timed out", self.inner.name);
+            return Err(LinkError::new(LinkErrorKind::Timeout, message));
+        }
+        let idle_ms = now.since(self.last_used).as_millis() as u64;
+        Ok(self.rests()
+            && (self.inner.closing.get() || self.config.max_idle_ms.is_some_and(|most| idle_ms >= most)))
+    }
+
+    /// Nothing is asked that is not answered.
+    fn rests(&self) -> bool {
+        self.inner.machine.borrow().in_flight() == 0 && self.inner.outbox.borrow().is_empty()
+    }
+
+    fn next_due(&self, now: Tick) -> Tick {
+        let at = |ms: u64| Tick(ms.saturating_mul(1_000_000)).max(now + Duration::from_millis(1));
+        let answer = self.inner.machine.borrow().next_deadline_ms().map(at);
+        // While an answer is due that moment may pass, and means nothing.
+        let idle = self.config.max_idle_ms.filter(|_| self.rests());
+        let idle = idle.map(|most| at(self.last_used.as_millis().saturating_add(most)));
+        answer.into_iter().chain(idle).fold(self.log_in_at, Tick::min)
+    }
+
+    /// Writes what waits; true when the socket takes no more.
+    fn flush(&mut self, transport: &Transport) -> Result<bool> {
+        let inner = Rc::clone(&self.inner);
+        let mut outbox = inner.outbox.borrow_mut();
+        while !outbox.is_empty() {
+            let parts: Vec<IoSlice<'_>> =
+                outbox.iter().take(MAX_PARTS).map(|chunk| IoSlice::new(chunk.rest())).collect();
+            let mut written = match transport.try_write_vectored(&parts, false) {
+                Ok(written) => written,
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(true),
+                Err(error) => return Err(self.broken(&error)),
+            };
+            self.used();
+            while let Some(first) = outbox.front_mut() {
+                let left = first.rest().len();
+                if written < left {
+                    first.advance(written);
+                    break;
+                }
+                written -= left;
+                if let Some(chunk) = outbox.pop_front() {
+                    chunk.end(Ok(()));
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// Logins that are repeated do not keep a connection that nobody uses.
+    fn used(&mut self) {
+        if !self.inner.machine.borrow().is_logging_in() {
+            self.last_used = self.runtime.now();
+        }
+    }
+
+    fn broken(&self, error: &io::Error) -> LinkError {
+        let is_connecting = matches!(self.inner.state.get(), LinkState::Connecting);
+        let kind = match error.kind() {
+            io::ErrorKind::InvalidData if is_connecting => LinkErrorKind::Handshake,
+            _ => LinkErrorKind::Disconnected,
+        };
+        LinkError::new(kind, format!("{}: {error}", self.inner.name))
+    }
+
+    /// The other end has closed the connection; what that usually means.
+    fn ended(&self, transport: &Transport) -> LinkError {
+        let name = &self.inner.name;
+        let has_login = self.config.security.login.is_some();
+        let message = if !transport.is_open() {
+            format!("{name} closed the connection while TLS was agreed on: does this listener speak TLS?")
+        } else if !has_login && !self.was_served && self.inner.machine.borrow().in_flight() > 0 {
+            format!(
+                "{name} closed the connection at the first request: does this listener require authentication?"
+            )
+        } else {
+            format!("{name} closed the connection")
+        };
+        LinkError::new(LinkErrorKind::Disconnected, message)
+    }
+
+    /// Reads what is there and hands answers out.
+    fn fill(&mut self, transport: &Transport) -> Result<()> {
+        loop {
+            let (buffer, limit) = self.frames.buffer();
+            match transport.try_read_vec(buffer, limit) {
+                Ok(0) => return Err(self.ended(transport)),
+                Ok(_) => {}
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(()),
+                Err(error) => return Err(self.broken(&error)),
+            }
+            self.used();
+            if transport.can_move() && self.frames.is_alert() {
+                let message =
+                    format!("{} speaks TLS: security.protocol has to be SSL or SASL_SSL", self.inner.name);
+                return Err(LinkError::new(LinkErrorKind::Handshake, message));
+            }
+            while let Some(frame) = self.frames.next_frame()? {
+                self.take(frame)?;
+            }
+        }
+    }
+
+    fn take(&mut self, frame: Vec<u8>) -> Result<()> {
+        let incoming = self.inner.machine.borrow_mut().received(&frame)?;
+        match incoming {
+            Incoming::Ready => {
+                let (versions, lifetime_ms) = {
+                    let machine = self.inner.machine.borrow();
+                    (machine.versions().cloned(), machine.session_lifetime_ms())
+                };
+                self.log_in_at = lifetime_ms.map_or(Tick::NEVER, |ms| {
+                    let percent = SESSION_PERCENT + self.runtime.random_u64() % 11;
+                    self.runtime.now() + Duration::from_millis(ms.saturating_mul(percent) / 100)
+                });
+                self.inner.opened(versions.unwrap_or_default());
+            }
+            Incoming::Ask(outgoing) => self.inner.put_own(outgoing),
+            Incoming::Answer { token, version, body } => {
+                self.was_served = true;
+                let waiting = self.inner.waiting.borrow_mut().remove(&token);
+                if let Some(sender) = waiting {
+                    let _ = sender.send(Ok(Answer { frame, body, version }));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Random bytes for a login.
+fn random(runtime: &Runtime) -> [u8; 16] {
+    let mut bytes = [0; 16];
+    runtime.random_bytes(&mut bytes);
+    bytes
+}
