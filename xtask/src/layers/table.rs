@@ -79,6 +79,7 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["schema", "topology"],
         others: &["base64", "bigdecimal", "jiff", "md-5", "regex", "serde", "serde_json", "sqlparser"],
     },
+    Row { folder: "crates/shell/macros", ours: &[], others: &["proc-macro2", "quote", "syn"] },
     Row {
         folder: "crates/shell/runtime",
         ours: &["base", "disk"],
@@ -148,7 +149,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/shell/client",
-        ours: &["base", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
+        ours: &["base", "macros", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &[] },
@@ -168,7 +169,7 @@ pub(super) const LAYERS: &[Row] = &[
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["base", "login", "runtime", "tls", "client"],
+        ours: &["macros", "base", "login", "runtime", "tls", "client"],
         others: &[
             "axum",
             "base64",
@@ -215,7 +216,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/services/redrive",
-        ours: &["filter", "client", "serdes"],
+        ours: &["macros", "filter", "client", "serdes"],
         others: &["serde", "serde_json"],
     },
     Row {
@@ -266,7 +267,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/services/database",
-        ours: &["connect-data", "tls"],
+        ours: &["macros", "connect-data", "tls"],
         others: &[
             "base64",
             "bytes",
@@ -307,7 +308,7 @@ pub(super) const LAYERS: &[Row] = &[
     // Notifications are posted with hyper. `ring` has the digest of a sent batch.
     Row {
         folder: "crates/services/http-client",
-        ours: &["base", "connect-data", "connector-api", "tls"],
+        ours: &["macros", "base", "connect-data", "connector-api", "tls"],
         others: &["http-body-util", "httpdate", "hyper", "hyper-util", "reqwest", "serde_json", "tokio"],
     },
     Row {

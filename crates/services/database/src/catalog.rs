@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use headwater_macros::boxed;
+
 use crate::{Cell, Connection, Dialect, Error, Result};
 
 /// The name of a table or view.
@@ -123,6 +125,7 @@ impl Connection {
     ///
     /// # Errors
     /// The database's.
+    #[boxed(Send)]
     pub async fn table(&mut self, name: &TableName) -> Result<Option<Table>> {
         let dialect = self.dialect();
         let attributes = self.query(&attributes_query(dialect, name)).await?;
@@ -149,6 +152,7 @@ impl Connection {
     ///
     /// # Errors
     /// The database's.
+    #[boxed(Send)]
     pub async fn mysql_unique_indexes(&mut self, table: &TableName) -> Result<Vec<Vec<String>>> {
         if self.dialect() != Dialect::MySql {
             return Ok(Vec::new());
@@ -171,6 +175,7 @@ impl Connection {
     ///
     /// # Errors
     /// The database's.
+    #[boxed(Send)]
     pub async fn table_names(&mut self, views: bool) -> Result<Vec<TableName>> {
         let sql = match self.dialect() {
             Dialect::Postgres => format!(

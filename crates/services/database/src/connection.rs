@@ -1,5 +1,7 @@
 //! One interface to the three drivers.
 
+use headwater_macros::boxed;
+
 use crate::{Cell, Column, Database, Dialect, Result, Row, mysql, postgres, sqlite};
 
 /// A session with a database.
@@ -26,8 +28,9 @@ impl Connection {
         Self::connect(database, true).await
     }
 
-    async fn connect(database: &Database, create: bool) -> Result<Self> {
-        Ok(Self(match database {
+    #[boxed(Send)]
+    async fn connect(database: &Database, create: bool) -> Result<Connection> {
+        Ok(Connection(match database {
             Database::Postgres(settings) => Driver::Postgres(postgres::Session::open(settings).await?),
             Database::MySql(settings) => Driver::MySql(mysql::Session::open(settings).await?),
             Database::Sqlite(path) => Driver::Sqlite(sqlite::Session::open(path.clone(), create).await?),
@@ -45,6 +48,7 @@ impl Connection {
     }
 
     /// Runs statements without parameters and discards their results.
+    #[boxed(Send)]
     pub async fn run(&mut self, sql: &str) -> Result<()> {
         match &mut self.0 {
             Driver::Postgres(session) => session.run(sql).await,
@@ -54,6 +58,7 @@ impl Connection {
     }
 
     /// Runs a prepared statement and returns the number of rows that it affected.
+    #[boxed(Send)]
     pub async fn execute(&mut self, sql: &str, parameters: &[&Cell]) -> Result<u64> {
         match &mut self.0 {
             Driver::Postgres(session) => session.execute(sql, parameters).await,
@@ -63,6 +68,7 @@ impl Connection {
     }
 
     /// The columns of a query's result, without running it.
+    #[boxed(Send)]
     pub async fn describe(&mut self, sql: &str) -> Result<Vec<Column>> {
         match &mut self.0 {
             Driver::Postgres(session) => session.describe(sql).await,
@@ -81,6 +87,7 @@ impl Connection {
     }
 
     /// All rows of a query with a small result.
+    #[boxed(Send)]
     pub async fn query(&mut self, sql: &str) -> Result<Vec<Row>> {
         let mut cursor = self.cursor(sql).await?;
         let mut rows = Vec::new();

@@ -6,6 +6,8 @@ use mysql_async::{
     ClientIdentity, Conn, DriverError, OptsBuilder, QueryResult, SslOpts, TextProtocol, Value,
 };
 
+use headwater_macros::boxed;
+
 use crate::settings::{KEEPALIVE, read_tls_file};
 use crate::{Address, Cell, Column, ColumnType, Error, Result, Row, ServerSettings, TlsMode, TlsSettings};
 
@@ -54,6 +56,7 @@ impl Session {
 
 /// The driver's connection, with the session settings of [`crate::Connection`]. It accepts packets of any size that the protocol
 /// allows, because an event of the binary log can exceed the server's `max_allowed_packet`.
+#[boxed(Send)]
 pub async fn connect(settings: &ServerSettings) -> Result<Conn> {
     const MAX_PACKET_BYTES: usize = 1 << 30;
     settings.try_addresses(|address| connect_to(address, settings, Some(MAX_PACKET_BYTES))).await

@@ -13,6 +13,7 @@ use headwater_base::AclOperation;
 use headwater_client::Target;
 use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
 use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
+use headwater_macros::boxed;
 
 use crate::clients::Clients;
 use crate::error::HttpError;
@@ -75,6 +76,7 @@ impl Caller {
     ///
     /// # Errors
     /// No broker responds.
+    #[boxed(Send)]
     pub async fn may(&self, operation: AclOperation, resource: Resource<'_>) -> Result<bool, HttpError> {
         match resource {
             Resource::Topic(name) => Ok(self.may_on_topics(operation, &[name]).await? == [true]),
@@ -96,6 +98,7 @@ impl Caller {
     ///
     /// # Errors
     /// No broker responds.
+    #[boxed(Send)]
     pub async fn may_on_topics(
         &self,
         operation: AclOperation,

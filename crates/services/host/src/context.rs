@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use headwater_base::config::host_port::HostPort;
 use headwater_client::config::Properties;
+use headwater_macros::boxed;
 use headwater_runtime::metrics::text::Text;
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
@@ -117,6 +118,7 @@ impl Context {
     ///
     /// # Errors
     /// 401 for wrong credentials, 400 if callers need not authenticate, 503 if no broker responds.
+    #[boxed(Send)]
     pub async fn sign_in(&self, authorization: HeaderValue) -> Result<(Caller, HeaderValue), HttpError> {
         let needless = || HttpError::new(StatusCode::BAD_REQUEST, "This cluster needs no sign-in.");
         let authenticator = self.common.authenticator.as_ref().ok_or_else(needless)?;
@@ -149,6 +151,7 @@ impl Context {
     ///
     /// # Errors
     /// No broker responds with the cluster id, `headwater.services.dir` is not set, or the file system fails.
+    #[boxed(Send)]
     pub async fn state_directory(&self) -> io::Result<PathBuf> {
         let open = async || {
             let unset = || io::Error::other("headwater.services.dir is not set");

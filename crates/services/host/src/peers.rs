@@ -7,6 +7,7 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, Request, Response, StatusCode, Uri, header};
 use headwater_base::config::stores::{Store, trust_store};
 use headwater_client::config::Properties;
+use headwater_macros::boxed;
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -109,6 +110,7 @@ impl Peers {
         }
     }
 
+    #[boxed(Send)]
     async fn connect_and_send(&self, mut request: Request<Bytes>) -> Outcome {
         let url = request.uri().clone();
         let authority = url.authority().ok_or("the URL has no host")?;

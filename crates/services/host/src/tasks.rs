@@ -1,6 +1,7 @@
 //! Named tasks: work that outlives a request.
 
 use std::collections::BTreeMap;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::runtime::Handle;
@@ -46,6 +47,11 @@ impl Tasks {
     }
 
     pub(crate) fn spawn(&self, name: String, task: impl Future<Output = TaskResult> + Send + 'static) {
+        self.spawn_boxed(name, Box::pin(task));
+    }
+
+    /// Not generic, so that tokio's task code is compiled once and not for each type of future.
+    fn spawn_boxed(&self, name: String, task: Pin<Box<dyn Future<Output = TaskResult> + Send>>) {
         {
             let mut records = self.records();
             let record = records.entry(name.clone()).or_default();

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator};
+use headwater_macros::boxed;
 use reqwest::header::AUTHORIZATION;
 use reqwest::{Method, Request, RequestBuilder, StatusCode, Url};
 
@@ -124,6 +125,7 @@ impl Client {
     ///
     /// # Errors
     /// Retriable if no complete response arrives. Fatal if the request is invalid or the response too large.
+    #[boxed(Send)]
     pub async fn send(&self, request: RequestBuilder) -> Result<Response> {
         let mut request = request.build().map_err(|error| {
             ConnectError::fatal(format!("The HTTP request is invalid: {}", causes(&error.without_url())))

@@ -8,6 +8,7 @@ use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::consumer::ResetPolicy;
 use headwater_client::shared::{BaseConfig, ConsumerRecord, SharedConsumer};
 use headwater_client::{Error, ErrorKind, PartitionIndex, Result, TopicPartition};
+use headwater_macros::boxed;
 
 /// Positions also advance without records, over markers and aborted transactions. They are checked this often.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
@@ -43,6 +44,7 @@ impl Reader {
     }
 
     /// The offsets that can be read now: from the log start offset to the last stable offset.
+    #[boxed(Send)]
     pub async fn available(&self, topic: &str, partitions: Range<i32>) -> Result<BTreeMap<i32, Range<i64>>> {
         let starts = self.list_offsets(topic, partitions.clone(), OffsetSpec::Earliest).await?;
         let ends = self.list_offsets(topic, partitions, OffsetSpec::Latest).await?;
@@ -65,6 +67,7 @@ impl Reader {
     }
 
     /// Reads these ranges from now on.
+    #[boxed(Send)]
     pub async fn start(&mut self, topic: &str, ranges: BTreeMap<i32, Range<i64>>) -> Result<()> {
         (self.topic, self.remaining, self.stalled) = (topic.to_owned(), ranges, Duration::ZERO);
         self.consumer.assign(self.unfinished()).await?;
@@ -89,6 +92,7 @@ impl Reader {
     }
 
     /// The next records; there may be none yet.
+    #[boxed(Send)]
     pub async fn poll(&mut self) -> Result<Vec<ConsumerRecord>> {
         let started = Instant::now();
         let polled = self.consumer.poll(POLL_TIMEOUT).await?;
@@ -119,6 +123,7 @@ impl Reader {
     }
 
     /// Stops fetching until the next [`Reader::start`].
+    #[boxed(Send)]
     pub async fn stop(&mut self) -> Result<()> {
         self.consumer.assign(Vec::new()).await
     }

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use headwater_client::shared::{BaseConfig, ClientThread, Codec, SharedTransactionalProducer};
 use headwater_client::{Error, ErrorCode, ErrorKind, Record, Result, Uuid};
+use headwater_macros::boxed;
 
 use crate::about;
 use crate::ledger::Ledger;
@@ -94,6 +95,7 @@ impl Sender {
     }
 
     /// Sends the pending records in order. A transaction with a rejected record is aborted and halved until that record is alone.
+    #[boxed(Send)]
     pub async fn flush(&mut self, ledger: &mut Ledger, report: &mut Report) -> Result<()> {
         let pending = std::mem::take(&mut self.pending);
         self.pending_bytes = 0;
@@ -162,6 +164,7 @@ impl Sender {
     }
 
     /// Writes tombstones to the ledger's topic.
+    #[boxed(Send)]
     pub async fn delete(&mut self, tombstones: Vec<Record>) -> Result<()> {
         if tombstones.is_empty() {
             return Ok(());

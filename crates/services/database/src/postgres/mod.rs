@@ -9,6 +9,8 @@ use tokio::net::TcpStream;
 use tokio_postgres::config::SslMode;
 use tokio_postgres::{Client, Config, NoTls, SimpleQueryMessage};
 
+use headwater_macros::boxed;
+
 use crate::settings::KEEPALIVE;
 use crate::{Address, Dialect, Error, Result, ServerSettings};
 
@@ -26,6 +28,7 @@ pub type Stream = Box<dyn Transport>;
 ///
 /// # Errors
 /// No address is reachable, or TLS fails.
+#[boxed(Send)]
 pub async fn open_stream(settings: &ServerSettings) -> Result<Stream> {
     settings.try_addresses(|address| stream_to(address, settings)).await
 }
@@ -34,6 +37,7 @@ pub async fn open_stream(settings: &ServerSettings) -> Result<Stream> {
 ///
 /// # Errors
 /// No address is reachable, or TLS or authentication fails.
+#[boxed(Send)]
 pub async fn connect(settings: &ServerSettings) -> Result<Client> {
     settings.try_addresses(|address| client_of(address, settings)).await
 }

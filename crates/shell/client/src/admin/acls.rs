@@ -4,6 +4,7 @@ use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
     PatternType, ResourcePattern,
 };
+use headwater_macros::boxed;
 use headwater_protocol::messages::create_acls_request::{AclCreation, CreateAclsRequest};
 use headwater_protocol::messages::delete_acls_request::{DeleteAclsFilter, DeleteAclsRequest};
 use headwater_protocol::messages::delete_acls_response::DeleteAclsMatchingAcl;
@@ -18,6 +19,7 @@ impl Admin {
     ///
     /// # Errors
     /// SECURITY_DISABLED without an authorizer, a missing permission, or a timeout.
+    #[boxed]
     pub async fn describe_acls(&self, filter: &AclBindingFilter) -> Result<Vec<AclBinding>> {
         let request = DescribeAclsRequest {
             resource_type_filter: filter.resource_type.code(),
@@ -45,6 +47,7 @@ impl Admin {
     ///
     /// # Errors
     /// A timeout. Each ACL has its own result.
+    #[boxed]
     pub async fn create_acls(&self, acls: Vec<AclBinding>) -> Result<Each<AclBinding, ()>> {
         let creation = |AclBinding { pattern, entry }: &AclBinding| AclCreation {
             resource_type: pattern.resource_type.code(),
@@ -64,6 +67,7 @@ impl Admin {
     ///
     /// # Errors
     /// A timeout. Each filter and each matching ACL has its own result.
+    #[boxed]
     pub async fn delete_acls(
         &self,
         filters: Vec<AclBindingFilter>,

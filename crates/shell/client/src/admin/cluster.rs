@@ -2,6 +2,7 @@
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_link::Link;
+use headwater_macros::boxed;
 use headwater_protocol::messages::add_raft_voter_request::{AddRaftVoterRequest, Listener};
 use headwater_protocol::messages::alter_replica_log_dirs_request::{
     AlterReplicaLogDir, AlterReplicaLogDirTopic, AlterReplicaLogDirsRequest,
@@ -65,6 +66,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time.
+    #[boxed]
     pub async fn describe_cluster(&self, include_fenced_brokers: bool) -> Result<DescribeClusterResponse> {
         let deadline = self.api_deadline();
         self.cluster
@@ -85,6 +87,7 @@ impl Admin {
     ///
     /// # Errors
     /// When it does not answer in time.
+    #[boxed]
     pub async fn api_versions(&self, target: &Target) -> Result<ApiVersionsResponse> {
         let deadline = self.api_deadline();
         self.cluster
@@ -99,6 +102,7 @@ impl Admin {
     ///
     /// # Errors
     /// When the controller refuses the request as a whole, or does not answer in time.
+    #[boxed]
     pub async fn update_features(
         &self,
         updates: Vec<FeatureUpdate>,
@@ -136,6 +140,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time, or the quorum has no leader for as long.
+    #[boxed]
     pub async fn describe_quorum(&self) -> Result<(PartitionData, DescribeQuorumResponse)> {
         let deadline = self.api_deadline();
         let request = DescribeQuorumRequest {
@@ -174,6 +179,7 @@ impl Admin {
     ///
     /// # Errors
     /// What the controller says.
+    #[boxed]
     pub async fn add_raft_voter(
         &self,
         cluster_id: Option<String>,
@@ -202,6 +208,7 @@ impl Admin {
     ///
     /// # Errors
     /// What the controller says.
+    #[boxed]
     pub async fn remove_raft_voter(
         &self,
         cluster_id: Option<String>,
@@ -218,6 +225,7 @@ impl Admin {
     ///
     /// # Errors
     /// What the controller says.
+    #[boxed]
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<()> {
         let deadline = self.api_deadline();
         self.of_quorum("unregisterBroker", deadline, async |link| {
@@ -228,6 +236,7 @@ impl Admin {
     }
 
     /// The log directories of brokers, with the partitions in them; those of the named partitions, or all with `None`.
+    #[boxed]
     pub async fn describe_log_dirs(
         &self,
         brokers: &[i32],
@@ -261,6 +270,7 @@ impl Admin {
     }
 
     /// Moves replicas between the log directories of their brokers: partition, broker, directory.
+    #[boxed]
     pub async fn alter_replica_log_dirs(
         &self,
         moves: Vec<(TopicPartition, i32, String)>,

@@ -1,5 +1,6 @@
 //! Configurations of brokers, topics, groups, loggers and client metrics.
 
+use headwater_macros::boxed;
 use headwater_protocol::messages::alter_configs_request::{self, AlterConfigsRequest};
 use headwater_protocol::messages::describe_configs_request::{
     DescribeConfigsRequest, DescribeConfigsResource,
@@ -104,6 +105,7 @@ macro_rules! altered {
 
 impl Admin {
     /// Describes configurations; of each resource the named keys only, or all with `None`.
+    #[boxed]
     pub async fn describe_configs(
         &self,
         resources: Vec<(ConfigResource, Option<Vec<String>>)>,
@@ -138,6 +140,7 @@ impl Admin {
     }
 
     /// Changes single keys of configurations.
+    #[boxed]
     pub async fn incremental_alter_configs(
         &self,
         changes: Vec<(ConfigResource, Vec<AlterConfig>)>,
@@ -166,6 +169,7 @@ impl Admin {
     }
 
     /// Replaces whole configurations (the older API: what is not named goes back to what holds without it).
+    #[boxed]
     pub async fn alter_configs(
         &self,
         configs: Vec<(ConfigResource, ConfigEntries)>,
@@ -197,6 +201,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time, or it knows client metrics only and other kinds were asked for.
+    #[boxed]
     pub async fn list_config_resources(&self, kinds: &[ResourceType]) -> Result<Vec<(i8, String)>> {
         let request =
             ListConfigResourcesRequest { resource_types: kinds.iter().map(|kind| *kind as i8).collect() };

@@ -4,6 +4,7 @@ use std::fmt;
 
 use headwater_base::Principal;
 use headwater_login::base64;
+use headwater_macros::boxed;
 use headwater_protocol::messages::create_delegation_token_request::{
     CreatableRenewers, CreateDelegationTokenRequest,
 };
@@ -63,6 +64,7 @@ impl Admin {
     ///
     /// # Errors
     /// DELEGATION_TOKEN_AUTH_DISABLED, a missing permission, or a timeout.
+    #[boxed]
     pub async fn create_delegation_token(
         &self,
         owner: Option<&Principal>,
@@ -97,6 +99,7 @@ impl Admin {
     ///
     /// # Errors
     /// The token is unknown or has expired, the client is neither its owner nor a renewer, or a timeout.
+    #[boxed]
     pub async fn renew_delegation_token(&self, hmac: Vec<u8>, renew_period_ms: i64) -> Result<i64> {
         let response =
             self.call(&Target::Any, &RenewDelegationTokenRequest { hmac, renew_period_ms }).await?;
@@ -107,6 +110,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::renew_delegation_token`].
+    #[boxed]
     pub async fn expire_delegation_token(&self, hmac: Vec<u8>, expiry_time_period_ms: i64) -> Result<i64> {
         let request = ExpireDelegationTokenRequest { hmac, expiry_time_period_ms };
         let response = self.call(&Target::Any, &request).await?;
@@ -117,6 +121,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::create_delegation_token`].
+    #[boxed]
     pub async fn describe_delegation_tokens(&self, owners: &[Principal]) -> Result<Vec<DelegationToken>> {
         let owner = |it: &Principal| DescribeDelegationTokenOwner {
             principal_type: it.kind.to_string(),

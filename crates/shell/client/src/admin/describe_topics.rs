@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, Uuid};
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::describe_topic_partitions_request::{
     Cursor, DescribeTopicPartitionsRequest, TopicRequest,
@@ -63,6 +64,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time; what is wrong with a topic (it does not exist) is in its place of the result.
+    #[boxed]
     pub async fn describe_topics(&self, names: &[String]) -> Result<Each<String, TopicDescription>> {
         let deadline = self.api_deadline();
         let found = self

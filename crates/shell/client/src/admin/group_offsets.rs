@@ -1,6 +1,7 @@
 //! Committed offsets of groups: listed, altered, deleted.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
@@ -137,6 +138,7 @@ impl Admin {
     ///
     /// # Errors
     /// When the group cannot be asked.
+    #[boxed]
     pub async fn list_group_offsets(
         &self,
         group: &str,
@@ -162,6 +164,7 @@ impl Admin {
     ///
     /// # Errors
     /// When the group cannot be asked; what is wrong with a partition is in its place of the result.
+    #[boxed]
     pub async fn alter_group_offsets(
         &self,
         group: &str,
@@ -174,6 +177,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::alter_group_offsets`].
+    #[boxed]
     pub async fn commit_member_offsets(
         &self,
         group: &str,
@@ -230,6 +234,7 @@ impl Admin {
     ///
     /// # Errors
     /// When the group cannot be asked; what is wrong with a partition is in its place of the result.
+    #[boxed]
     pub async fn delete_group_offsets(
         &self,
         group: &str,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::ErrorCode;
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
 use headwater_protocol::messages::consumer_group_describe_response as consumer;
@@ -61,6 +62,7 @@ impl Admin {
     ///
     /// # Errors
     /// When a broker does not answer in time.
+    #[boxed]
     pub async fn list_groups(&self, states: &[String], types: &[String]) -> Result<Vec<ListedGroup>> {
         let deadline = self.api_deadline();
         let nodes = self.brokers(deadline).await?;
@@ -77,6 +79,7 @@ impl Admin {
     ///
     /// # Errors
     /// When it does not answer in time, or its coordinators load for as long.
+    #[boxed]
     pub async fn list_groups_of(
         &self,
         broker: i32,
@@ -113,6 +116,7 @@ impl Admin {
     }
 
     /// Describes classic groups. A group that does not exist is `Dead`, or GROUP_ID_NOT_FOUND from version 6 on.
+    #[boxed]
     pub async fn describe_classic_groups(&self, groups: &[String]) -> Each<String, classic::DescribedGroup> {
         together(groups.iter().map(async |group| {
             let make = || DescribeGroupsRequest {
@@ -132,6 +136,7 @@ impl Admin {
 
     /// Describes groups of either kind (`describeConsumerGroups`): first as a group of KIP-848, and as a classic one
     /// when the coordinator knows no such group or not the API.
+    #[boxed]
     pub async fn describe_consumer_groups(&self, groups: &[String]) -> Each<String, GroupDescription> {
         let describe = async |group: &String| (group.clone(), self.describe_consumer_group(group).await);
         together(groups.iter().map(describe)).await
@@ -172,6 +177,7 @@ impl Admin {
     }
 
     /// Deletes empty groups.
+    #[boxed]
     pub async fn delete_groups(&self, groups: &[String]) -> Each<String, ()> {
         let mut results = Vec::new();
         for group in groups {
@@ -190,6 +196,7 @@ impl Admin {
     ///
     /// # Errors
     /// When the group as a whole refuses; what is wrong with a member is in its place of the result.
+    #[boxed]
     pub async fn remove_group_members(
         &self,
         group: &str,

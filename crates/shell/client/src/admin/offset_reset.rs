@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, TopicPartition};
+use headwater_macros::boxed;
 
 use super::{Admin, CommittedOffset, IsolationLevel, OffsetSpec, only};
 use crate::error::{Error, ErrorKind, Result};
@@ -42,6 +43,7 @@ impl Admin {
     ///
     /// # Errors
     /// [`ErrorKind::NoOffset`] for a shift without a committed offset; why an offset could not be looked up.
+    #[boxed]
     pub async fn plan_offset_reset(
         &self,
         group: &str,
@@ -82,6 +84,7 @@ impl Admin {
     ///
     /// # Errors
     /// NON_EMPTY_GROUP, those of [`Admin::plan_offset_reset`], and the first commit that is refused.
+    #[boxed]
     pub async fn reset_group_offsets(
         &self,
         group: &str,
@@ -114,6 +117,7 @@ impl Admin {
     ///
     /// # Errors
     /// Why an offset could not be looked up.
+    #[boxed]
     pub async fn clamp_offsets(
         &self,
         mut offsets: BTreeMap<TopicPartition, i64>,

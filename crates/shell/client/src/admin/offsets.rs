@@ -1,6 +1,7 @@
 //! Offsets of partitions: looked up by time, and records deleted up to one.
 
 use headwater_base::TopicPartition;
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::delete_records_request::{
     DeleteRecordsPartition, DeleteRecordsRequest, DeleteRecordsTopic,
@@ -141,6 +142,7 @@ impl Cluster {
 
 impl Admin {
     /// Looks offsets up, each at its partition's leader.
+    #[boxed]
     pub async fn list_offsets(
         &self,
         questions: Vec<(TopicPartition, OffsetSpec)>,
@@ -151,6 +153,7 @@ impl Admin {
 
     /// As [`Admin::list_offsets`], but the partitions of an unknown topic fail at once with UNKNOWN_TOPIC_OR_PARTITION. Use it
     /// after listing topics: one that was deleted in between does not delay the others' results until the timeout.
+    #[boxed]
     pub async fn list_offsets_of_existing_topics(
         &self,
         partitions: Vec<(TopicPartition, OffsetSpec)>,
@@ -162,6 +165,7 @@ impl Admin {
     }
 
     /// Deletes the records before an offset (−1: all that consumers may read); gives where each log begins now.
+    #[boxed]
     pub async fn delete_records(&self, before: Vec<(TopicPartition, i64)>) -> Each<TopicPartition, i64> {
         let deadline = self.api_deadline();
         self.cluster

@@ -1,6 +1,7 @@
 //! Partitions: leaders elected, replicas moved.
 
 use headwater_base::{ErrorCode, TopicPartition};
+use headwater_macros::boxed;
 use headwater_protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
@@ -29,6 +30,7 @@ impl Admin {
     ///
     /// # Errors
     /// When nobody answers in time; what is wrong with a partition is in its place of the result.
+    #[boxed]
     pub async fn elect_leaders(
         &self,
         election: ElectionType,
@@ -66,6 +68,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::elect_leaders`].
+    #[boxed]
     pub async fn alter_partition_reassignments(
         &self,
         moves: Vec<(TopicPartition, Option<Vec<i32>>)>,
@@ -103,6 +106,7 @@ impl Admin {
     ///
     /// # Errors
     /// When nobody answers in time.
+    #[boxed]
     pub async fn list_partition_reassignments(
         &self,
         partitions: Option<&[TopicPartition]>,

@@ -1,6 +1,7 @@
 //! Who writes to partitions.
 
 use headwater_base::{ErrorCode, TopicPartition};
+use headwater_macros::boxed;
 use headwater_protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
 use headwater_protocol::messages::describe_producers_response::{PartitionResponse, ProducerState};
 
@@ -10,6 +11,7 @@ use crate::net::spread::{Routing, by_topic};
 
 impl Admin {
     /// Who produces to partitions, as their leaders know it.
+    #[boxed]
     pub async fn describe_producers(
         &self,
         partitions: &[TopicPartition],
@@ -18,6 +20,7 @@ impl Admin {
     }
 
     /// Who produces to partitions, as one broker knows it that has replicas of them.
+    #[boxed]
     pub async fn describe_producers_on(
         &self,
         broker: i32,

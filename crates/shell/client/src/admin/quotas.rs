@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_macros::boxed;
 use headwater_protocol::messages::alter_client_quotas_request::{
     AlterClientQuotasRequest, EntityData, EntryData, OpData,
 };
@@ -59,6 +60,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time, or the client may not know.
+    #[boxed]
     pub async fn describe_client_quotas(
         &self,
         filter: &[(QuotaEntityType, QuotaMatch)],
@@ -76,6 +78,7 @@ impl Admin {
     ///
     /// # Errors
     /// As there.
+    #[boxed]
     pub async fn describe_client_quota_entries(
         &self,
         filter: &[(QuotaEntityType, QuotaMatch)],
@@ -97,6 +100,7 @@ impl Admin {
     }
 
     /// Sets and removes quotas.
+    #[boxed]
     pub async fn alter_client_quotas(
         &self,
         changes: Vec<(QuotaEntity, QuotaChanges)>,

@@ -4,6 +4,7 @@ use headwater_base::ErrorCode;
 use headwater_base::config::login::Secret;
 use headwater_base::config::node::SaslMechanism;
 use headwater_login::scram::{MIN_ITERATIONS, salted_password};
+use headwater_macros::boxed;
 use headwater_protocol::messages::alter_user_scram_credentials_request::{
     AlterUserScramCredentialsRequest, ScramCredentialDeletion, ScramCredentialUpsertion,
 };
@@ -68,6 +69,7 @@ impl Admin {
     ///
     /// # Errors
     /// A missing permission, or a timeout. The result of a user without credentials is RESOURCE_NOT_FOUND.
+    #[boxed]
     pub async fn describe_user_scram_credentials(
         &self,
         users: &[String],
@@ -91,6 +93,7 @@ impl Admin {
     ///
     /// # Errors
     /// A timeout. A mechanism that is not SCRAM, or a number of iterations out of range: nothing is sent then.
+    #[boxed]
     pub async fn alter_user_scram_credentials(
         &self,
         alterations: Vec<ScramAlteration>,

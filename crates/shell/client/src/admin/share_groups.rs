@@ -2,6 +2,7 @@
 //! them, and [`Admin::delete_groups`] deletes them.
 
 use headwater_base::TopicPartition;
+use headwater_macros::boxed;
 use headwater_protocol::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
@@ -35,6 +36,7 @@ pub struct ShareOffset {
 
 impl Admin {
     /// Describes share groups. A group that does not exist or is of another type is GROUP_ID_NOT_FOUND.
+    #[boxed]
     pub async fn describe_share_groups(&self, groups: &[String]) -> Each<String, DescribedGroup> {
         together(groups.iter().map(async |group| {
             let make = || ShareGroupDescribeRequest {
@@ -55,6 +57,7 @@ impl Admin {
     ///
     /// # Errors
     /// The error of the group as a whole; that of a partition is in its place.
+    #[boxed]
     pub async fn list_share_group_offsets(
         &self,
         group: &str,
@@ -98,6 +101,7 @@ impl Admin {
     ///
     /// # Errors
     /// The error of the group as a whole, such as NON_EMPTY_GROUP; that of a partition is in its place.
+    #[boxed]
     pub async fn alter_share_group_offsets(
         &self,
         group: &str,
@@ -138,6 +142,7 @@ impl Admin {
     ///
     /// # Errors
     /// The error of the group as a whole, such as NON_EMPTY_GROUP; that of a topic is in its place.
+    #[boxed]
     pub async fn delete_share_group_offsets(
         &self,
         group: &str,

@@ -1,5 +1,6 @@
 //! Streams groups (KIP-1071). The calls for consumer groups list and delete them, and read and change their offsets.
 
+use headwater_macros::boxed;
 use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
 use headwater_protocol::messages::streams_group_describe_response::DescribedGroup;
 use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
@@ -15,6 +16,7 @@ const LEAVE_EPOCH: i32 = -1;
 impl Admin {
     /// Describes streams groups: state, topology, members and their tasks. A group that does not exist, or is of another type,
     /// has GROUP_ID_NOT_FOUND.
+    #[boxed]
     pub async fn describe_streams_groups(&self, groups: &[String]) -> Each<String, DescribedGroup> {
         together(groups.iter().map(async |group| {
             let request = || StreamsGroupDescribeRequest {
@@ -34,6 +36,7 @@ impl Admin {
 
     /// Removes members from a streams group by leaving in their name, which needs READ on the group. This is for instances that
     /// were killed; one that still runs joins again.
+    #[boxed]
     pub async fn remove_streams_group_members(&self, group: &str, member_ids: &[String]) -> Each<String, ()> {
         together(member_ids.iter().map(async |member| {
             let request = || StreamsGroupHeartbeatRequest {

@@ -1,6 +1,7 @@
 //! Topics: made, removed, listed, described, given more partitions.
 
 use headwater_base::{ErrorCode, Uuid};
+use headwater_macros::boxed;
 use headwater_protocol::messages::create_partitions_request::{
     CreatePartitionsAssignment, CreatePartitionsRequest, CreatePartitionsTopic,
 };
@@ -86,6 +87,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time; what is wrong with a topic is in its place of the result.
+    #[boxed]
     pub async fn create_topics(
         &self,
         topics: Vec<NewTopic>,
@@ -116,6 +118,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::create_topics`].
+    #[boxed]
     pub async fn delete_topics(&self, names: &[String]) -> Result<Each<String, ()>> {
         let states = names
             .iter()
@@ -129,6 +132,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::create_topics`].
+    #[boxed]
     pub async fn delete_topics_by_id(&self, ids: &[Uuid]) -> Result<Each<Uuid, ()>> {
         let states = ids.iter().map(|id| DeleteTopicState { name: None, topic_id: *id }).collect();
         let results = self.delete_states(states, Vec::new()).await?;
@@ -175,6 +179,7 @@ impl Admin {
     ///
     /// # Errors
     /// When no broker answers in time.
+    #[boxed]
     pub async fn list_topics(&self, with_internal: bool) -> Result<Vec<TopicListing>> {
         let deadline = self.api_deadline();
         let response = self
@@ -199,6 +204,7 @@ impl Admin {
     ///
     /// # Errors
     /// As [`Admin::create_topics`].
+    #[boxed]
     pub async fn create_partitions(
         &self,
         topics: Vec<NewPartitions>,

@@ -4,6 +4,7 @@ use std::fmt;
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_link::Link;
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::describe_producers_response::ProducerState;
 use headwater_protocol::messages::describe_transactions_request::DescribeTransactionsRequest;
@@ -180,6 +181,7 @@ impl Admin {
     ///
     /// # Errors
     /// When a coordinator does not answer in time, or refuses the pattern.
+    #[boxed]
     pub async fn list_transactions(&self, filter: &TransactionFilter) -> Result<Vec<TransactionListing>> {
         let deadline = self.api_deadline();
         let nodes = self.brokers(deadline).await?;
@@ -239,6 +241,7 @@ impl Admin {
     }
 
     /// What their coordinators know of transactional ids.
+    #[boxed]
     pub async fn describe_transactions(&self, ids: &[String]) -> Each<String, TransactionDescription> {
         together(ids.iter().map(async |id| (id.clone(), self.describe_transaction(id).await))).await
     }
@@ -283,6 +286,7 @@ impl Admin {
     /// # Errors
     /// INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED when the partition knows newer ones, or that its leader does not
     /// answer in time.
+    #[boxed]
     pub async fn abort_transaction(&self, transaction: &AbortTransaction) -> Result<()> {
         let request = WriteTxnMarkersRequest {
             markers: vec![WritableTxnMarker {
@@ -312,6 +316,7 @@ impl Admin {
     }
 
     /// Ends what is open under transactional ids, and gives each a new producer: the one that has the id now can do nothing more.
+    #[boxed]
     pub async fn fence_producers(&self, ids: &[String]) -> Each<String, ProducerIdAndEpoch> {
         together(ids.iter().map(async |id| (id.clone(), self.fence_producer(id).await))).await
     }

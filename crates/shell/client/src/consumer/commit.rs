@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use headwater_base::{ErrorCode, TopicPartition};
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
@@ -33,6 +34,7 @@ impl Consumer {
     ///
     /// # Errors
     /// Without a group, or when it cannot be asked.
+    #[boxed]
     pub async fn committed(
         &self,
         partitions: &[TopicPartition],
@@ -45,6 +47,7 @@ impl Consumer {
     /// # Errors
     /// Without a group, when the consumer is no member of it any more, so that its partitions may be with others
     /// (`CommitFailedException`; UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION), or when the coordinator refuses.
+    #[boxed]
     pub async fn commit(&self) -> Result<()> {
         let positions = self.core.positions();
         self.commit_offsets(positions).await
@@ -61,6 +64,7 @@ impl Consumer {
     ///
     /// # Errors
     /// As [`Consumer::commit`].
+    #[boxed]
     pub async fn commit_offsets(&self, offsets: BTreeMap<TopicPartition, CommittedOffset>) -> Result<()> {
         self.core.commit(offsets, self.core.is_subscribed(), Tick::NEVER).await
     }
@@ -170,6 +174,7 @@ impl Core {
 
     /// Commits until the deadline, and for no longer than `default.api.timeout.ms`. What was read `by_member` is never committed as
     /// if it were nobody's, however the membership ends meanwhile.
+    #[boxed]
     pub(super) async fn commit(&self, offsets: Offsets, by_member: bool, deadline: Tick) -> Result<()> {
         self.commits.set(self.commits.get() + 1);
         self.send_commit(offsets, by_member, deadline, None).await

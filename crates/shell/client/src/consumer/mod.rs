@@ -24,6 +24,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
+use headwater_macros::boxed;
 use headwater_records::Scratch;
 use headwater_runtime::sync::{Notify, yield_now};
 use headwater_runtime::{Runtime, Tick};
@@ -275,6 +276,7 @@ impl Consumer {
     ///
     /// # Errors
     /// When the partition is not assigned, or the offset is not found in `default.api.timeout.ms`.
+    #[boxed]
     pub async fn position(&self, partition: &TopicPartition) -> Result<i64> {
         let deadline = self.core.cluster.after_ms(self.core.config.client.api_timeout_ms);
         loop {
@@ -329,6 +331,7 @@ impl Consumer {
     }
 
     /// Looks offsets up by time.
+    #[boxed]
     pub async fn list_offsets(
         &self,
         questions: Vec<(TopicPartition, OffsetSpec)>,
@@ -341,6 +344,7 @@ impl Consumer {
     ///
     /// # Errors
     /// When it is not known, or no broker answers in time.
+    #[boxed]
     pub async fn partitions_for(&self, topic: &str) -> Result<Topic> {
         let deadline = self.core.cluster.after_ms(self.core.config.client.api_timeout_ms);
         let topics = Topics::Named(vec![topic.to_owned()]);
@@ -361,6 +365,7 @@ impl Consumer {
     ///
     /// # Errors
     /// When no broker answers in time.
+    #[boxed]
     pub async fn list_topics(&self) -> Result<Vec<TopicListing>> {
         let deadline = self.core.cluster.after_ms(self.core.config.client.api_timeout_ms);
         let response = self
@@ -386,6 +391,7 @@ impl Consumer {
     }
 
     /// As [`Consumer::close`], for whoever shares it.
+    #[boxed]
     pub(crate) async fn end(&self) -> Result<()> {
         let outcome = self.end_reading(self.core.cluster.after_ms(CLOSE_MS)).await;
         self.core.close();

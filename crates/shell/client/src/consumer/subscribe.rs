@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use headwater_macros::boxed;
 use headwater_runtime::Tick;
 use regex::Regex;
 
@@ -102,6 +103,7 @@ impl Consumer {
     ///
     /// # Errors
     /// When the commit fails; the group is left all the same.
+    #[boxed]
     pub async fn unsubscribe(&self) -> Result<()> {
         self.end_reading(Tick::NEVER).await
     }

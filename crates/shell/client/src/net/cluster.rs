@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::{ErrorCode, Uuid};
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::describe_cluster_request::DescribeClusterRequest;
 use headwater_protocol::messages::describe_cluster_response::{
@@ -180,6 +181,7 @@ impl Cluster {
     }
 
     /// An open connection to the node.
+    #[boxed]
     pub(crate) async fn connection(&self, node: NodeKey, deadline: Tick) -> Result<Link> {
         loop {
             match self.link(node)? {
@@ -223,6 +225,7 @@ impl Cluster {
     }
 
     /// An open connection to any broker.
+    #[boxed]
     pub(crate) async fn any(&self, deadline: Tick) -> Result<Link> {
         let mut last = None;
         loop {
@@ -259,6 +262,7 @@ impl Cluster {
 
     /// Asks for metadata and takes the answer in. When a broker says so, or all known ones fail for longer than
     /// `metadata.recovery.rebootstrap.trigger.ms`, the bootstrap servers are asked next (KIP-1102).
+    #[boxed]
     pub(crate) async fn refresh(
         &self,
         topics: &Topics,

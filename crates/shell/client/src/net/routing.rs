@@ -1,6 +1,7 @@
 //! Which broker a request goes to.
 
 use headwater_base::ErrorCode;
+use headwater_macros::boxed;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_protocol::messages::find_coordinator_response::Coordinator;
@@ -33,6 +34,7 @@ const TRANSACTION: i8 = 1;
 
 impl Cluster {
     /// A connection to the target; one attempt.
+    #[boxed]
     pub(crate) async fn route(&self, target: &Target, deadline: Tick) -> Result<Link> {
         let node = match target {
             Target::Any if self.config().controllers => self.controller(deadline).await?,

@@ -23,6 +23,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll};
 
 use headwater_base::ErrorCode;
+use headwater_macros::boxed;
 use headwater_runtime::sync::{Notify, Permit, Permits, oneshot, yield_now};
 use headwater_runtime::{Runtime, Tick};
 
@@ -281,6 +282,7 @@ impl Producer {
     ///
     /// # Errors
     /// When it is not known in time.
+    #[boxed]
     pub async fn partitions_for(&self, topic: &str) -> Result<Topic> {
         let deadline = self.core.cluster.after_ms(self.core.config.max_block_ms);
         self.core.learn(topic, None, deadline).await?;
@@ -311,6 +313,7 @@ impl Producer {
     /// Takes no more records, waits until all that were taken are settled, and closes the connections. With a broker that does not
     /// answer that is `delivery.timeout.ms`; whoever has less time puts a timeout around it and drops the producer, and what
     /// is not settled then fails.
+    #[boxed]
     pub async fn close(&self) {
         self.core.refusing.set(true);
         self.flush().await;
@@ -412,6 +415,7 @@ impl Core {
     }
 
     /// Asks for metadata until the topic, with this partition, is known.
+    #[boxed]
     async fn learn(&self, topic: &str, partition: Option<i32>, deadline: Tick) -> Result<()> {
         let name = topic.to_owned();
         let known = || match partition {

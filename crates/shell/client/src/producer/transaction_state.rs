@@ -7,6 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::ErrorCode;
+use headwater_macros::boxed;
 use headwater_protocol::Request;
 use headwater_protocol::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnRequest, AddPartitionsToTxnTopic,
@@ -152,6 +153,7 @@ impl Core {
     }
 
     /// Gets the next epoch of the transactional id. With the identity of before it fails if that is not the newest one.
+    #[boxed]
     pub(super) async fn initialize(&self, before: Option<Identity>) -> Result<()> {
         let state = self.transaction()?;
         let before = before.unwrap_or(Identity { id: -1, epoch: -1 });
@@ -180,6 +182,7 @@ impl Core {
     }
 
     /// Whether the next transaction may begin.
+    #[boxed]
     pub(super) async fn prepare(&self) -> Result<()> {
         let state = self.transaction()?;
         loop {
@@ -235,6 +238,7 @@ impl Core {
     }
 
     /// Commits the transaction, if the coordinator may know of it.
+    #[boxed]
     pub(super) async fn commit_transaction(&self) -> Result<()> {
         let state = self.transaction()?;
         if !state.has_begun.get() {
@@ -254,6 +258,7 @@ impl Core {
     }
 
     /// Fails the batches that are not acknowledged, and aborts the transaction.
+    #[boxed]
     pub(super) async fn abort_transaction(&self) -> Result<()> {
         let state = self.transaction()?;
         let error = Error::new(ErrorKind::Closed, "Failing batch since transaction was aborted");

@@ -13,6 +13,7 @@
 //! # }
 //! ```
 
+use headwater_macros::boxed;
 use headwater_protocol::messages::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use headwater_protocol::messages::add_offsets_to_txn_response::AddOffsetsToTxnResponse;
 use headwater_protocol::messages::txn_offset_commit_request::{
@@ -191,6 +192,7 @@ impl Transaction<'_> {
         outcome
     }
 
+    #[boxed]
     async fn try_send_offsets(&self, group: &GroupMetadata, offsets: Offsets) -> Result<()> {
         let core = &self.producer.core;
         let state = core.transaction()?;

@@ -41,6 +41,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
+use headwater_macros::boxed;
 use headwater_runtime::sync::{Notify, select2};
 use headwater_runtime::{Runtime, Tick};
 
@@ -187,6 +188,7 @@ impl ShareConsumer {
     /// # Errors
     /// The first failure among the last poll's records, such as INVALID_RECORD_STATE for an expired lock.
     /// [`ShareRecord::acknowledgement_result`] has the result of each.
+    #[boxed]
     pub async fn commit(&self) -> Result<()> {
         self.core.check_open()?;
         self.core.queue_acknowledgements(self.core.config.acknowledgement == AcknowledgementMode::Implicit);
@@ -199,6 +201,7 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// INVALID_RECORD_STATE if a lock has expired or the group forbids renewal; UNSUPPORTED_VERSION before Kafka 4.2.
+    #[boxed]
     pub async fn renew(&self) -> Result<()> {
         self.core.check_open()?;
         self.core.queue_acknowledgements(false);
@@ -214,6 +217,7 @@ impl ShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::commit`]. The consumer is closed in any case.
+    #[boxed]
     pub async fn close(&self) -> Result<()> {
         self.core.start_closing();
         self.core.wait_until(|state| state.is_closed).await;

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::TopicPartition;
+use headwater_macros::boxed;
 
 use super::descriptions::{
     ClusterDescription, ConfigEntry, ConsumerGroupDescription, GroupListing, of_cluster, of_config, of_group,
@@ -89,6 +90,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// When no broker answers in time.
+    #[boxed(Send)]
     pub async fn describe_cluster(&self) -> Result<ClusterDescription> {
         self.run(async |admin| admin.describe_cluster(false).await.map(of_cluster)).await?
     }
@@ -99,6 +101,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// TOPIC_ALREADY_EXISTS, what else is wrong with it, or that no broker answers in time.
+    #[boxed(Send)]
     pub async fn create_topic(&self, topic: NewTopic) -> Result<()> {
         self.run(async move |admin| only(admin.create_topics(vec![topic], false).await?).map(drop)).await?
     }
@@ -107,6 +110,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// UNKNOWN_TOPIC_OR_PARTITION, or that no broker answers in time.
+    #[boxed(Send)]
     pub async fn delete_topic(&self, name: &str) -> Result<()> {
         let names = vec![name.to_owned()];
         self.run(async move |admin| only(admin.delete_topics(&names).await?)).await?
@@ -116,6 +120,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// When no broker answers in time.
+    #[boxed(Send)]
     pub async fn list_topics(&self) -> Result<Vec<TopicListing>> {
         self.run(async |admin| admin.list_topics(false).await).await?
     }
@@ -124,6 +129,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// UNKNOWN_TOPIC_OR_PARTITION, or that no broker answers in time.
+    #[boxed(Send)]
     pub async fn describe_topic(&self, name: &str) -> Result<TopicDescription> {
         let names = vec![name.to_owned()];
         self.run(async move |admin| only(admin.describe_topics(&names).await?)).await?
@@ -134,6 +140,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// INVALID_PARTITIONS when it has as many or more, or that no broker answers in time.
+    #[boxed(Send)]
     pub async fn create_partitions(&self, topic: &str, total: i32) -> Result<()> {
         let wanted = vec![NewPartitions { topic: topic.to_owned(), total, assignments: None }];
         self.run(async move |admin| only(admin.create_partitions(wanted, false).await?)).await?
@@ -143,6 +150,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// UNKNOWN_TOPIC_OR_PARTITION, or that no broker answers in time.
+    #[boxed(Send)]
     pub async fn topic_config(&self, topic: &str) -> Result<Vec<ConfigEntry>> {
         let asked = vec![(ConfigResource::new(ResourceType::Topic, topic), None)];
         self.run(async move |admin| {
@@ -156,6 +164,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// INVALID_CONFIG with what is wrong, or that no broker answers in time. Then nothing has changed.
+    #[boxed(Send)]
     pub async fn set_topic_config(&self, topic: &str, entries: &[(&str, Option<&str>)]) -> Result<()> {
         let change = |(name, value): &(&str, Option<&str>)| AlterConfig {
             name: (*name).to_owned(),
@@ -171,6 +180,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended; what is wrong with a partition is in its place.
+    #[boxed(Send)]
     pub async fn list_offsets(
         &self,
         questions: Vec<(TopicPartition, OffsetSpec)>,
@@ -185,6 +195,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// When a broker does not answer in time.
+    #[boxed(Send)]
     pub async fn list_groups(&self) -> Result<Vec<GroupListing>> {
         self.run(async |admin| {
             let groups = admin.list_groups(&[], &[]).await?;
@@ -197,6 +208,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// GROUP_ID_NOT_FOUND, or that its coordinator does not answer in time.
+    #[boxed(Send)]
     pub async fn describe_group(&self, group: &str) -> Result<ConsumerGroupDescription> {
         let groups = vec![group.to_owned()];
         self.run(async move |admin| only(admin.describe_consumer_groups(&groups).await).map(of_group)).await?
@@ -221,6 +233,7 @@ impl SharedAdmin {
         self.group_offsets(group, false).await
     }
 
+    #[boxed(Send)]
     async fn group_offsets(
         &self,
         group: &str,
@@ -242,6 +255,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// The first that is refused, such as UNKNOWN_MEMBER_ID for a group with members.
+    #[boxed(Send)]
     pub async fn alter_group_offsets(
         &self,
         group: &str,
@@ -259,6 +273,7 @@ impl SharedAdmin {
     ///
     /// # Errors
     /// NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, or that its coordinator does not answer in time.
+    #[boxed(Send)]
     pub async fn delete_group(&self, group: &str) -> Result<()> {
         let groups = vec![group.to_owned()];
         self.run(async move |admin| only(admin.delete_groups(&groups).await)).await?

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures_core::Stream;
 use headwater_base::TopicPartition;
+use headwater_macros::boxed;
 
 use super::records::{ConsumerRecord, ConsumerRecords};
 use super::remote::Remote;
@@ -151,6 +152,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`SharedConsumer::subscribe`], and [`crate::ErrorKind::Config`] for an expression that cannot be read.
+    #[boxed(Send)]
     pub async fn subscribe_pattern(&mut self, pattern: &str) -> Result<()> {
         let pattern = pattern.to_owned();
         self.with("subscribe", async move |consumer| consumer.subscribe_pattern(&pattern)).await
@@ -169,6 +171,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    #[boxed(Send)]
     pub async fn assign(&mut self, partitions: Vec<TopicPartition>) -> Result<()> {
         let unread = Arc::clone(&self.unread);
         self.with("assign", async move |consumer| {
@@ -183,6 +186,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    #[boxed(Send)]
     pub async fn assignment(&self) -> Result<Vec<TopicPartition>> {
         self.consumer.ask("assignment", async move |consumer| consumer.assignment()).await
     }
@@ -274,6 +278,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::commit`].
+    #[boxed(Send)]
     pub async fn commit(&self) -> Result<()> {
         let unread = Arc::clone(&self.unread);
         let commit = async move |consumer: Rc<Consumer>| {
@@ -288,6 +293,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    #[boxed(Send)]
     pub async fn positions(&self) -> Result<Offsets> {
         let unread = Arc::clone(&self.unread);
         let positions = async move |consumer: Rc<Consumer>| {
@@ -302,6 +308,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::group_metadata`].
+    #[boxed(Send)]
     pub async fn group_metadata(&self) -> Result<GroupMetadata> {
         self.consumer.ask("group_metadata", async move |consumer| consumer.group_metadata()).await?
     }
@@ -323,6 +330,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::commit`].
+    #[boxed(Send)]
     pub async fn commit_offsets(&self, offsets: Offsets) -> Result<()> {
         let commit = async move |consumer: Rc<Consumer>| consumer.commit_offsets(offsets).await;
         self.consumer.ask("commit", commit).await?
@@ -332,6 +340,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::position`].
+    #[boxed(Send)]
     pub async fn position(&self, partition: &TopicPartition) -> Result<i64> {
         let (unread, partition) = (Arc::clone(&self.unread), partition.clone());
         let position = async move |consumer: Rc<Consumer>| {
@@ -347,6 +356,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::seek`].
+    #[boxed(Send)]
     pub async fn seek(&mut self, partition: &TopicPartition, offset: i64) -> Result<()> {
         let partition = partition.clone();
         self.with("seek", async move |consumer| consumer.seek(&partition, offset)).await
@@ -356,6 +366,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::seek`].
+    #[boxed(Send)]
     pub async fn seek_to_beginning(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         let partitions = partitions.to_vec();
         self.with("seek", async move |consumer| consumer.seek_to_beginning(&partitions)).await
@@ -365,6 +376,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::seek`].
+    #[boxed(Send)]
     pub async fn seek_to_end(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         let partitions = partitions.to_vec();
         self.with("seek", async move |consumer| consumer.seek_to_end(&partitions)).await
@@ -375,6 +387,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::seek`].
+    #[boxed(Send)]
     pub async fn pause(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         let partitions = partitions.to_vec();
         self.with("pause", async move |consumer| consumer.pause(&partitions)).await
@@ -384,6 +397,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::seek`].
+    #[boxed(Send)]
     pub async fn resume(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         let partitions = partitions.to_vec();
         self.with("resume", async move |consumer| consumer.resume(&partitions)).await
@@ -393,6 +407,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::committed`].
+    #[boxed(Send)]
     pub async fn committed(
         &self,
         partitions: &[TopicPartition],
@@ -406,6 +421,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    #[boxed(Send)]
     pub async fn lag(&self, partition: &TopicPartition) -> Result<Option<i64>> {
         let (unread, partition) = (Arc::clone(&self.unread), partition.clone());
         let lag = async move |consumer: Rc<Consumer>| {
@@ -421,6 +437,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended; each partition has its own result.
+    #[boxed(Send)]
     pub async fn list_offsets(
         &self,
         wanted: Vec<(TopicPartition, OffsetSpec)>,
@@ -432,6 +449,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::partitions_for`].
+    #[boxed(Send)]
     pub async fn partitions_for(&self, topic: &str) -> Result<Topic> {
         let topic = topic.to_owned();
         self.consumer
@@ -443,6 +461,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
+    #[boxed(Send)]
     pub async fn counters(&self) -> Result<ConsumerCounters> {
         self.consumer.ask("counters", async move |consumer| consumer.counters()).await
     }
@@ -463,6 +482,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// As [`Consumer::unsubscribe`].
+    #[boxed(Send)]
     pub async fn unsubscribe(&mut self) -> Result<()> {
         let unread = Arc::clone(&self.unread);
         self.with("unsubscribe", async move |consumer| {
@@ -477,6 +497,7 @@ impl SharedConsumer {
     ///
     /// # Errors
     /// When the commit fails; the consumer is closed all the same.
+    #[boxed(Send)]
     pub async fn close(mut self) -> Result<()> {
         self.with("close", async move |consumer| consumer.end().await).await
     }

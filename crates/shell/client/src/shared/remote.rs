@@ -1,16 +1,20 @@
 //! A client that lives on a [`ClientThread`] and is asked from any other thread.
 
+use std::any::Any;
 use std::future::Future;
+use std::pin::Pin;
 use std::rc::Rc;
 
-use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Either, mpsc, oneshot, select2};
+use headwater_runtime::{LocalBoxFuture, Runtime};
 use tracing::Instrument as _;
 
 use super::ClientThread;
 use crate::error::{Error, Result};
 
 type Job<T> = Box<dyn FnOnce(&Runtime, &Rc<T>) + Send>;
+type Work<T> = Box<dyn FnOnce(Rc<T>) -> LocalBoxFuture<'static, Output> + Send>;
+type Output = Box<dyn Any + Send>;
 
 /// Calls that wait for the client at most.
 const MAX_JOBS: usize = 256;
@@ -56,15 +60,32 @@ impl<T: 'static> Remote<T> {
         F: Future<Output = R> + 'static,
         W: FnOnce(Rc<T>) -> F + Send + 'static,
     {
+        let response = self.ask_erased(
+            operation,
+            Box::new(move |client| {
+                let work = work(client);
+                Box::pin(async move { Box::new(work.await) as Output })
+            }),
+        );
+        async move { Ok(*response.await?.downcast().expect("the output of `work`")) }
+    }
+
+    /// The part of [`Self::ask`] that does not depend on the type of the work, so that it is not compiled for each call.
+    #[inline(never)]
+    fn ask_erased(
+        &self,
+        operation: &'static str,
+        work: Work<T>,
+    ) -> Pin<Box<dyn Future<Output = Result<Output>> + Send>> {
         let span = tracing::debug_span!("kafka", operation);
         let jobs = self.jobs.clone();
-        async move {
+        Box::pin(async move {
             let (reply, answer) = oneshot::channel();
             let (_caller, gone) = oneshot::channel::<()>();
             let job: Job<T> = Box::new(move |runtime, client| {
                 let work = work(Rc::clone(client));
                 let answering = async move {
-                    // The caller first: work that nobody waits for any more must not change anything.
+                    // Check for cancellation first: cancelled work must not change anything.
                     if let Either::Second(result) = select2(gone, work).await {
                         let _ = reply.send(result);
                     }
@@ -73,6 +94,6 @@ impl<T: 'static> Remote<T> {
             });
             jobs.send(job).await.map_err(|_| Error::closed())?;
             answer.await.map_err(|_| Error::closed())
-        }
+        })
     }
 }

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use headwater_macros::boxed;
+
 use super::remote::Remote;
 use super::settings::{Options, common_settings, warn};
 use crate::error::Result;
@@ -93,6 +95,7 @@ impl SharedShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::poll`].
+    #[boxed(Send)]
     pub async fn poll(&mut self, timeout: Duration) -> Result<ShareRecords> {
         let records =
             self.consumer.ask("poll", async move |consumer| consumer.poll_unreceived(timeout).await).await?;
@@ -103,6 +106,7 @@ impl SharedShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::commit`].
+    #[boxed(Send)]
     pub async fn commit(&mut self) -> Result<()> {
         self.consumer.ask("commit", async move |consumer| consumer.commit().await).await?
     }
@@ -111,6 +115,7 @@ impl SharedShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::renew`].
+    #[boxed(Send)]
     pub async fn renew(&mut self) -> Result<()> {
         self.consumer.ask("renew", async move |consumer| consumer.renew().await).await?
     }
@@ -119,6 +124,7 @@ impl SharedShareConsumer {
     ///
     /// # Errors
     /// As [`ShareConsumer::close`].
+    #[boxed(Send)]
     pub async fn close(self) -> Result<()> {
         self.consumer.ask("close", async move |consumer| consumer.close().await).await?
     }

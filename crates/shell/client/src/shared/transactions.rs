@@ -18,6 +18,7 @@
 use std::fmt;
 use std::marker::PhantomData;
 
+use headwater_macros::boxed;
 use headwater_runtime::sync::{mpsc, oneshot};
 
 use super::ClientThread;
@@ -69,6 +70,7 @@ impl ProducerBuilder {
     ///
     /// # Errors
     /// As [`TransactionalProducer::from_properties`], and [`crate::ErrorKind::IllegalState`] when the system gives no thread.
+    #[boxed(Send + Sync)]
     pub async fn build_transactional(self, id: &str) -> Result<SharedTransactionalProducer> {
         let builder = self.set("transactional.id", id);
         let thread = builder.options.thread_or_common()?;

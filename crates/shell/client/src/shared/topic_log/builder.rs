@@ -5,6 +5,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_macros::boxed;
+
 use super::super::remote::Remote;
 use super::super::settings::{Options, common_settings, warn};
 use super::super::{AdminBuilder, ConsumerBuilder, ConsumerRecord, ProducerBuilder};
@@ -107,6 +109,7 @@ impl TopicLogBuilder {
 
 impl TopicLog {
     /// Creates the topic if it does not exist.
+    #[boxed(Send)]
     pub(super) async fn create_topic(&self) -> Result<()> {
         self.reader.ask("create_topic", async |reader: Rc<Reader>| reader.create_topic().await).await?
     }

@@ -6,6 +6,7 @@
 use std::rc::Rc;
 
 use headwater_base::{ErrorCode, ProducerEpoch, ProducerId};
+use headwater_macros::boxed;
 use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use headwater_protocol::{ApiKey, Records};
 use headwater_records::{BatchBuilder, BatchOptions, Header};
@@ -41,6 +42,7 @@ impl TopicLog {
     ///
     /// # Errors
     /// As [`ExclusiveWriter::write_all`]; a missing WRITE permission on the transactional id.
+    #[boxed(Send)]
     pub async fn exclusive_writer(&self, transactional_id: &str, first: LogEntry) -> Result<ExclusiveWriter> {
         self.create_topic().await?;
         let ids = [transactional_id.to_owned()];
@@ -97,6 +99,7 @@ fn batch(options: BatchOptions, timestamp: i64, entries: &[LogEntry]) -> Vec<u8>
 }
 
 /// Sends a batch until it is acknowledged. The leader recognizes a repetition by its sequence number.
+#[boxed]
 async fn produce(admin: &Admin, topic: &str, batch: Vec<u8>) -> Result<i64> {
     let (cluster, leader) = (&admin.cluster, Target::Leader(topic.to_owned(), 0));
     let partition_data = vec![PartitionProduceData { index: 0, records: Records::Bytes(batch) }];

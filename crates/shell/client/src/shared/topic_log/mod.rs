@@ -22,6 +22,8 @@ pub use builder::TopicLogBuilder;
 pub use exclusive::ExclusiveWriter;
 pub use writer::TopicLogWriter;
 
+use headwater_macros::boxed;
+
 use super::remote::Remote;
 use super::settings::Options;
 use crate::error::Result;
@@ -125,6 +127,7 @@ impl TopicLog {
     ///
     /// # Errors
     /// A timeout, a missing permission, or a topic that does not have the required settings.
+    #[boxed(Send)]
     pub async fn read_to_end(&self) -> Result<()> {
         self.reader.ask("read_to_end", async |reader: Rc<Reader>| reader.read_to_end().await).await?
     }
@@ -151,6 +154,7 @@ impl TopicLog {
     }
 
     /// Stops reading and closes the connections, for all clones. The callback is not called after this returns.
+    #[boxed(Send)]
     pub async fn close(&self) {
         // An error means that the thread has ended, and the reader with it.
         let _ = self.reader.ask("close", async |reader: Rc<Reader>| reader.close()).await;

@@ -11,6 +11,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::{TopicPartition, Uuid};
+use headwater_macros::boxed;
 use headwater_runtime::sync::{Notify, select2};
 use headwater_runtime::{Runtime, Tick};
 
@@ -126,6 +127,7 @@ impl Log {
         Ok(())
     }
 
+    #[boxed]
     pub(super) async fn write(&self, records: Vec<Record>) -> Result<Vec<RecordMetadata>> {
         // Also before later writes: the producer would have a deleted topic auto-created, without compaction.
         self.create_topic().await?;
@@ -145,6 +147,7 @@ impl Log {
     }
 
     /// Waits until the callback has seen these acknowledged records.
+    #[boxed]
     pub(super) async fn read_back(&self, written: &[RecordMetadata]) -> Result<()> {
         // A broker does not report the offset of every duplicate that a retry has caused.
         let outcome = if written.iter().any(|record| record.offset < 0) {

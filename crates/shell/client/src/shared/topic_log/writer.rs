@@ -2,6 +2,8 @@
 
 use std::rc::Rc;
 
+use headwater_macros::boxed;
+
 use super::super::{ProducerBuilder, SharedTransactionalProducer};
 use super::reader::Reader;
 use super::{LogEntry, TopicLog};
@@ -22,6 +24,7 @@ impl TopicLog {
     ///
     /// # Errors
     /// As [`ProducerBuilder::build_transactional`] and [`TopicLog::read_to_end`].
+    #[boxed(Send)]
     pub async fn transactional_writer(&self, transactional_id: &str) -> Result<TopicLogWriter> {
         self.create_topic().await?;
         let builder = ProducerBuilder { options: (*self.producer).clone() };
