@@ -2,6 +2,7 @@
 
 mod changed;
 mod controls;
+mod cpu;
 #[cfg(test)]
 mod features;
 mod full;
@@ -10,6 +11,7 @@ mod rings;
 mod run;
 mod schedule;
 mod sums;
+mod tools;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -19,7 +21,7 @@ use crate::{Outcome, workspace_root};
 
 const USAGE: &str = "All tests. Installs what it needs into a cache folder by itself.
 
-  ./test [--quick] [RING…]        every ring, or those that are named
+  ./test [--quick] [RING…]        every ring, or those that are named and the builds that they need
   ./test [--quick] --changed      the rings that can be affected by what differs from the upstream branch, or from the last commit
   ./test --full AREA [--minutes N]  many more seeds, kills and cases of one area, for at most 30 minutes; the same command goes on
                                     where it ended, and its results are kept by commit
@@ -58,7 +60,7 @@ impl Places {
         let given = |name: &str| std::env::var_os(name).map(PathBuf::from);
         let home = given("HOME").map(|home| home.join(".cache/headwater"));
         let cache = given("HEADWATER_CACHE").or(home).ok_or("neither HEADWATER_CACHE nor HOME is set")?;
-        let target = given("CARGO_TARGET_DIR").unwrap_or_else(|| root.join("target"));
+        let target = root.join(given("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()));
         Ok(Self { root, cache, target })
     }
 
@@ -72,7 +74,7 @@ impl Places {
             // Tests that compare with the reference fail where it is missing, instead of being skipped.
             ("HEADWATER_REQUIRE_REFERENCE", "1".to_owned()),
             // The native client checks itself as the unit tests built it.
-            ("PROFILE", "debug".to_owned()),
+            ("PROFILE", "checked".to_owned()),
         ]
     }
 }

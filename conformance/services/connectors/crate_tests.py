@@ -7,6 +7,6 @@ from harness.results import must
 
 
 def run_ignored(package: str, environment: dict[str, str]) -> None:
-    done = subprocess.run(["cargo", "test", "--quiet", "-p", package, "--lib", "--", "--include-ignored"], cwd=CONFORMANCE.parent, env=os.environ | environment,
-                          check=False)
+    done = subprocess.run(["xtask/cargo-checked", "nextest", "--lib", "--run-ignored", "all", "-E", f"package({package})"], cwd=CONFORMANCE.parent,
+                          env=os.environ | environment, check=False)
     must(done.returncode == 0, f"the tests of {package} have failed")

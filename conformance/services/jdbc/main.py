@@ -21,7 +21,7 @@ def crates(postgres: Postgres, maria: Maria, certificates: Path) -> None:
     postgres.create_users()
     maria.create_users()
     servers = {"HEADWATER_TEST_DATABASES": f"{postgres.url} {maria.url}", "HEADWATER_TEST_CERTIFICATES": str(certificates), "RUST_BACKTRACE": "0"}
-    done = subprocess.run(["cargo", "test", "--quiet", "--workspace", "--test", "it", "--no-fail-fast", "--", "--include-ignored", "each_database::"],
+    done = subprocess.run(["xtask/cargo-checked", "test", "--quiet", "--test", "it", "--no-fail-fast", "--", "--include-ignored", "each_database::"],
                           cwd=CONFORMANCE.parent, env=os.environ | servers, capture_output=True, text=True, check=False)
     must(done.returncode == 0, done.stdout[max(done.stdout.find("failures:"), 0):] + done.stderr)
 

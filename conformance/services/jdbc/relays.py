@@ -128,7 +128,7 @@ def example(broker: Broker, work: Path) -> None:
     """The example program of the documentation, which the unit ring has built."""
     url = f"sqlite:{work}/example.db"
     for _ in range(2):
-        subprocess.run([TARGET / "debug/examples/place_order", "ann"], env=os.environ | {"DATABASE_URL": url}, check=True)
+        subprocess.run([TARGET / "checked/examples/place_order", "ann"], env=os.environ | {"DATABASE_URL": url}, check=True)
     with contextlib.closing(Relay(work / "relay-example.log", url, broker.bootstrap)) as relay, contextlib.closing(sqlite3.connect(work / "example.db", 60)) as database:
         relay.start()
         wait_for(lambda: relay.ended() or not database.execute("SELECT 1 FROM outbox WHERE sent_at IS NULL").fetchall(), PATIENCE_S, "nothing is sent")

@@ -18,9 +18,8 @@ from harness.results import Checks, Failed
 
 
 def connector_tests(server: str) -> int:
-    selection = os.environ.get("PACKAGES", "--workspace").split()
     with SERVERS[server]() as database:
-        return subprocess.call(["cargo", "test", "--quiet", *selection, "--lib", "--", "--ignored", "--test-threads=1", "tests::binlog_server"],
+        return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--lib", "--", "--ignored", "--test-threads=1", "tests::binlog_server"],
                                cwd=CONFORMANCE.parent, env=os.environ | {"MYSQL_PORT": str(database.port)})
 
 

@@ -43,9 +43,8 @@ class SecuredPostgreSQL(PostgreSQL):
 
 
 def connector_tests() -> int:
-    selection = os.environ.get("PACKAGES", "--workspace").split()
     with SecuredPostgreSQL() as database:
-        return subprocess.call(["cargo", "test", "--quiet", *selection, "--test", "postgres", "--", "--include-ignored"], cwd=CONFORMANCE.parent,
+        return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--test", "postgres", "--", "--include-ignored"], cwd=CONFORMANCE.parent,
                                env=os.environ | {"POSTGRES_PORT": str(database.port), "POSTGRES_CA": str(database.ca)})
 
 

@@ -8,7 +8,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::rings::{Crates, RINGS, Ring};
+use super::rings::{BINARY, Crates, Ring, with_prerequisites};
 
 /// The workspace's crates by directory, each with the directories of the crates that it or its tests depend on.
 pub struct Workspace(BTreeMap<String, Vec<String>>);
@@ -48,6 +48,8 @@ impl Workspace {
         let mut changes = Changes::default();
         for file in files {
             match self.0.keys().find_map(|directory| Some((directory, below(file, directory)?))) {
+                // These scripts decide how everything is compiled.
+                Some((_, "cargo-checked" | "rustc-checked")) => changes.others.push(file.clone()),
                 Some((directory, path)) => {
                     changes.crates.insert(directory.clone());
                     if below(path, "tests").or(below(path, "testdata")).is_none() {
@@ -60,15 +62,16 @@ impl Workspace {
         changes
     }
 
-    /// The named crates and all that they depend on. The binary links every service, but an unused service does nothing, so only
-    /// the host counts as a dependency of the binary.
-    fn closure(&self, named: &[&str]) -> BTreeSet<String> {
+    /// The named crates and all that they depend on. An unused service does nothing, so without `uses_services` the host is the
+    /// only service that counts as a dependency of the binary.
+    fn closure(&self, named: &[&str], uses_services: bool) -> BTreeSet<String> {
         let mut found = BTreeSet::new();
         let mut open: Vec<&str> = named.to_vec();
         while let Some(directory) = open.pop() {
             if found.insert(directory.to_owned()) {
                 let is_idle = |used: &&str| {
-                    directory == "crates/apps/headwater"
+                    !uses_services
+                        && directory == BINARY
                         && below(used, "crates/services").is_some_and(|service| service != "host")
                 };
                 let used = self.0.get(directory).into_iter().flatten().map(String::as_str);
@@ -80,25 +83,23 @@ impl Workspace {
 
     /// The rings that these changes can affect, with the rings that they need.
     pub fn select(&self, changes: &Changes) -> Vec<String> {
-        let mut selected: BTreeSet<&str> =
-            RINGS.iter().filter(|ring| self.affects(changes, ring)).map(|ring| ring.name).collect();
-        // `after` also orders rings that only share the machine; these two produce what the others run.
-        for needed in ["build", "install"] {
-            if RINGS.iter().any(|ring| selected.contains(ring.name) && ring.after.contains(&needed)) {
-                selected.insert(needed);
-            }
-        }
-        RINGS.iter().filter(|ring| selected.contains(ring.name)).map(|ring| ring.name.to_owned()).collect()
+        with_prerequisites(|ring| self.affects(changes, ring))
+            .iter()
+            .map(|ring| ring.name.to_owned())
+            .collect()
     }
 
     fn affects(&self, changes: &Changes, ring: &Ring) -> bool {
+        let is_rebuilt =
+            |named: &[&str], uses_services| !self.closure(named, uses_services).is_disjoint(&changes.built);
         // A control knows its files itself, and is spared if none of them has changed.
         let by_crates = ring.files.is_some()
             || match ring.crates {
                 Crates::All => !changes.crates.is_empty(),
-                Crates::Programs(named) => !self.closure(named).is_disjoint(&changes.built),
+                Crates::Programs(named) => is_rebuilt(named, true),
+                Crates::Broker(named) => is_rebuilt(&[named, &[BINARY]].concat(), false),
                 Crates::Tests(named) => {
-                    changes.crates.contains(named) || !self.closure(&[named]).is_disjoint(&changes.built)
+                    named.iter().any(|name| changes.crates.contains(*name)) || is_rebuilt(named, true)
                 }
             };
         by_crates || changes.others.iter().any(|file| reads(ring, file))
@@ -111,12 +112,14 @@ fn reads(ring: &Ring, file: &str) -> bool {
         return true;
     }
     if file.ends_with(".md") || below(file, "docs").is_some() {
-        return ring.name == "docs";
+        return matches!(ring.name, "docs" | "doctests");
     }
     let parts: Vec<&str> = file.split('/').collect();
     let names = |depth: usize| ring.run.contains(&parts[..depth].join("/"));
     match parts[..] {
         ["conformance", "controls", _] => false,
+        // The services' suites import each other's modules.
+        ["conformance", "services", ..] if names(2) => true,
         // Rust tests that compare with the reference run the Java programs of these directories.
         ["conformance", "oracles" | "scenarios" | "services", _, _, ..] => {
             names(3) || ring.name == "lint-others" || ring.name == "reference" && file.ends_with(".java")
@@ -157,6 +160,7 @@ pub fn output(root: &Path, program: &str, arguments: &[&str]) -> Result<String, 
 
 #[cfg(test)]
 mod tests {
+    use super::super::rings::RINGS;
     use super::*;
     use crate::workspace_root;
 
@@ -166,8 +170,7 @@ mod tests {
         for ring in RINGS {
             let named = match &ring.crates {
                 Crates::All => &[][..],
-                Crates::Programs(named) => named,
-                Crates::Tests(named) => std::slice::from_ref(named),
+                Crates::Programs(named) | Crates::Tests(named) | Crates::Broker(named) => named,
             };
             assert!(named.iter().all(|name| workspace.0.contains_key(*name)), "{}", ring.name);
         }
@@ -184,6 +187,19 @@ mod tests {
             ("crates/apps/tools/src/lib.rs", "unit command-line", "simulation"),
             ("crates/services/host/src/lib.rs", "unit docs processes registry", "simulation"),
             ("crates/services/registry/src/lib.rs", "unit registry docs", "simulation kills"),
+            (
+                "crates/services/connector-mysql/src/lib.rs",
+                "binlog connectors mysql-server",
+                "kills s3-server",
+            ),
+            ("crates/services/connector-postgres/src/lib.rs", "debezium postgres jdbc", "kills"),
+            ("crates/services/connector-jdbc/tests/it/main.rs", "unit jdbc", "debezium"),
+            ("crates/services/operations/src/lib.rs", "processes size", "simulation"),
+            ("crates/services/demo/src/lib.rs", "processes first-hour", "kills"),
+            ("crates/services/query/src/lib.rs", "sql console-pages examples", "kills"),
+            ("conformance/services/postgres/main.py", "postgres jdbc binlog", "kills"),
+            ("docs/develop/rust.md", "doctests", "kills"),
+            ("xtask/cargo-checked", "unit kills", ""),
             // The broker validates records with it.
             ("crates/core/subjects/src/lib.rs", "unit registry schemas kills", "simulation"),
             ("conformance/scenarios/kills/kills.py", "kills lint-others", "unit streams reference"),

@@ -1,54 +1,45 @@
-//! Checks that the rings' builds of one profile agree on the features of every third-party crate.
+//! Checks that the suites share one build.
 //!
-//! Cargo resolves features for the packages that a command selects. If two commands disagree on one feature of a crate that lies
-//! below the broker, the second compiles the broker again. The rings' debug builds all select the whole workspace; the release
-//! builds cannot, because the workspace has test-only dependencies that must not reach the binary.
+//! Cargo resolves features for the packages that a command selects. If two commands disagree on one feature of a dependency of the
+//! broker, the second compiles the broker again. `xtask/cargo-checked` has the one selection.
 
-use std::collections::BTreeSet;
+use serde_json::Value;
 
 use super::changed::output;
 use super::rings::RINGS;
 use crate::workspace_root;
 
-/// Each package of a cargo command line with its features, as `name version features`.
-fn resolved(command: &str) -> BTreeSet<String> {
-    let words: Vec<&str> = command.split_whitespace().collect();
-    let edges = if words[1] == "test" { "normal,build,dev" } else { "normal,build" };
-    let mut arguments =
-        vec!["tree", "--offline", "--prefix", "none", "--format", "{p} {f}", "--edges", edges];
-    arguments.extend(words.windows(2).filter(|pair| ["-p", "--features"].contains(&pair[0])).flatten());
-    let tree = output(&workspace_root(), "cargo", &arguments).expect("cargo tree");
-    tree.lines().map(|line| line.trim_end_matches("(*)").trim_end().to_owned()).collect()
-}
-
-fn package(line: &str) -> Vec<&str> {
-    line.split(' ').take(2).collect()
-}
-
-fn cargo_commands() -> impl Iterator<Item = &'static str> {
-    let commands = RINGS.iter().flat_map(|ring| ring.run.split("&&")).map(str::trim);
-    commands
-        .filter(|command| ["cargo build", "cargo run", "cargo test"].iter().any(|it| command.starts_with(it)))
+fn builds_separately(line: &str) -> bool {
+    // Comments, and the messages of `die`, tell the user how to build.
+    let code = line.split('#').next().and_then(|code| code.split("die \"").next()).unwrap_or_default();
+    ["cargo build", "cargo run", "cargo test", "cargo nextest"].iter().any(|command| code.contains(command))
 }
 
 #[test]
-fn release_builds_agree_on_features() {
-    let mut commands = cargo_commands().filter(|command| command.contains("--release"));
-    let first = resolved(commands.next().expect("the build ring"));
-    for command in commands {
-        for line in resolved(command).difference(&first) {
-            let built = first.iter().find(|other| package(other) == package(line));
-            assert_eq!(
-                built, None,
-                "`{command}` builds {line}; name these features in [workspace.dependencies]"
-            );
+fn suites_build_only_with_cargo_checked() {
+    let root = workspace_root();
+    for ring in RINGS {
+        assert!(!builds_separately(ring.run), "{}", ring.name);
+        for script in ring.run.split_whitespace().filter(|word| word.ends_with("/run")) {
+            let text = std::fs::read_to_string(root.join(script)).expect(script);
+            // This one runs cargo only to record its requests again.
+            let is_exempt = script == "conformance/oracles/acls/run";
+            assert!(is_exempt || !text.lines().any(builds_separately), "{script}");
         }
     }
 }
 
+/// The README's `cargo run --release -- start` names no package and no binary.
 #[test]
-fn debug_builds_select_the_whole_workspace() {
-    for command in cargo_commands().filter(|command| !command.contains("--release")) {
-        assert!(command.contains("--workspace") && !command.contains("--exclude"), "{command}");
-    }
+fn cargo_run_finds_exactly_the_headwater_binary() {
+    let text = output(&workspace_root(), "cargo", &["metadata", "--no-deps", "--format-version", "1"]);
+    let metadata: Value = serde_json::from_str(&text.expect("cargo metadata")).expect("JSON");
+    let list = |value: &Value| value.as_array().expect("an array").clone();
+    let defaults = list(&metadata["workspace_default_members"]);
+    let packages =
+        list(&metadata["packages"]).into_iter().filter(|package| defaults.contains(&package["id"]));
+    let targets = packages.flat_map(|package| list(&package["targets"]));
+    let binaries: Vec<Value> =
+        targets.filter(|target| target["kind"][0] == "bin").map(|target| target["name"].clone()).collect();
+    assert_eq!(binaries, ["headwater"]);
 }

@@ -7,7 +7,10 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 /// Clock ticks a second in `/proc/PID/stat`; the same on all Linux platforms that Rust knows.
-const TICKS_PER_SECOND: u64 = 100;
+pub const TICKS_PER_SECOND: u64 = 100;
+
+/// The exit code of a process that was stopped at its time limit.
+pub const TIMED_OUT: i32 = 124;
 
 /// A process that runs.
 pub struct Running {

@@ -6,15 +6,18 @@ mod table;
 pub use table::RING;
 pub use table::RINGS;
 
-/// What a ring asks of the machine, in hundredths of a core.
-///
-/// What waits most of its time runs beside others; what measures waiting times has the machine for itself.
+/// The directory of the binary's crate.
+pub const BINARY: &str = "crates/apps/headwater";
+
+/// How a suite shares the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Load {
-    /// All cores, and nothing beside it.
+    /// It has timeouts, and starts when CPUs are idle.
+    Shared,
+    /// It only computes, as a compiler does, and gets the CPU time that other suites leave.
+    Background,
+    /// It measures latencies, so nothing runs beside it.
     Alone,
-    /// This much, on average.
-    Cores(u32),
 }
 
 /// When a ring runs without being named.
@@ -24,6 +27,8 @@ pub enum When {
     Always,
     /// Not with `--quick`.
     Usually,
+    /// Not with `--quick`, and a run of all suites has only one of these: see [`in_rotation`].
+    InRotation,
 }
 
 /// Which crates a ring tests, by their directories.
@@ -33,8 +38,10 @@ pub enum Crates {
     All,
     /// What these crates and their dependencies build.
     Programs(&'static [&'static str]),
-    /// The same for one crate, and its tests.
-    Tests(&'static str),
+    /// The same for these crates, and their tests.
+    Tests(&'static [&'static str]),
+    /// The binary without its services, and what these crates build.
+    Broker(&'static [&'static str]),
 }
 
 /// One ring.
@@ -42,13 +49,11 @@ pub enum Crates {
 pub struct Ring {
     /// Its name in reports and on the command line.
     pub name: &'static str,
-    /// What it should take on two free cores; more is marked, four times as much ends it.
-    pub budget_s: u64,
     /// What it asks of the machine.
     pub load: Load,
     /// When it runs.
     pub when: When,
-    /// Rings that have to be over first, if they run at all.
+    /// The suites that produce what it needs. They run first, and must pass.
     pub after: &'static [&'static str],
     /// The crates whose changes can affect it, for `--changed`.
     pub crates: Crates,
@@ -66,6 +71,25 @@ pub struct Ring {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Client(pub &'static str, pub &'static [&'static str]);
 
+/// The suite of the rotation that a commit runs. The same commit always selects the same suite.
+pub fn in_rotation(commit: &str) -> &'static Ring {
+    let rotation: Vec<&Ring> = RINGS.iter().filter(|ring| ring.when == When::InRotation).collect();
+    let number = commit.get(..4).and_then(|digits| usize::from_str_radix(digits, 16).ok());
+    rotation[number.unwrap_or(0) % rotation.len()]
+}
+
+/// The wanted suites and all that they need, in the order of the table.
+pub fn with_prerequisites(is_wanted: impl Fn(&Ring) -> bool) -> Vec<&'static Ring> {
+    let mut selected: Vec<&Ring> = Vec::new();
+    for ring in RINGS.iter().rev() {
+        if is_wanted(ring) || selected.iter().any(|later| later.after.contains(&ring.name)) {
+            selected.push(ring);
+        }
+    }
+    selected.reverse();
+    selected
+}
+
 /// The rings' names.
 pub fn listed() -> String {
     let names: Vec<&str> = RINGS.iter().map(|ring| ring.name).collect();
@@ -76,16 +100,19 @@ pub fn listed() -> String {
 mod tests {
     use super::*;
 
-    /// CI allows 90 minutes on two cores whose speed varies twofold.
     #[test]
-    fn the_budgets_fit_into_fifty_minutes_on_two_cores() {
-        let share = |ring: &Ring| match ring.load {
-            Load::Alone => 200,
-            Load::Cores(load) => u64::from(load),
-        };
-        let every_run = RINGS.iter().filter(|ring| ring.files.is_none());
-        let seconds: u64 = every_run.map(|ring| ring.budget_s * share(ring) / 200).sum();
-        assert!(seconds <= 50 * 60, "{seconds} s: a new ring takes its time from another");
+    fn commits_rotate_through_the_heavy_servers() {
+        let selected = ["ec08a1", "ec09a1", "ec0aa1", "ec0ba1"].map(|commit| in_rotation(commit).name);
+        assert_eq!(selected, ["mysql-server", "mongodb-server", "opensearch-server", "s3-server"]);
+    }
+
+    #[test]
+    fn prerequisites_are_selected_transitively() {
+        let selected = with_prerequisites(|ring| ring.name == "web-assets");
+        assert_eq!(
+            selected.iter().map(|ring| ring.name).collect::<Vec<_>>(),
+            ["install", "web", "web-assets"]
+        );
     }
 
     #[test]

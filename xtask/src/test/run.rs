@@ -5,17 +5,23 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use super::Places;
+use super::changed::output;
 use super::controls::Control;
-use super::process::{Ended, Running};
-use super::rings::{RINGS, Ring, When};
-use super::schedule::{Capacity, next};
+use super::cpu::{CpuMeter, CpuTimes};
+use super::process::{Ended, Running, TIMED_OUT};
+use super::rings::{Load, RINGS, Ring, When, in_rotation, with_prerequisites};
+use super::schedule::{Machine, next};
 use super::sums::{Sums, failed_setup, failures, skipped, sums};
 use crate::Outcome;
 
 /// How often it is looked whether a ring has ended.
 const LOOK: Duration = Duration::from_millis(100);
-/// A ring is ended after so many times its budget: what hangs must not hold up the rest.
-const PATIENCE: u32 = 4;
+/// A suite that runs longer than this hangs, and is stopped.
+const TIMEOUT: Duration = Duration::from_secs(20 * 60);
+/// The same for a background suite, which may get little CPU time.
+const BACKGROUND_TIMEOUT: Duration = Duration::from_secs(80 * 60);
+/// How often the running suites are printed.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 /// A second try begins no later than this.
 const LAST_SECOND_TRY: Duration = Duration::from_secs(3_600);
 
@@ -24,11 +30,11 @@ struct Run<'a> {
     places: &'a Places,
     logs: PathBuf,
     environment: Vec<(&'static str, String)>,
-    quick: bool,
     begun: Instant,
     report: Vec<String>,
     total: Sums,
     skipped: u64,
+    failed_rings: Vec<&'static str>,
 }
 
 /// A ring under way.
@@ -49,7 +55,7 @@ pub enum Selection<'a> {
     All,
     /// Those of these that are due: `--quick` and the controls' memory still apply.
     Among(&'a [String]),
-    /// Exactly these.
+    /// These, and their prerequisites.
     Named(&'a [String]),
 }
 
@@ -58,26 +64,34 @@ pub fn run(places: &Places, quick: bool, selection: Selection<'_>) -> Outcome {
     if let Some(unknown) = names.iter().find(|name| RINGS.iter().all(|ring| ring.name != **name)) {
         return Err(format!("there is no ring {unknown}\n{}", super::rings::listed()));
     }
+    let rings = select(places, quick, selection);
+    super::tools::check(&rings)?;
     let logs = places.target.join("test-logs");
     std::fs::create_dir_all(&logs).map_err(|error| format!("{}: {error}", logs.display()))?;
     let mut environment = places.environment();
     environment.push(("quick", if quick { "1".to_owned() } else { String::new() }));
+    if std::env::var_os("HEADWATER_BINARY").is_none() {
+        environment.push(("HEADWATER_BINARY", places.target.join("checked/headwater").display().to_string()));
+    }
+    eprintln!("{} suites; their logs are in {}", rings.len(), logs.display());
+    let cpu_before = CpuTimes::read()?;
     let mut run = Run {
         places,
         logs,
         environment,
-        quick,
         begun: Instant::now(),
         report: Vec::new(),
         total: Sums::default(),
         skipped: 0,
+        failed_rings: Vec::new(),
     };
-    run.play(selection)?;
+    run.play(rings, !matches!(selection, Selection::Named(_)))?;
     eprintln!();
     for line in &run.report {
         eprintln!("{line}");
     }
-    eprintln!("{} s in all", run.begun.elapsed().as_secs());
+    let busy = CpuTimes::read()?.busy_since(cpu_before);
+    eprintln!("{} s in all; the machine used {} CPU s", run.begun.elapsed().as_secs(), busy.as_secs());
     let mut closing = format!("{} passed, {} failed", run.total.passed, run.total.failed);
     if run.skipped > 0 {
         closing += &format!(", {} skipped", run.skipped);
@@ -86,24 +100,37 @@ pub fn run(places: &Places, quick: bool, selection: Selection<'_>) -> Outcome {
     if run.total.failed == 0 { Ok(closing) } else { Err(closing) }
 }
 
+fn select(places: &Places, quick: bool, selection: Selection<'_>) -> Vec<&'static Ring> {
+    // Sources without a repository get the first suite of the rotation.
+    let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
+    let is_due = |ring: &Ring| ring.when == When::Always || !quick;
+    with_prerequisites(|ring| match selection {
+        Selection::All => is_due(ring) && (ring.when != When::InRotation || ring == in_rotation(&commit)),
+        Selection::Among(names) => is_due(ring) && names.iter().any(|name| name == ring.name),
+        Selection::Named(names) => names.iter().any(|name| name == ring.name),
+    })
+}
+
 impl Run<'_> {
-    fn play(&mut self, selection: Selection<'_>) -> Result<(), String> {
-        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u32);
-        let capacity = Capacity(cores * 100);
-        let is_due = |ring: &Ring| ring.when == When::Always || !self.quick;
-        let wanted = |ring: &&Ring| match selection {
-            Selection::All => is_due(ring),
-            Selection::Among(names) => is_due(ring) && names.iter().any(|name| name == ring.name),
-            Selection::Named(names) => names.iter().any(|name| name == ring.name),
-        };
-        let mut waiting: Vec<&'static Ring> = RINGS.iter().filter(wanted).collect();
+    fn play(&mut self, mut waiting: Vec<&'static Ring>, may_spare: bool) -> Result<(), String> {
+        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
+        let mut meter = CpuMeter::default();
+        let mut last_progress = Instant::now();
         let mut active: Vec<Active> = Vec::new();
         while !waiting.is_empty() || !active.is_empty() {
             let running: Vec<&Ring> = active.iter().map(|active| active.ring).collect();
-            if let Some(at) = next(&waiting, &running, capacity) {
-                let ring = waiting.remove(at);
-                active.extend(self.begin(ring, !matches!(selection, Selection::Named(_)))?);
+            let machine = Machine { cores, utilization: meter.sample(Instant::now(), CpuTimes::read()?) };
+            if let Some(at) = next(&waiting, &running, machine) {
+                if let Some(started) = self.begin(waiting.remove(at), may_spare)? {
+                    active.push(started);
+                    // The next decision needs a measurement that includes this suite.
+                    meter = CpuMeter::default();
+                }
                 continue;
+            }
+            if last_progress.elapsed() >= PROGRESS_INTERVAL {
+                last_progress = Instant::now();
+                self.print_progress(&active, waiting.len());
             }
             std::thread::sleep(LOOK);
             for mut one in std::mem::take(&mut active) {
@@ -116,12 +143,37 @@ impl Run<'_> {
         Ok(())
     }
 
+    fn print_progress(&self, active: &[Active], waiting: usize) {
+        let describe = |one: &Active| {
+            let log = std::fs::read_to_string(one.process.log()).unwrap_or_default();
+            match current_crate(&log).filter(|_| one.ring.load == Load::Background) {
+                Some(name) => format!("{} ({name})", one.ring.name),
+                None => one.ring.name.to_owned(),
+            }
+        };
+        let running: Vec<String> = active.iter().map(describe).collect();
+        let seconds = self.begun.elapsed().as_secs();
+        eprintln!(
+            "  [{}:{:02}] running {}; {waiting} waiting",
+            seconds / 60,
+            seconds % 60,
+            running.join(", ")
+        );
+    }
+
     /// Starts a ring, unless its result is known. What is named runs always.
     fn begin(&mut self, ring: &'static Ring, may_spare: bool) -> Result<Option<Active>, String> {
+        // After a failed build, the suite would test the programs of an earlier one.
+        if let Some(failed) = ring.after.iter().find(|name| self.failed_rings.contains(name)) {
+            self.tell(format!("{:<18} not run: {failed} failed", ring.name));
+            self.failed_rings.push(ring.name);
+            self.skipped += 1;
+            return Ok(None);
+        }
         let control = Control::of(&self.places.root, ring)?;
         let names = control.as_ref().map(|control| control.names(may_spare));
         if names.as_ref().is_some_and(Vec::is_empty) {
-            self.tell(format!("{:<16} passed before, with the same files", ring.name));
+            self.tell(format!("{:<18} passed before, with the same files", ring.name));
             return Ok(None);
         }
         let clients = names.unwrap_or_default().join(" ");
@@ -130,10 +182,13 @@ impl Run<'_> {
 
     fn start(&self, ring: &Ring, clients: &str) -> Result<Running, String> {
         let log = self.logs.join(format!("{}.log", ring.name));
-        let limit = Duration::from_secs(ring.budget_s) * PATIENCE;
+        let (line, limit) = match ring.load {
+            Load::Background => (format!("renice -n 19 -p $$ >/dev/null; {}", ring.run), BACKGROUND_TIMEOUT),
+            Load::Shared | Load::Alone => (ring.run.to_owned(), TIMEOUT),
+        };
         let mut environment = self.environment.clone();
         environment.push(("clients", clients.to_owned()));
-        Running::start(ring.run, &self.places.root, &log, limit, &environment)
+        Running::start(&line, &self.places.root, &log, limit, &environment)
             .map_err(|error| format!("{}: {error}", ring.name))
     }
 
@@ -142,7 +197,7 @@ impl Run<'_> {
         let log = one.process.log().to_owned();
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
         if let Some(reason) = skipped(&output, ended.code) {
-            self.tell(format!("{:<16} skipped: {reason}", one.ring.name));
+            self.tell(format!("{:<18} skipped: {reason}", one.ring.name));
             self.skipped += 1;
             return Ok(None);
         }
@@ -159,6 +214,7 @@ impl Run<'_> {
             self.detail("the first set-up failed: ", &[first]);
         }
         if sums.failed > 0 {
+            self.failed_rings.push(one.ring.name);
             self.detail("", &failures(&output, 20));
             let lines: Vec<&str> = output.lines().collect();
             self.detail("| ", &lines[lines.len().saturating_sub(15)..]);
@@ -183,16 +239,23 @@ impl Run<'_> {
     }
 }
 
+/// The crate that cargo started last, according to its output.
+fn current_crate(log: &str) -> Option<&str> {
+    log.lines().rev().map(str::trim_start).find_map(|line| {
+        line.strip_prefix("Compiling ").or(line.strip_prefix("Checking "))?.split(' ').next()
+    })
+}
+
 /// What is told of a ring that has ended.
 fn line(ring: &Ring, ended: Ended, sums: Sums, repeated: bool) -> String {
     let (took, processor) = (ended.took.as_secs(), ended.processor.as_secs());
     let mut line = format!(
-        "{:<16} {:>6} passed {:>4} failed {took:>5} s of {:>4} s, {processor:>5} s of processor time",
-        ring.name, sums.passed, sums.failed, ring.budget_s
+        "{:<18} {:>6} passed {:>4} failed {took:>5} s {processor:>5} CPU s",
+        ring.name, sums.passed, sums.failed
     );
     // Writing to a string cannot fail.
     let marks =
-        [(took > ring.budget_s, "OVER BUDGET"), (sums.failed > 0, "FAILED"), (repeated, "SET UP TWICE")];
+        [(ended.code == TIMED_OUT, "TIMED OUT"), (sums.failed > 0, "FAILED"), (repeated, "SET UP TWICE")];
     for (_, mark) in marks.iter().filter(|(holds, _)| *holds) {
         let _ = write!(line, "  {mark}");
     }
@@ -204,14 +267,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn progress_names_the_last_crate() {
+        let log =
+            "   Compiling syn v3.0.9\n    Checking headwater-log v0.1.0 (crates/core/log)\nwarning: unused\n";
+        assert_eq!(current_crate(log), Some("headwater-log"));
+        assert_eq!(current_crate("ok produce\n"), None);
+    }
+
+    #[test]
     fn what_is_told_of_a_ring() {
         let ended = Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
-        let ring = Ring { name: "unit", budget_s: 300, ..super::super::rings::RING };
+        let ring = Ring { name: "unit", ..super::super::rings::RING };
         let told = line(&ring, ended, Sums { passed: 5, failed: 0 }, true);
         let words: Vec<&str> = told.split_whitespace().collect();
-        assert_eq!(
-            words.join(" "),
-            "unit 5 passed 0 failed 400 s of 300 s, 30 s of processor time OVER BUDGET SET UP TWICE"
-        );
+        assert_eq!(words.join(" "), "unit 5 passed 0 failed 400 s 30 CPU s SET UP TWICE");
     }
 }

@@ -19,6 +19,12 @@ pub fn sums(output: &str, code: i32) -> Sums {
             let sum = cargo.get_or_insert_default();
             sum.passed += before(rest, "passed;");
             sum.failed += before(rest, "failed;");
+        } else if line.trim_start().starts_with("Summary [") {
+            // nextest: `Summary [ 1.2s] 9 tests run: 7 passed (1 slow), 1 failed, 1 timed out, 3 skipped`.
+            let line = line.replace(',', "");
+            let sum = cargo.get_or_insert_default();
+            sum.passed += before(&line, "passed");
+            sum.failed += before(&line, "failed") + before(&line, "timed");
         }
     }
     let mut sums = own.or(cargo).unwrap_or(Sums { passed: u64::from(code == 0), failed: 0 });
@@ -71,6 +77,7 @@ fn tells_of_failure(line: &str) -> bool {
         _ => check,
     };
     check.starts_with("FAIL ")
+        || check.starts_with("TIMEOUT [")
         || line.starts_with("test ") && line.ends_with("FAILED")
         || line.contains("panicked at")
         || line.starts_with("error")
@@ -86,6 +93,13 @@ mod tests {
         let cases = [
             ("a: 2 passed, 0 failed (3 s)\n7 passed, 1 failed\n", 1, 7, 1),
             (cargo, 101, 7, 2),
+            ("   Summary [ 1.2s] 9 tests run: 9 passed, 3 skipped\n", 0, 9, 0),
+            (
+                "   Summary [ 1.2s] 9 tests run: 6 passed (1 slow), 2 failed, 1 timed out, 3 skipped\n",
+                100,
+                6,
+                3,
+            ),
             ("7 passed, 0 failed\nand then it died\n", 1, 7, 1),
             ("nothing to say\n", 0, 1, 0),
             ("", 2, 0, 1),

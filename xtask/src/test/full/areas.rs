@@ -5,6 +5,9 @@ use super::{Area, Parts};
 const RELEASE: &str = "cargo build --quiet --release -p headwater -p headwater-lean -p headwater-hostile -p headwater-history \
      --features headwater/all-connectors";
 
+/// The test program brings the features of `./test`, and with it cargo also builds the binary.
+const SIMULATION: &str = "xtask/cargo-checked build --quiet --test simulation";
+
 pub(super) const AREAS: &[Area] = &[
     Area {
         name: "kills",
@@ -217,7 +220,7 @@ pub(super) const AREAS: &[Area] = &[
         build: "true",
         parts: Parts::Named {
             names: &["exactly_once", "at_least_once"],
-            run: "HEADWATER_SEEDS=100 cargo test --quiet --release -p headwater-streams --test it simulation::$part",
+            run: "HEADWATER_SEEDS=100 xtask/cargo-checked nextest --test it -E 'package(headwater-streams)' simulation::$part",
         },
     },
     Area {
@@ -264,11 +267,12 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "upgrade",
-        what: "three nodes of release e51ce38 are upgraded one by one under load from librdkafka, and downgraded",
+        what: "three nodes of an earlier release are upgraded one by one under load from librdkafka, and downgraded",
         build: RELEASE,
         parts: Parts::Named {
-            names: &["start", "server"],
-            run: "conformance/scenarios/rolling/run upgrade $part",
+            names: &["build", "start-ec0ba18", "server-ec0ba18", "start-e51ce38", "server-e51ce38"],
+            run: "if [ $part = build ]; then conformance/scenarios/rolling/release ec0ba18; \
+                  else conformance/scenarios/rolling/run upgrade ${part/-/ }; fi",
         },
     },
     Area {
@@ -322,21 +326,21 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "clusters",
         what: "seeds of whole clusters in the simulation",
-        build: "cargo build --quiet --release -p headwater-sim",
+        build: SIMULATION,
         parts: Parts::Counted {
             total: 2_000,
             count: 200,
-            run: "cargo run --quiet --release -p headwater-sim -- --clusters --from $from --seeds $count",
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --from $from --seeds $count",
         },
     },
     Area {
         name: "shares",
         what: "seeds of a share group in a simulated cluster",
-        build: "cargo build --quiet --release -p headwater-sim",
+        build: SIMULATION,
         parts: Parts::Counted {
             total: 1_000,
             count: 200,
-            run: "cargo run --quiet --release -p headwater-sim -- --shares --from $from --seeds $count",
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --shares --from $from --seeds $count",
         },
     },
     Area {
