@@ -39,6 +39,11 @@ pub fn run(_: &[String]) -> Outcome {
         *text = std::fs::read_to_string(&file).map_err(|error| format!("{}: {error}", file.display()))?;
     }
     let mut findings = check(&manifests);
+    // Cargo runs a `build.rs` without an entry in the manifest. Decision 44 allows the binary's.
+    let scripted = manifests.keys().filter(|directory| {
+        *directory != "crates/apps/headwater" && root.join(directory).join("build.rs").exists()
+    });
+    findings.extend(scripted.map(|directory| format!("{directory}: build scripts are not used here")));
     findings.extend(check_order());
     findings.extend(check_floors(LAYERS));
     findings.extend(modules::check(&root)?);
