@@ -13,7 +13,7 @@ use headwater_records::{
 };
 
 use crate::compaction::{compact, durable, read_all_sparse};
-use crate::reference::{Folder, REPOSITORY, jars, java, quiet, run};
+use crate::reference::{Folder, jars, oracle, quiet, run};
 use crate::std_disk::StdDisk;
 use crate::support::{Rng, marker};
 
@@ -227,8 +227,7 @@ fn compact_with_reference(jars: &Path, root: &Path, side: &str, cases: &[Case], 
     }
     let file = root.join("jobs");
     std::fs::write(&file, jobs).unwrap();
-    let program = format!("{REPOSITORY}/conformance/oracles/log/Compact.java");
-    let lines = java(jars, &[&program, file.to_str().unwrap()]);
+    let lines = oracle(jars, root, &["Compact", file.to_str().unwrap()]);
     lines.lines().map(str::to_owned).collect()
 }
 

@@ -35,6 +35,18 @@ pub fn java(jars: &Path, args: &[&str]) -> String {
     run(jars, args).0
 }
 
+/// Runs a class of `conformance/oracles/log`. The first call compiles them into `directory`: Java's source launcher would do so each time.
+pub fn oracle(jars: &Path, directory: &Path, args: &[&str]) -> String {
+    let classes = directory.join("classes").display().to_string();
+    let class_path = format!("{classes}:{}/*", jars.display());
+    if !Path::new(&classes).exists() {
+        let sources =
+            ["Compact", "LogClient"].map(|name| format!("{REPOSITORY}/conformance/oracles/log/{name}.java"));
+        java(jars, &["com.sun.tools.javac.Main", "-proc:none", "-d", &classes, &sources[0], &sources[1]]);
+    }
+    java(jars, &[&["-cp", &class_path], args].concat())
+}
+
 /// What a class prints, on both streams.
 pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
     let output = Command::new("java")
@@ -226,10 +238,13 @@ impl Broker {
     }
 
     fn client(&self, jars: &Path, what: &str, topic: &str, args: &[&str]) -> String {
-        let program = format!("{REPOSITORY}/conformance/oracles/log/LogClient.java");
         let bootstrap = format!("127.0.0.1:{}", self.port);
         let settings = format!("-Dlog4j2.configurationFile={}", self.folder.join("log4j2.yaml").display());
-        java(jars, &[&[settings.as_str(), program.as_str(), what, bootstrap.as_str(), topic], args].concat())
+        oracle(
+            jars,
+            &self.folder,
+            &[&[settings.as_str(), "LogClient", what, bootstrap.as_str(), topic], args].concat(),
+        )
     }
 
     fn alive(&self) -> bool {

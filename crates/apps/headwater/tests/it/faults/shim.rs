@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::OnceLock;
 
 use crate::node::Folder;
 
@@ -11,39 +10,44 @@ pub const ENOSPC: i32 = 28;
 pub const EMFILE: i32 = 24;
 pub const EROFS: i32 = 30;
 
-/// The library, compiled once for all tests.
-fn library() -> &'static PathBuf {
-    static LIBRARY: OnceLock<PathBuf> = OnceLock::new();
-    LIBRARY.get_or_init(|| {
-        let path = std::env::temp_dir().join(format!("headwater-shim-{}.so", std::process::id()));
-        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/faults/shim.c");
-        let compiler = std::env::var("CC").unwrap_or_else(|_| "cc".to_owned());
-        let output = Command::new(compiler)
-            .args(["-shared", "-fPIC", "-O1", "-Wall", "-Werror", "-o"])
-            .arg(&path)
-            .arg(source)
-            .arg("-ldl")
-            .output()
-            .expect("whoever links Rust has a C compiler");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        path
-    })
+/// Compiles the library into the test's directory.
+fn compile(folder: &Folder) -> PathBuf {
+    let path = folder.path().join("shim.so");
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/faults/shim.c");
+    let compiler = std::env::var("CC").unwrap_or_else(|_| "cc".to_owned());
+    let output = Command::new(compiler)
+        .args(["-shared", "-fPIC", "-O1", "-Wall", "-Werror", "-o"])
+        .arg(&path)
+        .arg(source)
+        .arg("-ldl")
+        .output()
+        .expect("whoever links Rust has a C compiler");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    path
 }
 
 /// The faults of one node.
 pub struct Shim {
+    library: PathBuf,
     rules: PathBuf,
     record: PathBuf,
 }
 
 impl Shim {
     pub fn new(folder: &Folder) -> Shim {
-        Shim { rules: folder.path().join("rules"), record: folder.path().join("record") }
+        Shim {
+            library: compile(folder),
+            rules: folder.path().join("rules"),
+            record: folder.path().join("record"),
+        }
     }
 
     /// Has the library loaded into a node.
     pub fn load(&self, command: &mut Command) {
-        command.env("LD_PRELOAD", library()).env("SHIM_RULES", &self.rules).env("SHIM_RECORD", &self.record);
+        command
+            .env("LD_PRELOAD", &self.library)
+            .env("SHIM_RULES", &self.rules)
+            .env("SHIM_RECORD", &self.record);
     }
 
     /// From now on these hold and no others: operation, errno, how often (0: always), part of the path.
