@@ -125,7 +125,7 @@ def kills(server: Server, broker: Broker, work: Path, events: int, faults: int) 
 
 
 def example(broker: Broker, work: Path) -> None:
-    """The example program of the documentation, which the unit ring has built."""
+    """The example program of the documentation, which `./test build` has built."""
     url = f"sqlite:{work}/example.db"
     for _ in range(2):
         subprocess.run([TARGET / "checked/examples/place_order", "ann"], env=os.environ | {"DATABASE_URL": url}, check=True)

@@ -10,8 +10,13 @@ use serde_json::Value;
 
 use super::rings::{BINARY, Crates, Ring, with_prerequisites};
 
-/// The workspace's crates by directory, each with the directories of the crates that it or its tests depend on.
-pub struct Workspace(BTreeMap<String, Vec<String>>);
+/// What the crates depend on.
+pub struct Workspace {
+    /// The crates by directory, each with the directories of the crates that it or its tests depend on.
+    crates: BTreeMap<String, Vec<String>>,
+    /// Rust files whose tests read a page of the manual, each with that page.
+    page_readers: Vec<(String, String)>,
+}
 
 /// What has changed, sorted by what it can affect.
 #[derive(Debug, Default)]
@@ -40,14 +45,34 @@ impl Workspace {
             let ours = dependencies.iter().filter_map(|dependency| relative(&dependency["path"]));
             Some((relative(&package["manifest_path"])?, ours.collect()))
         });
-        Ok(Self(crates.collect()))
+        let mentions = output(
+            root,
+            "git",
+            &[
+                "grep",
+                "--no-index",
+                "--no-line-number",
+                "--no-color",
+                "-oE",
+                r#"\.\./docs/[^"]*\.md"#,
+                "--",
+                "crates/*.rs",
+            ],
+        )?;
+        let page_readers = mentions
+            .lines()
+            .filter_map(|line| line.split_once(":../"))
+            .map(|(file, page)| (file.to_owned(), page.to_owned()));
+        Ok(Self { crates: crates.collect(), page_readers: page_readers.collect() })
     }
 
     /// Sorts changed files.
     pub fn changes(&self, files: &[String]) -> Changes {
         let mut changes = Changes::default();
         for file in files {
-            match self.0.keys().find_map(|directory| Some((directory, below(file, directory)?))) {
+            let readers = self.page_readers.iter().filter(|(_, page)| page == file);
+            changes.crates.extend(readers.filter_map(|(reader, _)| Some(self.locate(reader)?.0.clone())));
+            match self.locate(file) {
                 // These scripts decide how everything is compiled.
                 Some((_, "cargo-checked" | "rustc-checked")) => changes.others.push(file.clone()),
                 Some((directory, path)) => {
@@ -62,6 +87,11 @@ impl Workspace {
         changes
     }
 
+    /// The directory of a file's crate, and the file's path in it.
+    fn locate<'a>(&self, file: &'a str) -> Option<(&String, &'a str)> {
+        self.crates.keys().find_map(|directory| Some((directory, below(file, directory)?)))
+    }
+
     /// The named crates and all that they depend on. An unused service does nothing, so without `uses_services` the host is the
     /// only service that counts as a dependency of the binary.
     fn closure(&self, named: &[&str], uses_services: bool) -> BTreeSet<String> {
@@ -74,7 +104,7 @@ impl Workspace {
                         && directory == BINARY
                         && below(used, "crates/services").is_some_and(|service| service != "host")
                 };
-                let used = self.0.get(directory).into_iter().flatten().map(String::as_str);
+                let used = self.crates.get(directory).into_iter().flatten().map(String::as_str);
                 open.extend(used.filter(|used| !is_idle(used)));
             }
         }
@@ -112,7 +142,7 @@ fn reads(ring: &Ring, file: &str) -> bool {
         return true;
     }
     if file.ends_with(".md") || below(file, "docs").is_some() {
-        return matches!(ring.name, "docs" | "doctests");
+        return ring.name == "docs";
     }
     let parts: Vec<&str> = file.split('/').collect();
     let names = |depth: usize| ring.run.contains(&parts[..depth].join("/"));
@@ -172,7 +202,7 @@ mod tests {
                 Crates::All => &[][..],
                 Crates::Programs(named) | Crates::Tests(named) | Crates::Broker(named) => named,
             };
-            assert!(named.iter().all(|name| workspace.0.contains_key(*name)), "{}", ring.name);
+            assert!(named.iter().all(|name| workspace.crates.contains_key(*name)), "{}", ring.name);
         }
     }
 
@@ -198,6 +228,7 @@ mod tests {
             ("crates/services/demo/src/lib.rs", "processes first-hour", "kills"),
             ("crates/services/query/src/lib.rs", "sql console-pages examples", "kills"),
             ("conformance/services/postgres/main.py", "postgres jdbc binlog", "kills"),
+            ("docs/process/sql-functions.md", "unit docs", "kills"),
             ("docs/develop/rust.md", "doctests", "kills"),
             ("xtask/cargo-checked", "unit kills", ""),
             // The broker validates records with it.

@@ -103,6 +103,9 @@ fn uses(text: &str, name: &str) -> bool {
         return true;
     }
     let Some(module) = name.strip_suffix(".py") else { return false };
+    if !module.split('/').all(|part| text.contains(part)) {
+        return false;
+    }
     text.lines().any(|line| {
         let words: Vec<&str> = line.split([' ', ',', '.']).filter(|word| !word.is_empty()).collect();
         matches!(words.first(), Some(&("import" | "from")))

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use self::areas::AREAS;
 use super::Places;
 use super::controls::Fnv;
-use super::process::{Ended, Running};
+use super::process::{Ended, Running, TIMED_OUT};
 use super::sums::{Sums, failures, skipped, sums};
 use crate::Outcome;
 
@@ -23,7 +23,7 @@ struct Area {
     name: &'static str,
     what: &'static str,
     /// Run before the first part of a call.
-    build: &'static str,
+    build: &'static [&'static str],
     parts: Parts,
 }
 
@@ -85,9 +85,13 @@ pub fn run(places: &Places, name: &str, limit: Duration) -> Outcome {
     let begun = Instant::now();
     let log = results.folder.join(format!("{}.log", area.name));
     let mut longest = Duration::ZERO;
-    let built = wait(places, area.build, &log, Duration::from_secs(1_800), &[])?;
-    if built.code != 0 {
-        return Err(format!("the build failed, see {}", log.display()));
+    for build in area.build {
+        eprintln!("{name}: {build}");
+        match wait(places, build, &log, Duration::from_secs(1_800), &[])?.code {
+            0 => {}
+            TIMED_OUT => return Err("the build needs more time; the same command continues it".to_owned()),
+            _ => return Err(format!("the build failed, see {}", log.display())),
+        }
     }
     let parts = area.parts.all();
     for part in &parts {

@@ -14,6 +14,8 @@ pub const BINARY: &str = "crates/apps/headwater";
 pub enum Load {
     /// It has timeouts, and starts when CPUs are idle.
     Shared,
+    /// It has timeouts, and can use two CPUs by itself, with many JVMs or a browser. Two such suites would starve each other.
+    Heavy,
     /// It only computes, as a compiler does, and gets the CPU time that other suites leave.
     Background,
     /// It measures latencies, so nothing runs beside it.

@@ -20,6 +20,8 @@ const LOOK: Duration = Duration::from_millis(100);
 const TIMEOUT: Duration = Duration::from_secs(20 * 60);
 /// The same for a background suite, which may get little CPU time.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_secs(80 * 60);
+/// The idle policy yields the CPU at once, and the nice value makes `/proc/stat` count the time separately.
+const LOWER_PRIORITY: &str = "renice -n 19 -p $$ >/dev/null; chrt --idle --pid 0 $$";
 /// How often the running suites are printed.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 /// A second try begins no later than this.
@@ -183,8 +185,8 @@ impl Run<'_> {
     fn start(&self, ring: &Ring, clients: &str) -> Result<Running, String> {
         let log = self.logs.join(format!("{}.log", ring.name));
         let (line, limit) = match ring.load {
-            Load::Background => (format!("renice -n 19 -p $$ >/dev/null; {}", ring.run), BACKGROUND_TIMEOUT),
-            Load::Shared | Load::Alone => (ring.run.to_owned(), TIMEOUT),
+            Load::Background => (format!("{LOWER_PRIORITY}; {}", ring.run), BACKGROUND_TIMEOUT),
+            Load::Shared | Load::Heavy | Load::Alone => (ring.run.to_owned(), TIMEOUT),
         };
         let mut environment = self.environment.clone();
         environment.push(("clients", clients.to_owned()));

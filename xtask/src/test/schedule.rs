@@ -7,7 +7,7 @@ use super::rings::{Load, Ring};
 /// Another suite starts only below this CPU utilization, in percent. The rest is headroom for suites with timeouts.
 const MAX_UTILIZATION: u64 = 65;
 /// Bounds the overload when suites that were waiting all start to compute.
-const MAX_SUITES_PER_CORE: usize = 3;
+const MAX_SUITES_PER_CORE: usize = 2;
 
 /// The machine's present state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,11 +24,13 @@ pub fn next(waiting: &[&Ring], running: &[&Ring], machine: Machine) -> Option<us
         return None;
     }
     let is_pending = |name: &&str| running.iter().chain(waiting).any(|other| other.name == *name);
-    let has_capacity = count(Load::Shared) < machine.cores * MAX_SUITES_PER_CORE
+    let max_heavy = (machine.cores / 2).max(1);
+    let has_capacity = count(Load::Shared) + max_heavy < machine.cores * MAX_SUITES_PER_CORE
         && machine.utilization.is_some_and(|percent| percent < MAX_UTILIZATION);
     waiting.iter().position(|ring| {
         let fits = match ring.load {
             Load::Shared => has_capacity || count(Load::Shared) == 0,
+            Load::Heavy => count(Load::Heavy) < max_heavy,
             Load::Background => count(Load::Background) == 0,
             Load::Alone => running.is_empty(),
         };
@@ -60,7 +62,15 @@ mod tests {
         assert_eq!(next(&[CLIENTS], &[CLIENTS], IDLE), Some(0));
         assert_eq!(next(&[CLIENTS], &[CLIENTS], BUSY), None);
         assert_eq!(next(&[CLIENTS], &[CLIENTS], Machine { utilization: None, ..IDLE }), None);
-        assert_eq!(next(&[CLIENTS], &[CLIENTS; 6], IDLE), None);
+        assert_eq!(next(&[CLIENTS], &[CLIENTS; 3], IDLE), None);
+    }
+
+    #[test]
+    fn each_heavy_suite_needs_two_cores() {
+        let groups = &Ring { name: "groups", load: Load::Heavy, ..RING };
+        assert_eq!(next(&[groups], &[CLIENTS], BUSY), Some(0));
+        assert_eq!(next(&[groups], &[groups], IDLE), None);
+        assert_eq!(next(&[groups], &[groups], Machine { cores: 4, ..IDLE }), Some(0));
     }
 
     #[test]

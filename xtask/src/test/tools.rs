@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-use super::rings::Ring;
+use super::rings::{Ring, When};
 
 struct Tool {
     name: &'static str,
@@ -28,8 +28,8 @@ const fn tool(name: &'static str, suite: &'static str, probe: &'static str, sour
 const TOOLS: &[Tool] = &[
     tool("clippy", "lint", "cargo clippy --version", Source::Command("rustup component add clippy")),
     tool("rustfmt", "lint", "cargo fmt --version", Source::Command("rustup component add rustfmt")),
-    tool("Go 1.26", "install", "{ echo go1.26; go env GOVERSION || echo; } | sort -VC", Source::Command("micromamba install -c conda-forge go")),
-    tool("Node.js 20.19", "install", "type npm && { echo v20.19; node --version || echo; } | sort -VC", Source::Command("micromamba install -c conda-forge nodejs")),
+    tool("Go 1.26", "install", "{ echo go1.26; go env GOVERSION || echo; } | sort -VC", Source::Command("sudo snap install --classic go")),
+    tool("Node.js 20.19", "install", "type npm && { echo v20.19; node --version || echo; } | sort -VC", Source::Command("sudo snap install --classic node")),
     tool("git", "install", "type git", Source::Command("sudo apt-get install git")),
     tool("curl", "install", "type curl", Source::Command("sudo apt-get install curl")),
     tool("OpenSSL", "install", "type openssl", Source::Command("sudo apt-get install openssl")),
@@ -46,11 +46,17 @@ const CAN_INSTALL_PACKAGES: &str = "[ $EUID = 0 ] && type apt-get";
 
 /// Fails if these suites need a tool that is missing and that they cannot install.
 pub fn check(rings: &[&Ring]) -> Result<(), String> {
-    let missing = missing(rings, |probe| {
+    let succeeds = |probe: &str| {
         let status =
             Command::new("bash").args(["-c", probe]).stdout(Stdio::null()).stderr(Stdio::null()).status();
         status.is_ok_and(|status| status.success())
-    });
+    };
+    if rings.iter().any(|ring| ring.when == When::InRotation) && !succeeds("type micromamba") {
+        eprintln!(
+            "micromamba is missing, so the Helm chart and the heavy server will be skipped: bash <(curl -L micro.mamba.pm/install.sh)"
+        );
+    }
+    let missing = missing(rings, succeeds);
     if missing.is_empty() { Ok(()) } else { Err(format!("tools are missing\n  {}", missing.join("\n  "))) }
 }
 
@@ -80,10 +86,7 @@ mod tests {
     #[test]
     fn only_the_tools_of_selected_suites_are_reported() {
         assert_eq!(reported("lint", &["clippy", "GOVERSION"]), ["clippy: rustup component add clippy"]);
-        assert_eq!(
-            reported("kills", &["clippy", "GOVERSION"]),
-            ["Go 1.26: micromamba install -c conda-forge go"]
-        );
+        assert_eq!(reported("kills", &["clippy", "GOVERSION"]), ["Go 1.26: sudo snap install --classic go"]);
     }
 
     #[test]

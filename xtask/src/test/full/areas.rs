@@ -5,6 +5,8 @@ use super::{Area, Parts};
 const RELEASE: &str = "cargo build --quiet --release -p headwater -p headwater-lean -p headwater-hostile -p headwater-history \
      --features headwater/all-connectors";
 
+const CHECKED: &str = "xtask/cargo-checked build --quiet --examples --tests";
+
 /// The test program brings the features of `./test`, and with it cargo also builds the binary.
 const SIMULATION: &str = "xtask/cargo-checked build --quiet --test simulation";
 
@@ -12,7 +14,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "kills",
         what: "kill -9 under load: nothing acknowledged is lost",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 200,
             count: 20,
@@ -22,7 +24,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "history",
         what: "kill -9 at any step of transactions, of the broker and of its clients",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 500,
             count: 50,
@@ -32,7 +34,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "policies",
         what: "kill -9 while compaction, retention and changes of policies are under way",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 100,
             count: 10,
@@ -42,7 +44,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "hostile",
         what: "frames that no client sends",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 1_000_000,
             count: 100_000,
@@ -51,14 +53,24 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "install",
-        what: "cargo install --git of this checkout, and its demo in another directory",
-        build: "true",
+        what: "cargo install --git of this checkout: its time, its size, and its demo in another directory",
+        build: &[],
         parts: Parts::Named { names: &["from-git"], run: "conformance/scenarios/packages/$part" },
+    },
+    Area {
+        name: "features",
+        what: "Connect and the demo without the optional connectors, as the default install has them",
+        build: &["cargo build --quiet --release", "cargo test --quiet -p headwater-connect --lib --no-run"],
+        parts: Parts::Named {
+            names: &["default"],
+            run: "cargo test --quiet -p headwater-connect --lib && \
+                  PATH=$(realpath ${CARGO_TARGET_DIR:-target}/release):$PATH conformance/scenarios/packages/demo",
+        },
     },
     Area {
         name: "topologies",
         what: "random stream topologies beside the test driver of Kafka Streams, record by record",
-        build: "true",
+        build: &[CHECKED],
         parts: Parts::Counted {
             total: 20_000,
             count: 2000,
@@ -68,7 +80,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "strangers",
         what: "clients that never log in, at listeners with SASL and TLS, until the node has closed them all",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 200_000,
             count: 20_000,
@@ -78,7 +90,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "security",
         what: "tokens, every client with every credential, secured directories and clusters; ours and the reference",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["headwater", "apache"],
             run: "conformance/scenarios/security/run $part",
@@ -87,13 +99,13 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "soak",
         what: "the native client over kills and stops, two minutes a part",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Counted { total: 10, count: 1, run: "conformance/clients/native/soak headwater 120" },
     },
     Area {
         name: "native",
         what: "the native client against Apache Kafka: its checks, and kills and stops",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["checks", "soak"],
             run: "if [ $part = checks ]; then conformance/run apache native transactions; \
@@ -103,7 +115,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "ksql",
         what: "ksqlDB's own query tests, from the checkout that HEADWATER_KSQL_CHECKOUT names",
-        build: "cargo test --quiet -p headwater-sql --test it --no-run",
+        build: &["cargo test --quiet -p headwater-sql --test it --no-run"],
         parts: Parts::Named {
             names: &["queries"],
             run: "cargo test --quiet -p headwater-sql --test it yardstick -- --ignored --nocapture",
@@ -112,7 +124,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "handover",
         what: "directories of Apache Kafka with all its default features, open transactions, a crash, old formats",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["full", "refusal", "pending", "crashed", "old"],
             run: "conformance/scenarios/handover/run $part",
@@ -121,7 +133,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "deployment",
         what: "the compose file and the Helm chart in namespaces under load: rolling restarts, a lost volume, scaling",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["compose", "helm", "helm-secure"],
             run: "conformance/scenarios/deployment/run $part",
@@ -130,13 +142,13 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "groups",
         what: "members of groups in all nine clients",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named { names: &["headwater"], run: "conformance/scenarios/groups/run $part" },
     },
     Area {
         name: "connectors",
         what: "200,000 records through each further connector, while the worker and its server are killed",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &[
                 "mariadb",
@@ -160,7 +172,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "jdbc",
         what: "100,000 outbox events and a copy of a million rows, while relays, workers, broker and databases are killed",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["outbox-postgresql", "outbox-mariadb", "copy"],
             run: "conformance/services/jdbc/run --events 100000 --rows 1000000 --faults 3 $part",
@@ -169,7 +181,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "errors",
         what: "a redrive of 100,000 letters, the examples of error handling, and Spring Kafka beside the listener; ours and the reference",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["headwater", "apache"],
             run: "LETTERS=100000 conformance/scenarios/errors/run $part redrive examples spring",
@@ -178,13 +190,13 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "queues",
         what: "Java share consumers that are killed while brokers fail",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named { names: &["1", "2"], run: "conformance/scenarios/queues/run 60 $part" },
     },
     Area {
         name: "registry",
         what: "Schema Registry: Confluent's serializers in three languages, 30 kills of its leader and its broker, and the same checks in front of Apache Kafka",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["headwater", "apache"],
             run: "ALL_PEERS=1 KILLS=$([ $part = apache ] && echo 4 || echo 30) conformance/services/registry/run $part",
@@ -193,7 +205,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "worker",
         what: "Connect workers are killed in front of brokers of either kind; connectors go to Kafka's worker and back",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["headwater", "apache"],
             run: "KILLS=12 conformance/services/connect/run $part",
@@ -202,13 +214,13 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "sql",
         what: "SQL: queries about the flights beside PostgreSQL, and exact tables while servers and the broker are killed; also in front of Apache Kafka",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named { names: &["headwater", "apache"], run: "conformance/services/sql/run $part" },
     },
     Area {
         name: "streams-library",
         what: "instances of the Streams library while they and brokers of either kind are killed",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["headwater", "apache"],
             run: "ROUNDS=18 conformance/services/streams/run $part",
@@ -217,7 +229,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "streams-simulation",
         what: "the same in the simulation, 100 seeds for each guarantee",
-        build: "true",
+        build: &[CHECKED],
         parts: Parts::Named {
             names: &["exactly_once", "at_least_once"],
             run: "HEADWATER_SEEDS=100 xtask/cargo-checked nextest --test it -E 'package(headwater-streams)' simulation::$part",
@@ -226,7 +238,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "console",
         what: "the console in Chromium: a million records and 10,000 topics, and its pages in front of Apache Kafka",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["large", "apache"],
             run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater large)",
@@ -235,7 +247,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "databases",
         what: "the harness's database servers: started, killed and restarted",
-        build: "true",
+        build: &[],
         parts: Parts::Named {
             names: &["postgresql", "mariadb", "redis", "mongodb"],
             run: "conformance/scenarios/databases/run $part",
@@ -244,7 +256,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "mysql",
         what: "change capture from MySQL: the connector's own tests, its events beside Debezium's, and a takeover from Debezium",
-        build: RELEASE,
+        build: &[RELEASE, CHECKED],
         parts: Parts::Named {
             names: &["connector", "events", "takeover"],
             run: "conformance/services/mysql/run $part mysql",
@@ -253,13 +265,13 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "debezium",
         what: "a PostgreSQL connector goes from Debezium on the Java worker to ours and back, twice, while rows are written",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named { names: &["handover"], run: "conformance/services/postgres/run $part" },
     },
     Area {
         name: "operations",
         what: "balancing, a restart, the doctor, backup and restore on four brokers of either kind, under load from librdkafka",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["headwater", "apache"],
             run: "conformance/scenarios/operations/run $part",
@@ -268,17 +280,16 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "upgrade",
         what: "three nodes of an earlier release are upgraded one by one under load from librdkafka, and downgraded",
-        build: RELEASE,
+        build: &[RELEASE, "conformance/scenarios/rolling/release ec0ba18"],
         parts: Parts::Named {
-            names: &["build", "start-ec0ba18", "server-ec0ba18", "start-e51ce38", "server-e51ce38"],
-            run: "if [ $part = build ]; then conformance/scenarios/rolling/release ec0ba18; \
-                  else conformance/scenarios/rolling/run upgrade ${part/-/ }; fi",
+            names: &["start-ec0ba18", "server-ec0ba18", "start-e51ce38", "server-e51ce38"],
+            run: "conformance/scenarios/rolling/run upgrade ${part/-/ }",
         },
     },
     Area {
         name: "securing",
         what: "a plaintext cluster gets TLS, SASL and ACLs by the documented steps, under load from librdkafka",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["start", "server"],
             run: "conformance/scenarios/rolling/run secure $part",
@@ -287,7 +298,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "recover",
         what: "a quorum is rebuilt from one of three killed nodes, while clients of librdkafka keep running",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["start", "server"],
             run: "conformance/scenarios/rolling/run recover $part",
@@ -296,13 +307,13 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "crowd",
         what: "10,000 groups, and one of 1,000 members",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named { names: &["10000"], run: "conformance/scenarios/crowd/run $part 1000" },
     },
     Area {
         name: "seeds",
         what: "2,000 rounds of each seeded test, crate by crate",
-        build: "true",
+        build: &[],
         parts: Parts::Named {
             names: &[
                 "protocol",
@@ -326,7 +337,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "clusters",
         what: "seeds of whole clusters in the simulation",
-        build: SIMULATION,
+        build: &[SIMULATION],
         parts: Parts::Counted {
             total: 2_000,
             count: 200,
@@ -336,7 +347,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "shares",
         what: "seeds of a share group in a simulated cluster",
-        build: SIMULATION,
+        build: &[SIMULATION],
         parts: Parts::Counted {
             total: 1_000,
             count: 200,
@@ -346,7 +357,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "mixed",
         what: "clusters of Headwater and Apache Kafka",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &[
                 "sample",
@@ -371,7 +382,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "failovers",
         what: "our broker beside two of Apache Kafka: killed, stopped, frozen and cut off under load",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 100,
             count: 25,
@@ -381,7 +392,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "controls",
         what: "the clusters' faults and the history of transactions with Apache Kafka in our place",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["replicas", "transactions", "moves", "markers", "failovers", "nemesis", "history"],
             run: "if [ $part = history ]; then conformance/scenarios/history/run apache 10; \
@@ -391,7 +402,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "nemesis",
         what: "the same with three nodes of ours that are brokers and controllers",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Counted {
             total: 200,
             count: 50,
@@ -401,7 +412,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "own-tests",
         what: "Apache Kafka's own integration tests (HEADWATER_SUITES says where they are; default ../shared/suites)",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["clients", "core"],
             run: "conformance/clients/kafka-own-tests/run $part",
@@ -410,7 +421,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "own-mixed",
         what: "the same with the controller of Apache Kafka",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["clients"],
             run: "CONTROLLERS=apache conformance/clients/kafka-own-tests/run $part",
@@ -419,7 +430,7 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "suites",
         what: "other clients' own test suites (HEADWATER_SUITES as above)",
-        build: RELEASE,
+        build: &[RELEASE],
         parts: Parts::Named {
             names: &["franz-go", "librdkafka", "kafka-python"],
             run: "conformance/clients/suites/run headwater $part",

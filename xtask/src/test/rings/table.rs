@@ -110,6 +110,7 @@ pub const RINGS: &[Ring] = &[
         run: "cargo xtask tidy && cargo xtask layers && cargo xtask pages --check",
         ..RING
     },
+    Ring { name: "ci-sync", after: &[], crates: Crates::Programs(&[]), run: ".ci/test-sync", ..RING },
     Ring {
         name: "lint",
         load: Load::Background,
@@ -125,23 +126,33 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/lint/run",
         ..RING
     },
-    // Four suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in their path.
+    // Five suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in their path.
     Ring {
         name: "unit",
+        load: Load::Heavy,
         after: WITH_TESTS,
         crates: Crates::All,
-        run: "xtask/cargo-checked nextest -j $((2 * $(nproc))) -E 'not (binary(processes) | binary(simulation) | test(reference))'",
+        run: "xtask/cargo-checked nextest -j $(($(nproc) + 1)) -E 'not (binary(processes) | binary(simulation) | test(reference))'",
         ..RING
     },
     Ring {
         name: "processes",
         after: WITH_TESTS,
         crates: Crates::Tests(&[BINARY]),
-        run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference)'",
+        run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference) - test(gets_its_quota)'",
+        ..RING
+    },
+    Ring {
+        name: "quota-rate",
+        load: Load::Alone,
+        after: WITH_TESTS,
+        crates: Crates::Tests(&[BINARY]),
+        run: "xtask/cargo-checked nextest -E 'binary(processes) & test(gets_its_quota)'",
         ..RING
     },
     Ring {
         name: "reference",
+        load: Load::Heavy,
         after: WITH_TESTS,
         crates: Crates::All,
         run: "xtask/cargo-checked nextest -E 'test(reference) - binary(simulation)'",
@@ -162,12 +173,12 @@ pub const RINGS: &[Ring] = &[
         run: "xtask/cargo-checked test --quiet --doc --no-fail-fast",
         ..RING
     },
-    // Assertions make this binary larger than a release build, whose limit `--full install` checks.
-    Ring { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 85", ..RING },
+    // The limit is a tenth above the present size, so that growth is noticed. A release build is smaller, and may have 85 MiB.
+    Ring { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..RING },
     Ring {
         name: "mysql-server",
         crates: Crates::Tests(&["crates/services/connector-mysql"]),
-        run: "conformance/services/connectors/run mysql",
+        run: "conformance/services/mysql/run connector mysql && conformance/services/connectors/run mysql",
         ..HEAVY_SERVER
     },
     Ring {
@@ -178,6 +189,7 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "opensearch-server",
+        load: Load::Heavy,
         crates: Crates::Programs(&["crates/services/connector-search"]),
         run: "conformance/services/connectors/run search",
         ..HEAVY_SERVER
@@ -267,8 +279,18 @@ pub const RINGS: &[Ring] = &[
         run: "web/run compare",
         ..RING
     },
-    Ring { name: "console-messages", run: "conformance/services/console/run headwater messages", ..RING },
-    Ring { name: "console-pages", run: "conformance/services/console/run headwater pages sql", ..RING },
+    Ring {
+        name: "console-messages",
+        load: Load::Heavy,
+        run: "conformance/services/console/run headwater messages",
+        ..RING
+    },
+    Ring {
+        name: "console-pages",
+        load: Load::Heavy,
+        run: "conformance/services/console/run headwater pages sql",
+        ..RING
+    },
     Ring { name: "console-connectors", run: "conformance/services/console/run headwater connectors", ..RING },
     Ring {
         name: "console-clusters",
@@ -312,18 +334,20 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "connect",
+        load: Load::Heavy,
         when: When::Usually,
         run: "conformance/scenarios/connect/run headwater",
         ..BROKER
     },
     Ring {
         name: "groups",
+        load: Load::Heavy,
         when: When::Usually,
         // The three clients that speak both group protocols; `--full groups` has all nine.
         run: "conformance/scenarios/groups/run headwater java confluent-kafka franz-go",
         ..BROKER
     },
-    Ring { name: "queues", run: "conformance/scenarios/queues/run", ..RING },
+    Ring { name: "queues", load: Load::Heavy, run: "conformance/scenarios/queues/run", ..RING },
     Ring {
         name: "errors",
         after: WITH_TESTS,
@@ -381,6 +405,7 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "failovers",
+        load: Load::Heavy,
         crates: WITH_HISTORY,
         run: "conformance/scenarios/mixed/run headwater failovers",
         ..RING
@@ -418,6 +443,7 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "control",
+        load: Load::Heavy,
         when: When::Usually,
         after: &["install"],
         files: Some(&["run"]),
@@ -459,6 +485,7 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "control-groups",
+        load: Load::Heavy,
         when: When::Usually,
         after: &["install"],
         files: Some(&["scenarios/groups"]),
@@ -484,6 +511,7 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "control-mixed",
+        load: Load::Heavy,
         when: When::Usually,
         // Our client is among the load, and judges.
         after: &["install", "build"],
