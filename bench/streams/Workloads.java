@@ -13,7 +13,7 @@ import org.apache.kafka.streams.processor.StateStore;
 import org.apache.kafka.streams.state.KeyValueStore;
 
 /**
- * The applications of crates/apps/streams-bench/src/workloads.rs for Kafka Streams, with the same names and bytes.
+ * The applications of crates/testing/streams-bench/src/workloads.rs for Kafka Streams, with the same names and bytes.
  * Arguments: BOOTSTRAP run APPLICATION DATA WORKLOAD,... [KEY=VALUE...]
  */
 public class Workloads {

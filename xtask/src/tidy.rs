@@ -59,22 +59,22 @@ const ALLOWED: &[Allowed] = &[
         reason: "streams are `Copy` handles that add to one builder; the built topology is immutable",
     },
     Allowed {
-        path: "crates/services/connector-jdbc/src/sink/settings.rs",
+        path: "crates/connectors/connector-jdbc/src/sink/settings.rs",
         rule: "unfinished",
         reason: "one of the words is part of the name of a Debezium setting",
     },
     Allowed {
-        path: "crates/services/connector-mysql/src/settings/definitions.rs",
+        path: "crates/connectors/connector-mysql/src/settings/definitions.rs",
         rule: "unfinished",
         reason: "one of the words is part of the name of a Debezium setting",
     },
     Allowed {
-        path: "crates/services/connector-mysql/testdata/debezium-mysql-settings.txt",
+        path: "crates/connectors/connector-mysql/testdata/debezium-mysql-settings.txt",
         rule: "unfinished",
         reason: "one of the words is part of the name of a Debezium setting",
     },
     Allowed {
-        path: "crates/services/connector-postgres/",
+        path: "crates/connectors/connector-postgres/",
         rule: "unfinished",
         reason: "one of the words is Debezium's term for what stands for an unchanged TOAST value",
     },
@@ -89,22 +89,22 @@ const ALLOWED: &[Allowed] = &[
         reason: "one of the words is Debezium's term for what stands for an unchanged TOAST value",
     },
     Allowed {
-        path: "crates/apps/streams-bench/",
+        path: "crates/testing/streams-bench/",
         rule: "executor",
         reason: "it is written as a user of the Streams library would write it",
     },
     Allowed {
-        path: "crates/apps/sim/src/main.rs",
+        path: "crates/testing/sim/src/main.rs",
         rule: "environment",
         reason: "the simulator's command line; it is no part of what is simulated",
     },
     Allowed {
-        path: "crates/apps/sim/src/client.rs",
+        path: "crates/testing/sim/src/client.rs",
         rule: "environment",
         reason: "whether the story of a seed is printed; nothing that is simulated sees it",
     },
     Allowed {
-        path: "crates/apps/sim/src/seeds.rs",
+        path: "crates/testing/sim/src/seeds.rs",
         rule: "clock",
         reason: "how many seeds a minute are played is told in real time",
     },

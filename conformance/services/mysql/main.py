@@ -27,7 +27,7 @@ def record_settings(worker: Worker, server: str) -> None:
     settings = worker.request("GET", f"/connector-plugins/{CLASSES[server]}/config")
     lines = sorted(each["name"] + (f"={each['default_value']}" if each["default_value"] else "") for each in settings if each["group"] not in
                    ("Common", "Transforms", "Predicates", "Error Handling", "Topic Creation", "Exactly Once Support", "offsets.topic"))
-    path = CONFORMANCE.parent / f"crates/services/connector-mysql/testdata/debezium-{server}-settings.txt"
+    path = CONFORMANCE.parent / f"crates/connectors/connector-mysql/testdata/debezium-{server}-settings.txt"
     path.write_text("".join(f"{line}\n" for line in lines))
 
 

@@ -266,7 +266,7 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["async-trait", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/database",
+        folder: "crates/connectors/database",
         ours: &["macros", "connect-data", "tls"],
         others: &[
             "base64",
@@ -286,22 +286,22 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["serde_json"],
     },
     Row {
-        folder: "crates/services/connector-files",
+        folder: "crates/connectors/connector-files",
         ours: &["connect-data", "connector-api"],
         others: &["csv-core", "regex", "tokio"],
     },
     Row {
-        folder: "crates/services/change-events",
+        folder: "crates/connectors/change-events",
         ours: &["connect-data", "connector-api"],
         others: &["base64", "md-5", "regex", "ring", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-postgres",
+        folder: "crates/connectors/connector-postgres",
         ours: &["connect-data", "connector-api", "change-events", "database"],
         others: &["bytes", "futures-util", "md-5", "postgres-protocol", "serde", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-jdbc",
+        folder: "crates/connectors/connector-jdbc",
         ours: &["connect-data", "connector-api", "database"],
         others: &["base64", "jiff", "regex", "serde_json", "tokio"],
     },
@@ -312,37 +312,37 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["http-body-util", "httpdate", "hyper", "hyper-util", "reqwest", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-outbox",
+        folder: "crates/connectors/connector-outbox",
         ours: &["connect-data", "connector-api", "database", "http-client"],
         others: &["regex", "ring", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/aws",
+        folder: "crates/connectors/aws",
         ours: &["connect-data", "connector-api", "http-client"],
         others: &["jiff", "object_store", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-mysql",
+        folder: "crates/connectors/connector-mysql",
         ours: &["connect-data", "connector-api", "change-events", "database"],
         others: &["encoding_rs", "futures-util", "mysql_async", "serde", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-mongodb",
+        folder: "crates/connectors/connector-mongodb",
         ours: &["change-events", "connect-data", "connector-api"],
         others: &["base64", "futures-util", "jiff", "mongodb", "regex", "serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-redis",
+        folder: "crates/connectors/connector-redis",
         ours: &["connect-data", "connector-api"],
         others: &["redis", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-search",
+        folder: "crates/connectors/connector-search",
         ours: &["connect-data", "connector-api", "http-client"],
         others: &["serde_json"],
     },
     Row {
-        folder: "crates/services/connector-s3",
+        folder: "crates/connectors/connector-s3",
         ours: &["connect-data", "connector-api", "aws", "registry-converters"],
         others: &[
             "base64",
@@ -360,22 +360,22 @@ pub(super) const LAYERS: &[Row] = &[
         ],
     },
     Row {
-        folder: "crates/services/connector-http",
+        folder: "crates/connectors/connector-http",
         ours: &["connect-data", "connector-api", "http-client"],
         others: &["serde_json", "tokio"],
     },
     Row {
-        folder: "crates/services/connector-lambda",
+        folder: "crates/connectors/connector-lambda",
         ours: &["connect-data", "connector-api", "aws", "http-client"],
         others: &["serde_json"],
     },
     Row {
-        folder: "crates/services/connector-mirror",
+        folder: "crates/connectors/connector-mirror",
         ours: &["connect-data", "connector-api", "client"],
         others: &["tokio"],
     },
     Row {
-        folder: "crates/services/connector-salesforce",
+        folder: "crates/connectors/connector-salesforce",
         ours: &["connect-data", "connector-api", "http-client", "tls"],
         others: &["base64", "rustls", "serde", "serde_json", "tokio"],
     },
@@ -422,7 +422,7 @@ pub(super) const LAYERS: &[Row] = &[
         ],
     },
     Row {
-        folder: "crates/apps/sim",
+        folder: "crates/testing/sim",
         ours: &[
             "base",
             "protocol",
@@ -497,21 +497,21 @@ pub(super) const LAYERS: &[Row] = &[
         ],
     },
     // Judges any cluster; its own clients are ours.
-    Row { folder: "crates/apps/history", ours: &["runtime", "client"], others: &[] },
+    Row { folder: "crates/testing/history", ours: &["runtime", "client"], others: &[] },
     // For tests only; dev-dependencies may point to any floor.
-    Row { folder: "crates/apps/testkit", ours: &[], others: &[] },
+    Row { folder: "crates/testing/testkit", ours: &[], others: &[] },
     // Writes good requests to make bad ones of them.
     Row {
-        folder: "crates/apps/hostile",
+        folder: "crates/testing/hostile",
         ours: &["base", "protocol", "records", "testkit"],
         others: &["rustls"],
     },
     Row {
-        folder: "crates/apps/streams-bench",
+        folder: "crates/testing/streams-bench",
         ours: &["streams"],
         others: &["serde", "serde_json", "tokio"],
     },
     // The load generator shares nothing with what it measures.
-    Row { folder: "crates/apps/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
+    Row { folder: "crates/testing/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
     Row { folder: "xtask", ours: &["base"], others: &["flate2", "serde_json"] },
 ];

@@ -6,7 +6,7 @@ use super::source::Source;
 
 const PREFIX: &str = "PlantedBug::";
 /// The simulation chooses the bugs, and is no part of the product.
-const SIMULATION: &str = "crates/apps/sim/";
+const SIMULATION: &str = "crates/testing/sim/";
 
 /// Checks each place where product code names a bug.
 pub fn check(source: &Source, findings: &mut Vec<Finding>) {

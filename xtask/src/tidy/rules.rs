@@ -26,11 +26,11 @@ fn floor(path: &str) -> Floor {
         Floor::Pure
     } else if path.starts_with("crates/shell/runtime/") {
         Floor::Runtime
-    } else if path.starts_with("crates/shell/") || path.starts_with("crates/apps/sim/") {
+    } else if path.starts_with("crates/shell/") || path.starts_with("crates/testing/sim/") {
         Floor::Shell
     } else if path.starts_with("crates/services/") {
         Floor::Services
-    } else if path.starts_with("crates/apps/lean/") {
+    } else if path.starts_with("crates/testing/lean/") {
         Floor::Generator
     } else {
         Floor::Apps
@@ -176,7 +176,7 @@ mod tests {
         let broker = "crates/shell/broker/src/api/fetch.rs";
         let machine = "crates/shell/broker/src/machine/x.rs";
         let runtime = "crates/shell/runtime/src/real.rs";
-        let generator = "crates/apps/lean/src/driver.rs";
+        let generator = "crates/testing/lean/src/driver.rs";
         let service = "crates/services/host/src/server.rs";
         let cases: [(&str, &str, &[&str]); 17] = [
             (service, "tokio::spawn(async { (Instant::now(), HashMap::new()) })", &[]),

@@ -20,7 +20,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Java clients that write a history down (crates/apps/history/src/format.rs), a thread and a file for each.
+ * Java clients that write a history down (crates/testing/history/src/format.rs), a thread and a file for each.
  *
  * <p>usage: Recorded BOOTSTRAP TOPIC PARTITIONS PAUSE_MS FOLDER
  */

@@ -1,4 +1,4 @@
-"""Clients of librdkafka that write a history down (crates/apps/history/src/format.rs), a thread and a file for each.
+"""Clients of librdkafka that write a history down (crates/testing/history/src/format.rs), a thread and a file for each.
 
 usage: rdkafka.py BOOTSTRAP TOPIC PARTITIONS PAUSE_MS FOLDER
 """

@@ -4,8 +4,8 @@ use super::{BINARY, Client, Crates, Load, Ring, When};
 
 /// For suites that run test programs or call cargo, which would wait for the lock on the build directory.
 const WITH_TESTS: &[&str] = &["install", "build", "build-tests"];
-const WITH_LEAN: Crates = Crates::Broker(&["crates/apps/lean"]);
-const WITH_HISTORY: Crates = Crates::Broker(&["crates/apps/history"]);
+const WITH_LEAN: Crates = Crates::Broker(&["crates/testing/lean"]);
+const WITH_HISTORY: Crates = Crates::Broker(&["crates/testing/history"]);
 
 /// The default: a suite that runs the binary with its services.
 pub const RING: Ring = Ring {
@@ -162,7 +162,7 @@ pub const RINGS: &[Ring] = &[
         name: "simulation",
         load: Load::Background,
         after: WITH_TESTS,
-        crates: Crates::Tests(&["crates/apps/sim"]),
+        crates: Crates::Tests(&["crates/testing/sim"]),
         run: "xtask/cargo-checked nextest -E 'binary(simulation)'",
         ..RING
     },
@@ -177,32 +177,32 @@ pub const RINGS: &[Ring] = &[
     Ring { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..RING },
     Ring {
         name: "mysql-server",
-        crates: Crates::Tests(&["crates/services/connector-mysql"]),
+        crates: Crates::Tests(&["crates/connectors/connector-mysql"]),
         run: "conformance/services/mysql/run connector mysql && conformance/services/connectors/run mysql",
         ..HEAVY_SERVER
     },
     Ring {
         name: "mongodb-server",
-        crates: Crates::Tests(&["crates/services/connector-mongodb"]),
+        crates: Crates::Tests(&["crates/connectors/connector-mongodb"]),
         run: "conformance/services/connectors/run mongodb mongodb-suite",
         ..HEAVY_SERVER
     },
     Ring {
         name: "opensearch-server",
         load: Load::Heavy,
-        crates: Crates::Programs(&["crates/services/connector-search"]),
+        crates: Crates::Programs(&["crates/connectors/connector-search"]),
         run: "conformance/services/connectors/run search",
         ..HEAVY_SERVER
     },
     Ring {
         name: "s3-server",
-        crates: Crates::Programs(&["crates/services/connector-s3"]),
+        crates: Crates::Programs(&["crates/connectors/connector-s3"]),
         run: "conformance/services/connectors/run s3",
         ..HEAVY_SERVER
     },
     Ring {
         name: "instructions",
-        crates: Crates::Programs(&["crates/apps/sim"]),
+        crates: Crates::Programs(&["crates/testing/sim"]),
         when: When::Usually,
         after: WITH_TESTS,
         run: "bench/instructions/run",
@@ -328,7 +328,7 @@ pub const RINGS: &[Ring] = &[
         name: "streams-takeover",
         when: When::Usually,
         after: WITH_TESTS,
-        crates: Crates::Programs(&[BINARY, "crates/apps/streams-bench"]),
+        crates: Crates::Programs(&[BINARY, "crates/testing/streams-bench"]),
         run: "STREAMS_BENCH=${CARGO_TARGET_DIR:-target}/checked/streams-bench bench/streams/handover",
         ..RING
     },
@@ -370,9 +370,9 @@ pub const RINGS: &[Ring] = &[
         after: WITH_TESTS,
         crates: Crates::Tests(&[
             BINARY,
-            "crates/services/database",
-            "crates/services/connector-jdbc",
-            "crates/services/connector-outbox",
+            "crates/connectors/database",
+            "crates/connectors/connector-jdbc",
+            "crates/connectors/connector-outbox",
         ]),
         run: "conformance/services/jdbc/run crates example failures outbox-postgresql copy",
         ..RING
@@ -380,13 +380,13 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "postgres",
         after: WITH_TESTS,
-        crates: Crates::Tests(&["crates/services/connector-postgres"]),
+        crates: Crates::Tests(&["crates/connectors/connector-postgres"]),
         run: "conformance/services/postgres/run connector",
         ..RING
     },
     Ring {
         name: "binlog",
-        crates: Crates::Tests(&[BINARY, "crates/services/connector-mysql"]),
+        crates: Crates::Tests(&[BINARY, "crates/connectors/connector-mysql"]),
         after: WITH_TESTS,
         run: "conformance/services/mysql/run connector mariadb && conformance/services/mysql/run events mariadb",
         ..RING
@@ -419,7 +419,7 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "hostile",
         load: Load::Alone,
-        crates: Crates::Broker(&["crates/apps/hostile"]),
+        crates: Crates::Broker(&["crates/testing/hostile"]),
         run: "conformance/scenarios/hostile/run 5000",
         ..RING
     },
