@@ -20,10 +20,15 @@ struct Row {
 }
 
 /// The directories of `crates`, from the lowest floor up.
-const FLOORS: &[&str] = &["types", "core", "shell", "services", "apps"];
+const FLOORS: &[&str] = &["types", "core", "shell", "services", "connectors", "apps", "testing"];
 
 /// Services reach a broker only through the client, so that they also work in front of Apache Kafka.
 const NOT_FOR_SERVICES: &[&str] = &["broker", "storage"];
+
+/// Whether the path is in a service or a connector. The same rules apply to both.
+pub fn runs_in_services(path: &str) -> bool {
+    path.starts_with("crates/services/") || path.starts_with("crates/connectors/")
+}
 
 pub fn run(_: &[String]) -> Outcome {
     let root = workspace_root();
@@ -116,7 +121,7 @@ fn check_floors(rows: &[Row]) -> Vec<String> {
     let find = |name: &str| rows.iter().find(|row| row.folder.rsplit('/').next() == Some(name));
     let mut findings = Vec::new();
     for row in rows {
-        let is_service = row.folder.starts_with("crates/services/");
+        let is_service = runs_in_services(row.folder);
         let is_broker = NOT_FOR_SERVICES.iter().any(|name| row.folder.ends_with(name));
         for used in row.ours {
             let is_above = floor(row).is_some() && find(used).and_then(floor) > floor(row);

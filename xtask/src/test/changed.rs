@@ -102,7 +102,8 @@ impl Workspace {
                 let is_idle = |used: &&str| {
                     !uses_services
                         && directory == BINARY
-                        && below(used, "crates/services").is_some_and(|service| service != "host")
+                        && crate::layers::runs_in_services(used)
+                        && !used.ends_with("/host")
                 };
                 let used = self.crates.get(directory).into_iter().flatten().map(String::as_str);
                 open.extend(used.filter(|used| !is_idle(used)));

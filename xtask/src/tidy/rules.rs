@@ -28,7 +28,7 @@ fn floor(path: &str) -> Floor {
         Floor::Runtime
     } else if path.starts_with("crates/shell/") || path.starts_with("crates/testing/sim/") {
         Floor::Shell
-    } else if path.starts_with("crates/services/") {
+    } else if crate::layers::runs_in_services(path) {
         Floor::Services
     } else if path.starts_with("crates/testing/lean/") {
         Floor::Generator

@@ -70,7 +70,7 @@ fn check_text(path: &str, text: &str, findings: &mut Vec<Finding>) {
                 find("unfinished", format!("`{left}{right}`: finish it, or say what is"));
             }
         }
-        if path.starts_with("crates/services/") {
+        if crate::layers::runs_in_services(path) {
             let line = line.to_lowercase();
             for word in VAGUE.iter().filter(|word| has_word(&line, word)) {
                 find("vague", format!("`{word}`: name the subject"));

@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use headwater_client::shared::BaseConfig;
 use headwater_connect_data::{ConnectError, Properties};
-use headwater_connector_api::SourceOffsets;
+use headwater_connector_api::{Plugin, SourceOffsets};
 use headwater_host::{CancellationToken, Settings};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::CONNECTORS;
 use crate::config::ConnectorConfig;
 use crate::settings::{Mode, ROWS, WorkerConfig};
 use crate::store::configs::connector_entry;
@@ -18,7 +17,7 @@ use crate::worker_file::is_client_setting;
 
 const FAILURE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Runs one connector of [`CONNECTORS`] until SIGINT or SIGTERM, or until it fails. It blocks, and has a runtime of its own.
+/// Runs one connector of `plugins` until SIGINT or SIGTERM, or until it fails. It blocks, and has a runtime of its own.
 ///
 /// `worker` has the settings of a worker file, of which only `bootstrap.servers` is required. A source is exactly once, with its
 /// offsets in `offset.storage.topic`. Processes with the same connector name form a group (`headwater-connector-NAME`, or `group.id`)
@@ -26,8 +25,12 @@ const FAILURE_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 ///
 /// # Errors
 /// A sentence about an invalid setting, or the cause of the connector's failure. An outage is retried.
-pub fn run_connector(worker: Properties, connector: &Properties) -> Result<(), String> {
-    run_connectors(worker, std::slice::from_ref(connector), async |_| std::future::pending().await)
+pub fn run_connector(
+    plugins: &'static [Plugin],
+    worker: Properties,
+    connector: &Properties,
+) -> Result<(), String> {
+    run_connectors(plugins, worker, std::slice::from_ref(connector), async |_| std::future::pending().await)
 }
 
 /// The worker of [`run_connectors`].
@@ -50,6 +53,7 @@ impl EmbeddedWorker {
 /// # Errors
 /// As [`run_connector`], and the error of `monitor`.
 pub fn run_connectors(
+    plugins: &'static [Plugin],
     mut worker: Properties,
     connectors: &[Properties],
     monitor: impl AsyncFnOnce(EmbeddedWorker) -> Result<(), String>,
@@ -59,7 +63,7 @@ pub fn run_connectors(
     let client = worker.extract_if(.., |key, _| is_client_setting(key)).collect();
     let base = BaseConfig::from_properties(&client).map_err(|error| format!("{error:#}"))?;
     let settings = Settings::parse(ROWS, "", &worker).map_err(|error| error.0)?;
-    let config = Arc::new(WorkerConfig::new(Mode::Embedded, settings, CONNECTORS, None));
+    let config = Arc::new(WorkerConfig::new(Mode::Embedded, settings, plugins, None));
     for connector in connectors {
         ConnectorConfig::read(&config, connector).map_err(|error| error.to_string())?;
     }

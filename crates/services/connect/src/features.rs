@@ -1,7 +1,7 @@
 //! The connectors that only a build with a cargo feature has.
 
-/// Each feature with its classes.
-const OPTIONAL: [(&str, &[&str]); 2] = [
+/// Each cargo feature of the binary with its connector classes.
+pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 2] = [
     (
         "aws",
         &[
@@ -28,7 +28,7 @@ pub(crate) fn is_alias(name: &str, class: &str) -> bool {
 
 /// For a class that this build lacks: the message that names its feature, if it has one.
 pub(crate) fn missing_feature(name: &str) -> Option<String> {
-    OPTIONAL.iter().find_map(|(feature, classes)| {
+    OPTIONAL_CONNECTORS.iter().find_map(|(feature, classes)| {
         let class = classes.iter().find(|class| **class == name || is_alias(name, class))?;
         Some(format!(
             "The connector {class} is not in this build of Headwater, which lacks the cargo feature {feature}. Install a package, or \
@@ -52,16 +52,5 @@ mod tests {
             assert!(message.ends_with(&format!("--features {feature}")), "{name}: {message}");
         }
         assert_eq!(missing_feature("com.example.S3SinkConnector"), None);
-    }
-
-    #[test]
-    fn a_build_has_a_class_exactly_if_it_has_its_feature() {
-        let enabled = [cfg!(feature = "aws"), cfg!(feature = "mongodb")];
-        for ((_, classes), is_enabled) in OPTIONAL.into_iter().zip(enabled) {
-            for class in classes {
-                let is_built = crate::CONNECTORS.iter().any(|plugin| plugin.connector().class() == *class);
-                assert_eq!(is_built, is_enabled, "{class}");
-            }
-        }
     }
 }

@@ -2,7 +2,6 @@
 //!
 //! | File | Job |
 //! | --- | --- |
-//! | `connectors.rs` | the table of connectors |
 //! | `rest/` | Kafka Connect's REST API; `instance.rs` starts the worker at its first use |
 //! | `config/` | a connector's settings: variables, validation, secrets |
 //! | `store/` | the config, status and offsets topics, and the offsets file |
@@ -26,7 +25,6 @@
 mod clients;
 mod config;
 mod connector_file;
-mod connectors;
 mod embedded;
 mod features;
 mod group;
@@ -48,17 +46,17 @@ use headwater_connector_api::Plugin;
 use headwater_host::{Context, Service};
 
 pub use connector_file::NewConnector;
-pub use connectors::CONNECTORS;
 pub use embedded::{EmbeddedWorker, run_connector, run_connectors};
+pub use features::OPTIONAL_CONNECTORS;
 pub use loggers::{LogControl, control_log};
 pub use worker_file::{run_distributed, run_standalone};
 
-/// The service's row.
+/// The service's row, without connectors. The binary replaces its `start` with a call of [`start`].
 pub static CONNECT: Service = Service {
     usual_port: Some(8083),
     url_variable: Some("KAFKA_CONNECT_URL"),
     settings: settings::ROWS,
-    ..Service::new("connect", "/connect", |context| start(context, CONNECTORS))
+    ..Service::new("connect", "/connect", |context| start(context, &[]))
 };
 
 /// The `start` of a service row with these connectors.

@@ -2,11 +2,13 @@
 //!
 //! A setting that restricts access and that we do not have is refused. Other unknown settings get a warning.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use headwater_client::config::{properties, providers};
 use headwater_client::shared::BaseConfig;
 use headwater_connect_data::Properties;
+use headwater_connector_api::Plugin;
 use headwater_host::{Config, Listeners, Options, Service, Settings};
 
 use crate::config::ConnectorConfig;
@@ -15,7 +17,7 @@ use crate::instance::Instance;
 use crate::settings::{Mode, ROWS, WorkerConfig};
 use crate::store::offsets::OffsetStore;
 use crate::task::converters::{self, Class, Part};
-use crate::{CONNECT, CONNECTORS, group, java, rest};
+use crate::{CONNECT, group, java, rest};
 
 /// How long the start looks for Java workers in the group. Without a response the worker starts, and finds them when it joins.
 const GROUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,14 +30,17 @@ const RESTRICTIONS: [(&str, &str); 4] = [
     ("admin.listeners", "\0"),
 ];
 
+/// The connectors of this process's only worker. [`serve`] sets them, because a service's `start` cannot capture a value.
+static PLUGINS: OnceLock<&[Plugin]> = OnceLock::new();
+
 static STANDALONE: Service = Service {
-    start: |context| rest::router(Instance::start(context, Mode::Standalone, CONNECTORS)),
+    start: |context| rest::router(Instance::start(context, Mode::Standalone, PLUGINS.wait())),
     root_paths: &["/health"],
     ..CONNECT
 };
 
 static DISTRIBUTED: Service = Service {
-    start: |context| rest::router(Instance::start(context, Mode::Distributed, CONNECTORS)),
+    start: |context| rest::router(Instance::start(context, Mode::Distributed, PLUGINS.wait())),
     ..STANDALONE
 };
 
@@ -43,9 +48,13 @@ static DISTRIBUTED: Service = Service {
 ///
 /// # Errors
 /// A sentence about an invalid setting or connector, an unusable offsets file, or a port that is taken.
-pub fn run_standalone(file: Properties, connectors: &[NewConnector]) -> Result<(), String> {
+pub fn run_standalone(
+    plugins: &'static [Plugin],
+    file: Properties,
+    connectors: &[NewConnector],
+) -> Result<(), String> {
     let mut options = translate(file, Mode::Standalone)?;
-    let config = check(&options, Mode::Standalone)?;
+    let config = check(plugins, &options, Mode::Standalone)?;
     OffsetStore::in_file(config.text("offset.storage.file.filename").into())
         .map_err(|error| error.to_string())?;
     for (index, connector) in connectors.iter().enumerate() {
@@ -59,16 +68,16 @@ pub fn run_standalone(file: Properties, connectors: &[NewConnector]) -> Result<(
         }
     }
     options.settings.insert("initial.connectors".to_owned(), serde_json::json!(connectors).to_string());
-    serve(&STANDALONE, &options)
+    serve(plugins, &STANDALONE, &options)
 }
 
 /// Runs a distributed worker until SIGINT or SIGTERM.
 ///
 /// # Errors
 /// A sentence about an invalid setting, a port that is taken, or Java workers in the group.
-pub fn run_distributed(file: Properties) -> Result<(), String> {
+pub fn run_distributed(plugins: &'static [Plugin], file: Properties) -> Result<(), String> {
     let options = translate(file, Mode::Distributed)?;
-    let config = check(&options, Mode::Distributed)?;
+    let config = check(plugins, &options, Mode::Distributed)?;
     let find_java_workers = async |runtime| {
         let thread = headwater_client::shared::ClientThread::on(&runtime);
         let builder = BaseConfig::from_properties(&options.client)?.admin().thread(&thread);
@@ -77,13 +86,13 @@ pub fn run_distributed(file: Properties) -> Result<(), String> {
     };
     match headwater_client::run(find_java_workers).map_err(|error| format!("{error:#}"))? {
         Some(message) => Err(message),
-        None => serve(&DISTRIBUTED, &options),
+        None => serve(plugins, &DISTRIBUTED, &options),
     }
 }
 
-fn check(options: &Options, mode: Mode) -> Result<WorkerConfig, String> {
+fn check(plugins: &'static [Plugin], options: &Options, mode: Mode) -> Result<WorkerConfig, String> {
     let settings = Settings::parse(ROWS, "", &options.settings).map_err(|error| error.0)?;
-    let config = WorkerConfig::new(mode, settings, CONNECTORS, None);
+    let config = WorkerConfig::new(mode, settings, plugins, None);
     let has_java = java::is_enabled(&config);
     if has_java {
         java::class_path(&config)?;
@@ -98,7 +107,8 @@ fn check(options: &Options, mode: Mode) -> Result<WorkerConfig, String> {
     Ok(config)
 }
 
-fn serve(service: &'static Service, options: &Options) -> Result<(), String> {
+fn serve(plugins: &'static [Plugin], service: &'static Service, options: &Options) -> Result<(), String> {
+    PLUGINS.get_or_init(|| plugins);
     let config = Config::read(&[service], options).map_err(|error| error.0)?;
     for key in config.unknown_keys() {
         tracing::warn!("{key} has no effect");

@@ -31,9 +31,9 @@ pub fn run_connect_worker(worker_file: &Path, connector_files: Option<&[String]>
     let outcome = match connector_files {
         Some(files) => {
             let connectors: Result<Vec<_>, _> = files.iter().map(|file| connector(Path::new(file))).collect();
-            headwater_connect::run_standalone(file, &connectors?)
+            headwater_connect::run_standalone(headwater_connector_table::CONNECTORS, file, &connectors?)
         }
-        None => headwater_connect::run_distributed(file),
+        None => headwater_connect::run_distributed(headwater_connector_table::CONNECTORS, file),
     };
     outcome.map_err(Failure)
 }

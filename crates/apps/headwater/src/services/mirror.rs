@@ -44,7 +44,13 @@ pub fn run_mirror(
         );
         watch.await.map_err(|error| error.to_string())
     };
-    headwater_connect::run_connectors(request.target.clone(), &connectors, monitor).map_err(Failure)
+    headwater_connect::run_connectors(
+        headwater_connector_table::CONNECTORS,
+        request.target.clone(),
+        &connectors,
+        monitor,
+    )
+    .map_err(Failure)
 }
 
 struct Reporter {

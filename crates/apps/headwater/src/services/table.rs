@@ -16,7 +16,7 @@ static CONSOLE: Service =
 static CONNECT: Service = Service {
     start: |context| {
         super::connect::control_log();
-        headwater_connect::start(context, headwater_connect::CONNECTORS)
+        headwater_connect::start(context, headwater_connector_table::CONNECTORS)
     },
     ..headwater_connect::CONNECT
 };

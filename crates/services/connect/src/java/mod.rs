@@ -274,7 +274,10 @@ mod tests {
     #[test]
     fn any_class_that_we_lack_sends_a_connector_to_java() {
         let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
-        let worker = WorkerConfig::new(Mode::Distributed, settings, crate::CONNECTORS, None);
+        let plugins = const {
+            &[headwater_connector_api::Plugin::Source(&headwater_connector_files::FileStreamSource)]
+        };
+        let worker = WorkerConfig::new(Mode::Distributed, settings, plugins, None);
         let native = properties([
             ("connector.class", "FileStreamSource"),
             ("transforms", "t"),

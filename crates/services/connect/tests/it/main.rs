@@ -5,7 +5,6 @@
 mod connectors;
 mod errors;
 mod lifecycle;
-mod released;
 mod safety;
 mod support;
 mod workers;

@@ -1,4 +1,6 @@
 //! The table of connectors. A new connector is a row here.
+//!
+//! The binary passes the table to the worker, so an edit of a connector does not recompile the worker.
 
 use headwater_connector_api::Plugin;
 

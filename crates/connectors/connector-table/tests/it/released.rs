@@ -6,14 +6,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use headwater_connect::CONNECTORS;
 use headwater_connect_data::{
     ConfigDef, Properties, Setting, Support, Validator, converters, predicates, transforms,
 };
 use headwater_connector_api::Plugin;
+use headwater_connector_table::CONNECTORS;
 
-// The crate does not export the settings that all connectors share, and the REST API omits their validators.
-#[path = "../../src/config/common.rs"]
+// The worker does not export the settings that all connectors share, and the REST API omits their validators.
+#[path = "../../../../services/connect/src/config/common.rs"]
 mod common;
 
 const RELEASES: &[&str] = &["ec0ba18"];
