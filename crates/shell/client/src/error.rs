@@ -6,6 +6,8 @@ use std::sync::Arc;
 use headwater_base::ErrorCode;
 use headwater_link::{LinkError, LinkErrorKind};
 
+use crate::machine::position::Discontinuity;
+
 /// What kind of failure it was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
@@ -29,7 +31,7 @@ pub enum ErrorKind {
     Closed,
     /// The call does not fit the state: no group, a partition that is not assigned, another call under way.
     IllegalState,
-    /// There is no committed offset and the reset policy is `none`.
+    /// There is no committed offset and the reset policy is `none`, or a position is invalid ([`Error::discontinuity`]).
     NoOffset,
     /// A batch whose checksum or content is damaged.
     CorruptRecord,
@@ -43,6 +45,7 @@ pub struct Error {
     message: String,
     written: bool,
     cause: Option<Arc<Error>>,
+    discontinuity: Option<Arc<Discontinuity>>,
 }
 
 /// Kafka's words for all of it.
@@ -55,14 +58,14 @@ impl Error {
     /// A failure with words of its own.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Error {
-        Error { kind, message: message.into(), written: false, cause: None }
+        Error { kind, message: message.into(), written: false, cause: None, discontinuity: None }
     }
 
     /// A broker's error code, with the broker's message where it sent one and Kafka's default message otherwise.
     #[must_use]
     pub fn api(code: ErrorCode, message: Option<String>) -> Error {
         let message = message.unwrap_or_else(|| code.message().to_owned());
-        Error { kind: ErrorKind::Api(code), message, written: false, cause: None }
+        Error { kind: ErrorKind::Api(code), message, written: false, cause: None, discontinuity: None }
     }
 
     /// The same failure, of a request whose bytes may have reached the broker.
@@ -113,6 +116,12 @@ impl Error {
     #[must_use]
     pub fn is(&self, code: ErrorCode) -> bool {
         self.kind == ErrorKind::Api(code)
+    }
+
+    /// The invalid position that failed a poll, after [`crate::Consumer::report_discontinuities`].
+    #[must_use]
+    pub fn discontinuity(&self) -> Option<&Discontinuity> {
+        self.discontinuity.as_deref()
     }
 
     /// The sentence without the kind.
@@ -193,6 +202,13 @@ impl std::error::Error for Error {
 impl From<headwater_base::config::ConfigError> for Error {
     fn from(error: headwater_base::config::ConfigError) -> Error {
         Error::new(ErrorKind::Config, error.0)
+    }
+}
+
+impl From<Discontinuity> for Error {
+    fn from(discontinuity: Discontinuity) -> Error {
+        let error = Error::new(ErrorKind::NoOffset, discontinuity.to_string());
+        Error { discontinuity: Some(Arc::new(discontinuity)), ..error }
     }
 }
 

@@ -34,7 +34,7 @@ impl Consumer {
         let core = &self.core;
         let state = &mut *core.state.borrow_mut();
         state.is_polled_by_partition = true;
-        if let Some(error) = state.errors.pop_front() {
+        if let Some(error) = state.next_error() {
             return Err(error);
         }
         let assigned = state.partitions.get_mut(partition).ok_or_else(|| {

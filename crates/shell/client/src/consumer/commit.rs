@@ -142,17 +142,10 @@ impl Core {
     /// Positions of what is assigned, as they would be committed.
     pub(super) fn positions(&self) -> Offsets {
         let state = self.state.borrow();
-        let known = state.partitions.iter().filter(|(_, it)| it.reset.is_none());
-        known
-            .filter_map(|(key, it)| {
-                let position = it.position?;
-                let offset = CommittedOffset {
-                    offset: position.offset,
-                    leader_epoch: position.epoch,
-                    metadata: String::new(),
-                };
-                Some((key.clone(), offset))
-            })
+        state
+            .partitions
+            .iter()
+            .filter_map(|(key, it)| Some((key.clone(), it.log_position()?.into())))
             .collect()
     }
 

@@ -72,6 +72,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     let now = core.cluster.now();
     let mut by_node: BTreeMap<i32, BTreeMap<(String, i32), Wanted>> = BTreeMap::new();
     let (mut homeless, mut supplied) = (BTreeSet::new(), BTreeSet::new());
+    let checks_topic_ids = core.state.borrow().reports_discontinuities;
     for (key, it) in &mut core.state.borrow_mut().partitions {
         let offset = it.fetch_offset(now);
         if offset.is_none() && !it.is_supplied() {
@@ -86,15 +87,12 @@ fn look(core: &Rc<Core>, busy: &Shared) {
             homeless.insert(key.topic.clone());
             continue;
         };
-        let checked = it.position.is_none_or(|position| {
-            position.epoch < 0 || found.leader_epoch <= it.checked_epoch.max(position.epoch)
-        });
         let node = preferred.map_or(leader, |(node, _)| node);
-        let Some(offset) = offset else {
+        if offset.is_none() {
             supplied.insert(node);
-            continue;
-        };
-        if checked {
+        } else if (!checks_topic_ids || it.accept_topic_id(topic.id))
+            && let Some(offset) = it.fetch_offset_in_epoch(found.leader_epoch, now)
+        {
             let wanted = Wanted { topic_id: topic.id, offset, leader_epoch: found.leader_epoch };
             by_node.entry(node).or_default().insert((key.topic.clone(), key.partition.0), wanted);
         }
@@ -157,6 +155,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
         let key = partition(topic, *index);
         if let Some(it) = core.state.borrow_mut().partitions.get_mut(&key) {
             it.in_flight = true;
+            it.fetch_epoch = wanted.leader_epoch;
             questions.insert(key, (wanted.offset, it.version));
         }
     }

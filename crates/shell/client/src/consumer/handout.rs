@@ -38,7 +38,7 @@ impl Core {
     /// Hands out what is there, beginning with another partition each time.
     pub(super) fn collect(&self) -> Result<Batch> {
         let mut state = self.state.borrow_mut();
-        if let Some(error) = state.errors.pop_front() {
+        if let Some(error) = state.next_error() {
             return Err(error);
         }
         let state = &mut *state;
@@ -86,13 +86,13 @@ impl Core {
     pub(super) fn has_news(&self) -> bool {
         let state = self.state.borrow();
         let readable = |it: &Assigned| it.is_readable() && !it.fetched.is_empty();
-        !state.errors.is_empty() || state.partitions.values().any(readable)
+        !state.errors.is_empty() || state.may_have_discontinuity || state.partitions.values().any(readable)
     }
 
     /// Hands out one record. A partition is read for as long as its fetch lasts, then it is another one's turn.
     pub(super) fn next_record(&self) -> Result<Option<SharedRecord>> {
         let state = &mut *self.state.borrow_mut();
-        if let Some(error) = state.errors.pop_front() {
+        if let Some(error) = state.next_error() {
             return Err(error);
         }
         let mut scratch = self.scratch.borrow_mut();

@@ -9,6 +9,7 @@ mod by_partition;
 mod commit;
 mod config;
 mod counters;
+mod discontinuity;
 mod events;
 mod fetch;
 mod group;
@@ -29,6 +30,7 @@ use headwater_records::Scratch;
 use headwater_runtime::sync::{Notify, yield_now};
 use headwater_runtime::{Runtime, Tick};
 
+pub use crate::machine::position::{Discontinuity, DiscontinuityKind, LogPosition, PositionCheck};
 #[doc(inline)]
 pub use crate::machine::{assignor::Assignor, decode::BatchInfo};
 pub use by_partition::PartitionBatch;

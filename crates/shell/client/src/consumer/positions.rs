@@ -11,10 +11,11 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 
 use super::Core;
 use super::config::ResetPolicy;
-use super::state::{Hold, Position};
+use super::state::{Continuity, Hold, Position};
 use crate::admin::group_offsets::Asker;
 use crate::admin::{Each, OffsetSpec};
 use crate::error::{Error, ErrorKind, Result, check};
+use crate::machine::position::LogPosition;
 use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 
@@ -28,7 +29,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
         let state = core.state.borrow();
         let metadata = core.cluster.inner.metadata.borrow();
         for (key, it) in &state.partitions {
-            if it.failed || core.cluster.now() < it.rest_until {
+            if it.failed || it.continuity != Continuity::Intact || core.cluster.now() < it.rest_until {
                 continue;
             }
             match (it.position, it.reset) {
@@ -59,20 +60,12 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     if !checks.is_empty() {
         validate(core, checks).await;
     }
-    any
-}
-
-fn rest(core: &Core, key: &TopicPartition) {
-    let wait = core.config.client.retry_backoff.after(1, core.cluster.runtime().random_u64());
-    let until = core.cluster.after_ms(wait);
-    if let Some(it) = core.state.borrow_mut().partitions.get_mut(key) {
-        it.rest_until = until;
-    }
+    core.check_suspects().await || any
 }
 
 /// Begins at the committed offsets, or where the policy says.
 async fn begin(core: &Rc<Core>, mut keys: Versioned) {
-    let mut found: BTreeMap<TopicPartition, Position> = BTreeMap::new();
+    let mut found: BTreeMap<TopicPartition, LogPosition> = BTreeMap::new();
     if core.config.group.is_some() {
         let partitions: Vec<TopicPartition> = keys.keys().cloned().collect();
         match core.committed(&partitions).await {
@@ -80,13 +73,13 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                 for (key, answer) in answers {
                     match answer {
                         Ok(Some(it)) => {
-                            found.insert(key, Position { offset: it.offset, epoch: it.leader_epoch });
+                            found.insert(key, LogPosition::from(&it));
                         }
                         Ok(None) => {}
                         // Not known is not the same as not there: it is asked for again, and the policy has no say.
                         Err(error) => {
                             keys.remove(&key);
-                            rest(core, &key);
+                            core.back_off(&key);
                             core.state.borrow_mut().tell(error);
                         }
                     }
@@ -99,12 +92,12 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                         && (error.is(ErrorCode::StaleMemberEpoch)
                             || error.is(ErrorCode::UnknownMemberId))) =>
             {
-                keys.keys().for_each(|key| rest(core, key));
+                keys.keys().for_each(|key| core.back_off(key));
                 return;
             }
             Err(error) => {
                 core.state.borrow_mut().tell(error);
-                keys.keys().for_each(|key| rest(core, key));
+                keys.keys().for_each(|key| core.back_off(key));
                 return;
             }
         }
@@ -112,11 +105,15 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
     for (key, version) in keys {
         let position = found.get(&key).copied();
         let mut state = core.state.borrow_mut();
+        let reports = state.reports_discontinuities;
         let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else { continue };
         if it.position.is_some() {
             continue;
         }
-        it.position = position;
+        it.position = position.map(|found| Position { offset: found.offset, epoch: found.leader_epoch });
+        if let Some(position) = position.filter(|_| reports) {
+            it.topic_id = position.topic_id;
+        }
         if position.is_none() {
             drop(state);
             apply_policy(core, &key, None);
@@ -137,8 +134,10 @@ pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i
         ResetPolicy::None => None,
     };
     let mut state = core.state.borrow_mut();
+    let reports = state.reports_discontinuities;
     let Some(it) = state.partitions.get_mut(key) else { return };
     match spec {
+        _ if reports && position.is_some() => it.suspect(),
         Some(spec) => {
             if let Some(position) = position {
                 tracing::warn!(partition = %key, position, to = ?spec, "the fetch position is out of range; resetting the offset");
@@ -183,7 +182,7 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
             }
             _ => {
                 drop(state);
-                rest(core, &key);
+                core.back_off(&key);
             }
         }
     }
@@ -192,33 +191,10 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
 /// Asks new leaders whether their logs have what was read: a position behind the end of its epoch was truncated
 /// (KIP-320).
 async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i32)>) {
-    let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
     let questions =
         checks.iter().map(|(key, _, position, epoch)| (key.clone(), (position.epoch, *epoch))).collect();
-    let answers = core
-        .cluster
-        .spread("offsetForLeaderEpoch", questions, deadline, async |link, batch| {
-            let partition = |(partition, (leader_epoch, current)): (i32, (i32, i32))| {
-                OffsetForLeaderPartition { partition, current_leader_epoch: current, leader_epoch }
-            };
-            let topic = |(topic, partitions): (String, Vec<_>)| OffsetForLeaderTopic {
-                topic,
-                partitions: partitions.into_iter().map(partition).collect(),
-            };
-            let topics = by_topic(batch).into_iter().map(topic).collect();
-            let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };
-            let response = core.cluster.ask(link, &request, deadline).await?;
-            let mut answers = Vec::new();
-            for topic in response.topics {
-                for it in topic.partitions {
-                    let key = crate::admin::partition(&topic.topic, it.partition);
-                    answers.push((key, check(it.error_code).map(|()| (it.leader_epoch, it.end_offset))));
-                }
-            }
-            Ok(answers)
-        })
-        .await;
-    let mut answers: BTreeMap<TopicPartition, Result<(i32, i64)>> = answers.into_iter().collect();
+    let mut answers = core.epoch_end_offsets(questions).await;
+    let reports = core.state.borrow().reports_discontinuities;
     for (key, version, position, epoch) in checks {
         let answer = answers.remove(&key);
         let mut state = core.state.borrow_mut();
@@ -228,6 +204,7 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
         }
         it.checked_epoch = epoch;
         match answer {
+            Some(Ok((_, end))) if reports && end < position.offset => it.suspect(),
             Some(Ok((end_epoch, end))) if end >= 0 && end < position.offset => {
                 tracing::warn!(
                     partition = %key,
@@ -249,19 +226,62 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
                 drop(state);
                 apply_policy(core, &key, Some(position.offset));
             }
+            // Records after the position that came from an earlier leader may have been truncated.
+            Some(Ok(_)) if it.fetch_epoch < epoch => it.drop_fetched(),
             Some(Ok(_)) => {}
             // A broker without that API cannot be asked; others are asked again.
             Some(Err(error)) if !error.retriable() => {}
             _ => {
                 it.checked_epoch = -1;
                 drop(state);
-                rest(core, &key);
+                core.back_off(&key);
             }
         }
     }
 }
 
 impl Core {
+    /// Delays the next request for a partition by `retry.backoff.ms`.
+    pub(super) fn back_off(&self, key: &TopicPartition) {
+        let wait = self.config.client.retry_backoff.after(1, self.cluster.runtime().random_u64());
+        let until = self.cluster.after_ms(wait);
+        if let Some(it) = self.state.borrow_mut().partitions.get_mut(key) {
+            it.rest_until = until;
+        }
+    }
+
+    /// Sends OffsetForLeaderEpoch. `epochs` has the epoch to look up and the leader's current one; a result is an epoch and its end offset.
+    pub(super) async fn epoch_end_offsets(
+        &self,
+        epochs: Vec<(TopicPartition, (i32, i32))>,
+    ) -> BTreeMap<TopicPartition, Result<(i32, i64)>> {
+        let deadline = self.cluster.after_ms(self.config.client.request_timeout_ms);
+        let ends = self
+            .cluster
+            .spread("offsetForLeaderEpoch", epochs, deadline, async |link, batch| {
+                let partition = |(partition, (leader_epoch, current)): (i32, (i32, i32))| {
+                    OffsetForLeaderPartition { partition, current_leader_epoch: current, leader_epoch }
+                };
+                let topic = |(topic, partitions): (String, Vec<_>)| OffsetForLeaderTopic {
+                    topic,
+                    partitions: partitions.into_iter().map(partition).collect(),
+                };
+                let topics = by_topic(batch).into_iter().map(topic).collect();
+                let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };
+                let response = self.cluster.ask(link, &request, deadline).await?;
+                let mut ends = Vec::new();
+                for topic in response.topics {
+                    for it in topic.partitions {
+                        let key = crate::admin::partition(&topic.topic, it.partition);
+                        ends.push((key, check(it.error_code).map(|()| (it.leader_epoch, it.end_offset))));
+                    }
+                }
+                Ok(ends)
+            })
+            .await;
+        ends.into_iter().collect()
+    }
+
     /// The group's committed offsets.
     pub(super) async fn committed(
         &self,

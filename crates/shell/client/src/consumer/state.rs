@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_base::TopicPartition;
+use headwater_base::{TopicPartition, Uuid};
 use headwater_runtime::Tick;
 
 use crate::admin::OffsetSpec;
 use crate::error::Error;
 use crate::machine::decode::BatchReader;
+use crate::machine::position::Discontinuity;
 
 /// What a fetch brought for one partition.
 pub(super) type Fetched = BatchReader<Arc<Vec<u8>>>;
@@ -35,6 +36,16 @@ pub(super) enum Hold {
     Everything,
 }
 
+/// Whether a position is valid. It is always `Intact` unless the consumer reports discontinuities.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Continuity {
+    Intact,
+    /// Nothing is fetched until the position has been compared with the leader's log.
+    Suspect,
+    /// Polls fail until the program seeks.
+    Broken(Box<Discontinuity>),
+}
+
 /// One assigned partition.
 #[derive(Debug)]
 pub(super) struct Assigned {
@@ -42,6 +53,11 @@ pub(super) struct Assigned {
     pub(super) partition: i32,
     /// `None` until it is known.
     pub(super) position: Option<Position>,
+    /// The topic that the position belongs to; zero if it is unknown.
+    pub(super) topic_id: Uuid,
+    pub(super) continuity: Continuity,
+    /// The leader epoch of the last fetch request.
+    pub(super) fetch_epoch: i32,
     /// Asked for by a seek to an end, or because the position was not there any more.
     pub(super) reset: Option<OffsetSpec>,
     pub(super) paused: bool,
@@ -69,6 +85,9 @@ impl Assigned {
             topic: Arc::from(key.topic.as_str()),
             partition: key.partition.0,
             position: None,
+            topic_id: Uuid::ZERO,
+            continuity: Continuity::Intact,
+            fetch_epoch: -1,
             reset: None,
             paused: false,
             hold: Hold::Nothing,
@@ -88,12 +107,29 @@ impl Assigned {
     pub(super) fn seek(&mut self, position: Option<Position>, reset: Option<OffsetSpec>) {
         self.position = position;
         self.reset = reset;
+        if reset.is_some() {
+            self.topic_id = Uuid::ZERO;
+        }
+        self.continuity = Continuity::Intact;
         self.fetched.clear();
         self.in_flight = false;
         self.version += 1;
         self.checked_epoch = -1;
         self.failed = false;
         self.rest_until = Tick::default();
+    }
+
+    pub(super) fn discontinuity(&self) -> Option<&Discontinuity> {
+        match &self.continuity {
+            Continuity::Broken(discontinuity) => Some(discontinuity),
+            _ => None,
+        }
+    }
+
+    /// Stops fetching until the position has been checked.
+    pub(super) fn suspect(&mut self) {
+        self.drop_fetched();
+        self.continuity = Continuity::Suspect;
     }
 
     /// Whether what was fetched may be handed out.
@@ -106,7 +142,7 @@ impl Assigned {
         self.is_readable() && self.fetched.len() >= AHEAD
     }
 
-    /// What was fetched is damaged: it is asked for again from the position on.
+    /// Discards buffered records and the response in flight. The next fetch starts at the position.
     pub(super) fn drop_fetched(&mut self) {
         self.fetched.clear();
         self.version += 1;
@@ -115,12 +151,22 @@ impl Assigned {
 
     /// The offset to fetch next, if something is to be fetched.
     pub(super) fn fetch_offset(&self, now: Tick) -> Option<i64> {
-        let position = self.position?;
+        let position = self.position.filter(|_| self.continuity == Continuity::Intact)?;
         let idle = !self.paused && !self.in_flight && !self.failed && self.reset.is_none();
         if !idle || self.hold != Hold::Nothing || self.fetched.len() >= AHEAD || now < self.rest_until {
             return None;
         }
         Some(self.fetched.back().map_or(position.offset, Fetched::end))
+    }
+
+    /// As [`Assigned::fetch_offset`], but `None` until the position has been validated with the leader of this epoch.
+    pub(super) fn fetch_offset_in_epoch(&mut self, leader_epoch: i32, now: Tick) -> Option<i64> {
+        // Only the position is validated. The new leader may not have the buffered records after it.
+        if leader_epoch > self.fetch_epoch && !self.fetched.is_empty() {
+            self.drop_fetched();
+        }
+        let epoch = self.position?.epoch;
+        self.fetch_offset(now).filter(|_| epoch < 0 || leader_epoch <= self.checked_epoch.max(epoch))
     }
 }
 
@@ -135,12 +181,26 @@ pub(super) struct State {
     pub(super) next_version: u64,
     /// Whether the program reads each partition at its own pace.
     pub(super) is_polled_by_partition: bool,
+    pub(super) reports_discontinuities: bool,
+    /// While this is false, polls do not search the partitions for a discontinuity.
+    pub(super) may_have_discontinuity: bool,
 }
 
 /// How many errors are kept for poll.
 const MAX_ERRORS: usize = 100;
 
 impl State {
+    /// The error of the next poll. A discontinuity is returned until the program has handled it.
+    pub(super) fn next_error(&mut self) -> Option<Error> {
+        if self.may_have_discontinuity {
+            if let Some(discontinuity) = self.partitions.values().find_map(Assigned::discontinuity) {
+                return Some(discontinuity.clone().into());
+            }
+            self.may_have_discontinuity = false;
+        }
+        self.errors.pop_front()
+    }
+
     pub(super) fn tell(&mut self, error: Error) {
         if self.errors.len() < MAX_ERRORS {
             self.errors.push_back(error);

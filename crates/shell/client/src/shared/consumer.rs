@@ -122,7 +122,7 @@ impl ConsumerBuilder {
 /// Records count as processed when the program asks for the next ones: automatic commits happen then. A consumer that is dropped
 /// leaves its group; [`SharedConsumer::close`] commits before.
 pub struct SharedConsumer {
-    consumer: Remote<Consumer>,
+    pub(super) consumer: Remote<Consumer>,
     unread: Arc<Unread>,
 }
 
@@ -504,7 +504,7 @@ impl SharedConsumer {
 
     /// Changes what is read. Records that the program has not taken are given back first, so they are read again if their
     /// partitions stay.
-    async fn with<T: Send + 'static>(
+    pub(super) async fn with<T: Send + 'static>(
         &mut self,
         operation: &'static str,
         change: impl AsyncFnOnce(Rc<Consumer>) -> Result<T> + Send + 'static,
@@ -512,8 +512,7 @@ impl SharedConsumer {
         let unread = Arc::clone(&self.unread);
         let change = async move |consumer: Rc<Consumer>| {
             for (partition, offset) in unread.give_back() {
-                // One that is not assigned any more has nowhere to go back to.
-                let _ = consumer.seek(&partition, offset);
+                consumer.rewind(&partition, offset);
             }
             change(consumer).await
         };

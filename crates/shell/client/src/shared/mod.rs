@@ -34,6 +34,7 @@ mod admin;
 mod base_config;
 mod consumer;
 mod descriptions;
+mod discontinuity;
 mod group_member;
 mod packed;
 mod producer;

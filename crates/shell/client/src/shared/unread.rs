@@ -68,7 +68,7 @@ impl Unread {
     pub(super) fn hold_back(&self, positions: &mut Offsets) {
         for (partition, offset) in self.lock().records.first_offsets() {
             if let Some(position) = positions.get_mut(&partition) {
-                (position.offset, position.leader_epoch) = (offset, -1);
+                position.offset = offset;
             }
         }
     }

@@ -21,6 +21,7 @@ mod moves;
 mod named_cases;
 mod native;
 mod native_calls;
+mod native_discontinuities;
 mod native_events;
 mod native_group_member;
 mod native_shared;

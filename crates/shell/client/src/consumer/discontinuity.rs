@@ -1,0 +1,220 @@
+//! Reports recreated topics, truncated logs and deleted records instead of applying `auto.offset.reset`. The rule is in
+//! `machine/position.rs`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_base::{ErrorCode, TopicPartition, Uuid};
+use headwater_macros::boxed;
+
+use super::state::{Assigned, Continuity, Position};
+use super::{Consumer, Core};
+use crate::admin::{CommittedOffset, Each, IsolationLevel, OffsetSpec};
+use crate::error::{Error, ErrorKind, Result};
+use crate::machine::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_other_topic};
+use crate::net::cluster::Topics;
+
+/// Precedes the topic id in the metadata of a committed offset.
+const TOPIC_ID_PREFIX: &str = "headwater.topic.id=";
+
+/// Stores the topic id in the metadata. A commit names its topic, so without the id a late commit would apply to a recreated topic.
+impl From<LogPosition> for CommittedOffset {
+    fn from(LogPosition { topic_id, offset, leader_epoch }: LogPosition) -> CommittedOffset {
+        let metadata =
+            if topic_id.is_zero() { String::new() } else { format!("{TOPIC_ID_PREFIX}{topic_id}") };
+        CommittedOffset { offset, leader_epoch, metadata }
+    }
+}
+
+/// With any other metadata, the topic id is unknown.
+impl From<&CommittedOffset> for LogPosition {
+    fn from(committed: &CommittedOffset) -> LogPosition {
+        let topic_id = committed.metadata.strip_prefix(TOPIC_ID_PREFIX).and_then(|id| id.parse().ok());
+        LogPosition {
+            topic_id: topic_id.unwrap_or(Uuid::ZERO),
+            offset: committed.offset,
+            leader_epoch: committed.leader_epoch,
+        }
+    }
+}
+
+impl Consumer {
+    /// From now on, an invalid position fails every poll with an [`Error::discontinuity`], until the program calls
+    /// [`Consumer::resume_after`], seeks to a valid position or gives up the partition. No record after the discontinuity is returned
+    /// before that. `auto.offset.reset` then applies only to partitions without a committed offset.
+    ///
+    /// [`Consumer::positions`] and commits of them carry the topic id; [`LogPosition::from`] reads it. [`Consumer::seek`] keeps the id.
+    pub fn report_discontinuities(&self) {
+        self.core.state.borrow_mut().reports_discontinuities = true;
+    }
+
+    /// Continues at [`Discontinuity::resume_at`]. It does nothing if the partition was moved or revoked since the report.
+    pub fn resume_after(&self, discontinuity: &Discontinuity) {
+        if let Some(it) = self.core.state.borrow_mut().partitions.get_mut(&discontinuity.partition)
+            && it.discontinuity() == Some(discontinuity)
+        {
+            it.seek_to_position(discontinuity.resume_at);
+            self.core.wake.notify_one();
+        }
+    }
+
+    /// Moves a partition to where `auto.offset.reset` points. With `none`, the next poll fails.
+    pub fn reset_position(&self, partition: &TopicPartition) {
+        super::positions::apply_policy(&self.core, partition, None);
+        self.core.wake.notify_one();
+    }
+
+    /// As [`Consumer::seek`], for a position that the program has stored. Its leader epoch is checked before the first fetch, and
+    /// after [`Consumer::report_discontinuities`] also its topic id.
+    ///
+    /// # Errors
+    /// As [`Consumer::seek`].
+    pub fn seek_to_position(&self, partition: &TopicPartition, position: LogPosition) -> Result<()> {
+        self.seek(partition, position.offset)?;
+        self.change(std::slice::from_ref(partition), |it| it.seek_to_position(position))
+    }
+
+    /// The position of an assigned partition, once it is known. It has a topic id after [`Consumer::report_discontinuities`] and the
+    /// first fetch.
+    #[must_use]
+    pub fn log_position(&self, partition: &TopicPartition) -> Option<LogPosition> {
+        self.core.state.borrow().partitions.get(partition)?.log_position()
+    }
+
+    /// Compares positions with their partitions' leaders, without reading. The partitions need not be assigned.
+    #[boxed]
+    pub async fn check_positions(
+        &self,
+        positions: Vec<(TopicPartition, LogPosition)>,
+    ) -> Each<TopicPartition, PositionCheck> {
+        self.core.check_positions(positions).await
+    }
+
+    /// Moves back to a record that was polled and not used. It keeps the leader epoch, so that a truncation is still detected.
+    pub(crate) fn rewind(&self, partition: &TopicPartition, offset: i64) {
+        if let Some(it) = self.core.state.borrow_mut().partitions.get_mut(partition) {
+            let epoch = it.position.map_or(-1, |position| position.epoch);
+            it.seek(Some(Position { offset, epoch }), None);
+            self.core.wake.notify_one();
+        }
+    }
+}
+
+impl Assigned {
+    pub(super) fn log_position(&self) -> Option<LogPosition> {
+        let Position { offset, epoch } = self.position.filter(|_| self.reset.is_none())?;
+        Some(LogPosition { topic_id: self.topic_id, offset, leader_epoch: epoch })
+    }
+
+    fn seek_to_position(&mut self, position: LogPosition) {
+        self.seek(Some(Position { offset: position.offset, epoch: position.leader_epoch }), None);
+        self.topic_id = position.topic_id;
+    }
+
+    /// Compares the position's topic id with the metadata before a fetch. Returns whether the fetch may be sent.
+    pub(super) fn accept_topic_id(&mut self, current: Uuid) -> bool {
+        if is_other_topic(self.topic_id, current) {
+            self.continuity = Continuity::Suspect;
+            return false;
+        }
+        if self.topic_id.is_zero() {
+            self.topic_id = current;
+        }
+        true
+    }
+}
+
+impl Core {
+    /// Checks the suspect positions. Returns whether there were any.
+    pub(super) async fn check_suspects(&self) -> bool {
+        let mut versions = Vec::new();
+        let mut positions = Vec::new();
+        for (key, it) in &self.state.borrow().partitions {
+            // Records that were fetched from a deleted topic are returned first.
+            if it.continuity == Continuity::Suspect
+                && it.fetched.is_empty()
+                && self.cluster.now() >= it.rest_until
+                && let Some(position) = it.log_position()
+            {
+                versions.push(it.version);
+                positions.push((key.clone(), position));
+            }
+        }
+        if positions.is_empty() {
+            return false;
+        }
+        for ((key, result), version) in self.check_positions(positions).await.into_iter().zip(versions) {
+            self.back_off(&key);
+            let state = &mut *self.state.borrow_mut();
+            let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else {
+                continue;
+            };
+            match result {
+                Ok(PositionCheck::Valid(position)) => {
+                    it.topic_id = position.topic_id;
+                    it.continuity = Continuity::Intact;
+                }
+                Ok(PositionCheck::Invalid(discontinuity)) => {
+                    it.continuity = Continuity::Broken(Box::new(discontinuity));
+                    state.may_have_discontinuity = true;
+                }
+                Err(error) if error.retriable() => {}
+                Err(error) => state.tell(error),
+            }
+        }
+        true
+    }
+
+    /// The results are in the order of `positions`.
+    async fn check_positions(
+        &self,
+        positions: Vec<(TopicPartition, LogPosition)>,
+    ) -> Each<TopicPartition, PositionCheck> {
+        let cluster = &self.cluster;
+        let deadline = cluster.after_ms(self.config.client.request_timeout_ms);
+        // The cached metadata may be older than a position.
+        let topics: BTreeSet<String> = positions.iter().map(|(key, _)| key.topic.clone()).collect();
+        let topics = Topics::Named(topics.into_iter().collect());
+        let refresh = async || cluster.refresh(&topics, false, deadline).await;
+        let response = match cluster.attempts("checkPositions", deadline, refresh).await {
+            Ok(response) => response,
+            Err(error) => return positions.into_iter().map(|(key, _)| (key, Err(error.clone()))).collect(),
+        };
+        let mut topic_ids = BTreeMap::new();
+        let mut epochs = Vec::new();
+        for (key, position) in &positions {
+            if let Some(topic) = cluster.inner.metadata.borrow().topic(&key.topic)
+                && let Some(partition) = topic.partition(key.partition.0)
+            {
+                topic_ids.insert(key, topic.id);
+                if (0..partition.leader_epoch).contains(&position.leader_epoch) {
+                    // Without a current epoch, a retry after an election is not fenced.
+                    epochs.push((key.clone(), (position.leader_epoch, -1)));
+                }
+            }
+        }
+        let list = async |spec| {
+            let wanted = topic_ids.keys().map(|key| ((*key).clone(), spec)).collect();
+            BTreeMap::from_iter(cluster.list_offsets(wanted, IsolationLevel::ReadUncommitted, deadline).await)
+        };
+        let starts = list(OffsetSpec::Earliest).await;
+        let ends = list(OffsetSpec::Latest).await;
+        let epoch_ends = self.epoch_end_offsets(epochs).await;
+        let check = |key: &TopicPartition, position| {
+            let (Some(&topic_id), Some(start), Some(end)) =
+                (topic_ids.get(key), starts.get(key), ends.get(key))
+            else {
+                let topic = response.topics.iter().find(|topic| topic.name.as_ref() == Some(&key.topic));
+                topic.map_or(Ok(()), |topic| crate::error::check(topic.error_code))?;
+                return Err(Error::api(ErrorCode::UnknownTopicOrPartition, None));
+            };
+            let epoch_end = match epoch_ends.get(key).cloned().transpose() {
+                Err(error) if error.kind() == ErrorKind::UnsupportedVersion => None,
+                result => result?,
+            };
+            let start_offset = start.clone()?.offset;
+            let end_offset = end.clone()?.offset;
+            Ok(LogBounds { topic_id, start_offset, end_offset, epoch_end }.check(key, position))
+        };
+        positions.iter().map(|(key, position)| (key.clone(), check(key, *position))).collect()
+    }
+}

@@ -1,0 +1,150 @@
+//! Decides whether a stored position still refers to the same records. An offset alone does not: offsets are used again after a
+//! truncation and in a recreated topic.
+
+use std::fmt;
+
+use headwater_base::{TopicPartition, Uuid};
+
+/// An offset with the identity of the log that it was read from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogPosition {
+    /// The topic's id. Zero means unknown, and matches any topic.
+    pub topic_id: Uuid,
+    /// The next offset to read.
+    pub offset: i64,
+    /// The leader epoch of the record before `offset`, or −1 if it is unknown.
+    pub leader_epoch: i32,
+}
+
+/// Why reading cannot continue at a position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DiscontinuityKind {
+    /// The topic has another id. Reading resumes at the start of the new topic.
+    TopicRecreated,
+    /// Records that were read are no longer in the log, as after an unclean election. Reading resumes where the logs diverge.
+    Truncated,
+    /// Retention or DeleteRecords removed offsets that were not read. Reading resumes at the log start offset.
+    RecordsDeleted,
+    /// The position is after the log's end, and no leader epoch shows where the logs diverge. Reading resumes at the log start offset.
+    BeyondEnd,
+}
+
+/// A position that is no longer valid. `Display` gives a sentence with the partition and the affected offsets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Discontinuity {
+    /// The partition.
+    pub partition: TopicPartition,
+    /// What happened to its log.
+    pub kind: DiscontinuityKind,
+    /// The invalid position.
+    pub position: LogPosition,
+    /// The position from which reading skips no record that is still in the log.
+    pub resume_at: LogPosition,
+}
+
+/// The result of comparing a position with its partition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PositionCheck {
+    /// Reading can continue at this position, which has the topic's current id.
+    Valid(LogPosition),
+    /// Reading cannot continue.
+    Invalid(Discontinuity),
+}
+
+/// What the leader reports about a partition.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LogBounds {
+    pub(crate) topic_id: Uuid,
+    pub(crate) start_offset: i64,
+    pub(crate) end_offset: i64,
+    /// The log's last epoch up to the position's, and the end offset of that epoch (KIP-320).
+    pub(crate) epoch_end: Option<(i32, i64)>,
+}
+
+/// Whether both ids are known and differ.
+pub(crate) fn is_other_topic(stored: Uuid, current: Uuid) -> bool {
+    !stored.is_zero() && !current.is_zero() && stored != current
+}
+
+impl LogBounds {
+    pub(crate) fn check(&self, partition: &TopicPartition, position: LogPosition) -> PositionCheck {
+        let start = LogPosition { topic_id: self.topic_id, offset: self.start_offset, leader_epoch: -1 };
+        let divergence = self.epoch_end.filter(|(_, end)| (0..position.offset).contains(end));
+        let (kind, resume_at) = if is_other_topic(position.topic_id, self.topic_id) {
+            (DiscontinuityKind::TopicRecreated, start)
+        } else if let Some((leader_epoch, offset)) = divergence {
+            (DiscontinuityKind::Truncated, LogPosition { offset, leader_epoch, ..start })
+        } else if position.offset < self.start_offset {
+            (DiscontinuityKind::RecordsDeleted, start)
+        } else if position.offset > self.end_offset {
+            (DiscontinuityKind::BeyondEnd, start)
+        } else {
+            return PositionCheck::Valid(LogPosition { topic_id: self.topic_id, ..position });
+        };
+        PositionCheck::Invalid(Discontinuity { partition: partition.clone(), kind, position, resume_at })
+    }
+}
+
+impl fmt::Display for Discontinuity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Discontinuity { partition, kind, position, resume_at } = self;
+        let offset = position.offset;
+        match kind {
+            DiscontinuityKind::TopicRecreated => write!(
+                f,
+                "The topic of {partition} was recreated: offset {offset} belongs to topic id {}, and the id is now {}",
+                position.topic_id, resume_at.topic_id
+            ),
+            DiscontinuityKind::Truncated => write!(
+                f,
+                "{partition} was truncated: the records that were read at offsets {} to {} are no longer in the log",
+                resume_at.offset,
+                offset - 1
+            ),
+            DiscontinuityKind::RecordsDeleted => write!(
+                f,
+                "Offsets {offset} to {} of {partition} were deleted before they were read",
+                resume_at.offset - 1
+            ),
+            DiscontinuityKind::BeyondEnd => {
+                write!(f, "Offset {offset} is after the end of {partition}, which was truncated or recreated")
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_base::PartitionIndex;
+
+    use super::DiscontinuityKind::*;
+    use super::*;
+
+    #[test]
+    fn a_position_is_valid_only_inside_the_same_log() {
+        let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
+        // The topic id and offset of the position, the end of its epoch, and the result.
+        for (id, offset, epoch_end, expected) in [
+            (7, 10, None, None),
+            (0, 50, None, None),
+            (7, 30, Some(30), None),
+            (7, 30, Some(-1), None),
+            (7, 31, Some(30), Some((Truncated, 30))),
+            (7, 99, Some(30), Some((Truncated, 30))),
+            (8, 31, Some(30), Some((TopicRecreated, 10))),
+            (7, 9, Some(30), Some((RecordsDeleted, 10))),
+            (7, 51, None, Some((BeyondEnd, 10))),
+        ] {
+            let epoch_end = epoch_end.map(|end| (2, end));
+            let log = LogBounds { topic_id: Uuid(7), start_offset: 10, end_offset: 50, epoch_end };
+            let position = LogPosition { topic_id: Uuid(id), offset, leader_epoch: 2 };
+            let found = match log.check(&partition, position) {
+                PositionCheck::Valid(_) => None,
+                PositionCheck::Invalid(it) => Some((it.kind, it.resume_at.offset)),
+            };
+            assert_eq!(found, expected, "{position:?} in {log:?}");
+        }
+    }
+}

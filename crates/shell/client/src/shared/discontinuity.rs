@@ -1,0 +1,64 @@
+//! The position checks of a [`SharedConsumer`].
+
+use headwater_base::TopicPartition;
+use headwater_macros::boxed;
+
+use super::consumer::SharedConsumer;
+use crate::admin::Each;
+use crate::consumer::{Discontinuity, LogPosition, PositionCheck};
+use crate::error::Result;
+
+impl SharedConsumer {
+    /// As [`crate::Consumer::report_discontinuities`].
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
+    #[boxed(Send)]
+    pub async fn report_discontinuities(&mut self) -> Result<()> {
+        self.consumer
+            .ask("report_discontinuities", async move |consumer| consumer.report_discontinuities())
+            .await
+    }
+
+    /// As [`crate::Consumer::resume_after`].
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
+    #[boxed(Send)]
+    pub async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
+        let discontinuity = discontinuity.clone();
+        self.with("seek", async move |consumer| {
+            consumer.resume_after(&discontinuity);
+            Ok(())
+        })
+        .await
+    }
+
+    /// As [`crate::Consumer::seek_to_position`].
+    ///
+    /// # Errors
+    /// As [`SharedConsumer::seek`].
+    #[boxed(Send)]
+    pub async fn seek_to_position(
+        &mut self,
+        partition: &TopicPartition,
+        position: LogPosition,
+    ) -> Result<()> {
+        let partition = partition.clone();
+        self.with("seek", async move |consumer| consumer.seek_to_position(&partition, position)).await
+    }
+
+    /// As [`crate::Consumer::check_positions`].
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
+    #[boxed(Send)]
+    pub async fn check_positions(
+        &self,
+        positions: Vec<(TopicPartition, LogPosition)>,
+    ) -> Result<Each<TopicPartition, PositionCheck>> {
+        self.consumer
+            .ask("check_positions", async move |consumer| consumer.check_positions(positions).await)
+            .await
+    }
+}

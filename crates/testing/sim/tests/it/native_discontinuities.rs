@@ -1,0 +1,163 @@
+//! The consumer's position checks against recreated, truncated and shortened logs.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use headwater_base::{PartitionIndex, PlantedBug, TopicPartition};
+use headwater_client::admin::NewTopic;
+use headwater_client::config::properties;
+use headwater_client::consumer::{DiscontinuityKind, PositionCheck};
+use headwater_client::{Admin, Consumer, Producer, Record};
+
+use crate::three::{TOPIC, Three, start};
+
+/// Longer than the request timeout, after which a consumer gives up a dead leader.
+const WAIT: Duration = Duration::from_secs(60);
+
+fn partition() -> TopicPartition {
+    TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) }
+}
+
+/// Node 1 is the controller. Node 2 leads the partition, and node 3 follows.
+struct World(Three);
+
+impl World {
+    fn with_records(count: usize) -> World {
+        let world = World(Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]));
+        world.create_topic();
+        world.produce(count);
+        world
+    }
+
+    fn create_topic(&self) {
+        let configs = [("min.insync.replicas", "1"), ("unclean.leader.election.enable", "true")];
+        self.0.create(NewTopic {
+            assignments: [(0, vec![2, 3])].into(),
+            configs: configs.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).into(),
+            ..NewTopic::new(TOPIC)
+        });
+    }
+
+    fn produce(&self, count: usize) {
+        let runtime = self.0.clients.clone();
+        let config = self.0.client();
+        self.0.sim.run_until(async move {
+            let producer = Producer::from_properties(&runtime, &config).unwrap();
+            for _ in 0..count {
+                producer.send(Record::new(TOPIC, "value")).await.unwrap();
+            }
+            producer.close().await;
+        });
+    }
+
+    fn administer(&self, change: impl AsyncFnOnce(Admin) + 'static) {
+        let runtime = self.0.clients.clone();
+        let config = self.0.client();
+        self.0.sim.run_until(async move { change(Admin::from_properties(&runtime, &config).unwrap()).await });
+    }
+
+    fn consumer(&self, more: &[(&str, &str)]) -> Rc<Consumer> {
+        let runtime = self.0.clients.clone();
+        let mut config = self.0.client();
+        config.extend(properties([
+            ("auto.offset.reset", "earliest"),
+            ("max.poll.records", "1"),
+            ("enable.auto.commit", "false"),
+            ("allow.auto.create.topics", "false"),
+        ]));
+        config.extend(properties(more.iter().copied()));
+        self.0.sim.run_until(async move {
+            let consumer = Consumer::from_properties(&runtime, &config).unwrap();
+            consumer.report_discontinuities();
+            consumer.assign(vec![partition()]);
+            Rc::new(consumer)
+        })
+    }
+
+    /// Reads exactly these offsets, and pauses.
+    fn expect_offsets(&self, consumer: &Rc<Consumer>, offsets: std::ops::Range<i64>) {
+        let consumer = Rc::clone(consumer);
+        self.0.sim.run_until(async move {
+            consumer.resume(&[]).unwrap();
+            for expected in offsets {
+                let batch = consumer.poll(WAIT).await.unwrap();
+                assert_eq!(batch.records().next().map(|record| record.offset()), Some(expected));
+            }
+            consumer.pause(&[]).unwrap();
+        });
+        self.0.sim.run_for(Duration::from_secs(2));
+    }
+
+    fn expect_discontinuity(&self, consumer: &Rc<Consumer>, kind: DiscontinuityKind) {
+        let consumer = Rc::clone(consumer);
+        self.0.sim.run_until(async move {
+            consumer.resume(&[]).unwrap();
+            let error = consumer.poll(WAIT).await.unwrap_err();
+            let found = error.discontinuity().unwrap();
+            assert_eq!(found.kind, kind);
+            assert_eq!(consumer.poll(WAIT).await.unwrap_err(), error, "it is repeated until it is handled");
+            let checked = consumer.check_positions(vec![(partition(), found.position)]).await;
+            assert_eq!(checked, [(partition(), Ok(PositionCheck::Invalid(found.clone())))]);
+            consumer.resume_after(found);
+        });
+    }
+}
+
+#[test]
+fn a_recreated_topic_is_reported_to_a_running_consumer_and_after_a_late_commit() {
+    for new_records in [3, 10, 30] {
+        let world = World::with_records(10);
+        let running = world.consumer(&[("group.id", "g")]);
+        world.expect_offsets(&running, 0..10);
+        world.administer(async |admin| drop(admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap()));
+        world.create_topic();
+        world.produce(new_records);
+        let committer = Rc::clone(&running);
+        world.0.sim.run_until(async move { committer.commit().await }).unwrap();
+        for consumer in [running, world.consumer(&[("group.id", "g")])] {
+            world.expect_discontinuity(&consumer, DiscontinuityKind::TopicRecreated);
+            world.expect_offsets(&consumer, 0..new_records as i64);
+        }
+    }
+}
+
+#[test]
+fn deleted_records_and_a_position_after_the_end_are_reported() {
+    let world = World::with_records(5);
+    let consumer = world.consumer(&[]);
+    world.expect_offsets(&consumer, 0..5);
+    world.produce(10);
+    world.administer(async |admin| drop(admin.delete_records(vec![(partition(), 12)]).await));
+    world.expect_discontinuity(&consumer, DiscontinuityKind::RecordsDeleted);
+    world.expect_offsets(&consumer, 12..15);
+    consumer.seek(&partition(), 16).unwrap();
+    world.expect_discontinuity(&consumer, DiscontinuityKind::BeyondEnd);
+    world.expect_offsets(&consumer, 12..15);
+}
+
+#[test]
+fn a_new_epoch_is_reported_only_after_the_point_of_divergence() {
+    let world = World::with_records(10);
+    let [_, leader, follower] = &world.0.nodes[..] else { panic!("three nodes") };
+    follower.kill();
+    world.0.until(|it| it.all_partitions(|partition| *partition.isr == [leader.id()]));
+    world.produce(20);
+    let running = world.consumer(&[]);
+    world.expect_offsets(&running, 0..10);
+    let before = running.log_position(&partition()).unwrap();
+    world.expect_offsets(&running, 10..30);
+    let after = running.log_position(&partition()).unwrap();
+    leader.power_loss();
+    start(follower);
+    world.0.until(|it| it.all_partitions(|partition| partition.leader == follower.id()));
+    world.produce(25);
+
+    let restarted = world.consumer(&[]);
+    restarted.seek_to_position(&partition(), before).unwrap();
+    world.expect_offsets(&restarted, 10..35);
+    restarted.seek_to_position(&partition(), after).unwrap();
+    for consumer in [running, restarted] {
+        world.expect_discontinuity(&consumer, DiscontinuityKind::Truncated);
+        world.expect_offsets(&consumer, 10..35);
+    }
+}
