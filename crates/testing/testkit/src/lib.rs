@@ -2,5 +2,9 @@
 
 mod random;
 pub mod script;
+mod temp_dir;
+mod wait;
 
 pub use random::{Random, seed_count, seeds};
+pub use temp_dir::TempDir;
+pub use wait::{eventually, wait_for, wait_until};
