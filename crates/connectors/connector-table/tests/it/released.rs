@@ -1,4 +1,5 @@
-//! Released settings keep their name, type, default and accepted values. New settings and plugins are allowed.
+//! Released settings keep their name, type, default and accepted values. New settings, choices and plugins are allowed, and so is
+//! implementing a setting that was refused or ignored.
 //!
 //! `tests/released/RELEASE.tsv` has a row for each setting of each `ConfigDef`. To record a release, add it to `RELEASES` and run this
 //! test at that commit with `UPDATE=1` and `--all-features`. An existing file is never rewritten.
@@ -96,6 +97,24 @@ fn record(definitions: &BTreeMap<String, ConfigDef>) -> String {
     Vec::from_iter(sections).join("\n")
 }
 
+/// Whether every configuration that the released row accepts keeps working.
+fn is_compatible(released: &str, current: &str) -> bool {
+    let (definition, accepted) = released.rsplit_once('\t').unwrap();
+    let Some((current_definition, now_accepted)) = current.rsplit_once('\t') else { return false };
+    let choices = |list: &str| Vec::from_iter(list.split('"').skip(1).step_by(2).map(str::to_owned));
+    let has_more_choices = accepted.contains("([")
+        && accepted.split('(').next() == now_accepted.split('(').next()
+        && choices(accepted).iter().all(|choice| choices(now_accepted).contains(choice));
+    match accepted {
+        "refused" => current_definition.contains("\toptional\t"),
+        "ignored" => current_definition.contains("\toptional\t") && now_accepted != "refused",
+        _ => {
+            definition == current_definition
+                && (accepted == now_accepted || now_accepted == "any" || has_more_choices)
+        }
+    }
+}
+
 fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<String> {
     let mut changes = Vec::new();
     for mut lines in recorded.split("\n\n").map(str::lines) {
@@ -107,7 +126,7 @@ fn changes(recorded: &str, definitions: &BTreeMap<String, ConfigDef>) -> Vec<Str
         for released in lines {
             let name = released.split('\t').next().unwrap();
             let current = definition.setting(name).map_or("missing".to_owned(), row);
-            if current != released {
+            if !is_compatible(released, &current) {
                 changes.push(format!("{plugin}\n  released: {released}\n  current:  {current}"));
             }
         }
@@ -145,5 +164,17 @@ fn a_changed_setting_is_reported_and_a_new_one_is_not() {
         [renamed, retyped, size().default(6), size().at_least(1), size().required(), size().ignored()]
     {
         assert_eq!(changes(&recorded, &plugin(vec![changed.clone()])).len(), 1, "{changed:?}");
+    }
+}
+
+#[test]
+fn accepted_values_may_only_widen() {
+    let row = |accepted: &str| format!("mode\tSTRING\toptional\tnull\t{accepted}");
+    let narrow = r#"OneOf(["a"])"#;
+    for (before, after) in
+        [(narrow, r#"OneOf(["a", "b"])"#), (narrow, "any"), ("refused", narrow), ("refused", "ignored")]
+    {
+        assert!(is_compatible(&row(before), &row(after)), "{before} to {after}");
+        assert!(!is_compatible(&row(after), &row(before)), "{after} to {before}");
     }
 }
