@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_base::ErrorCode;
 use headwater_link::{LinkError, LinkErrorKind};
 
-use crate::machine::position::Discontinuity;
+use crate::position::Discontinuity;
 
 /// What kind of failure it was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +44,7 @@ pub struct Error {
     kind: ErrorKind,
     message: String,
     written: bool,
+    is_missing_partition: bool,
     cause: Option<Arc<Error>>,
     discontinuity: Option<Arc<Discontinuity>>,
 }
@@ -58,14 +59,28 @@ impl Error {
     /// A failure with words of its own.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Error {
-        Error { kind, message: message.into(), written: false, cause: None, discontinuity: None }
+        Error {
+            kind,
+            message: message.into(),
+            written: false,
+            cause: None,
+            discontinuity: None,
+            is_missing_partition: false,
+        }
     }
 
     /// A broker's error code, with the broker's message where it sent one and Kafka's default message otherwise.
     #[must_use]
     pub fn api(code: ErrorCode, message: Option<String>) -> Error {
         let message = message.unwrap_or_else(|| code.message().to_owned());
-        Error { kind: ErrorKind::Api(code), message, written: false, cause: None, discontinuity: None }
+        Error {
+            kind: ErrorKind::Api(code),
+            message,
+            written: false,
+            cause: None,
+            discontinuity: None,
+            is_missing_partition: false,
+        }
     }
 
     /// The same failure, of a request whose bytes may have reached the broker.
@@ -87,6 +102,19 @@ impl Error {
     pub(crate) fn caused_as(mut self, other: &Error) -> Error {
         self.cause.clone_from(&other.cause);
         self
+    }
+
+    /// Marks the timeout of a wait for a partition. `last` is the wait's own error, whose cause is the last attempt's.
+    pub(crate) fn waiting_for_partition(mut self, last: &Error) -> Error {
+        self.is_missing_partition =
+            last.cause.as_ref().is_some_and(|cause| cause.is(ErrorCode::UnknownTopicOrPartition));
+        self.caused_by(last)
+    }
+
+    /// Whether a send timed out because the brokers reported the record's topic without its partition. It is false in an outage.
+    #[must_use]
+    pub fn is_missing_partition(&self) -> bool {
+        self.is_missing_partition
     }
 
     pub(crate) fn timeout(message: impl Into<String>) -> Error {

@@ -1,5 +1,5 @@
 //! Reports recreated topics, truncated logs and deleted records instead of applying `auto.offset.reset`. The rule is in
-//! `machine/position.rs`.
+//! `position.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,8 +10,8 @@ use super::state::{Assigned, Continuity, Position};
 use super::{Consumer, Core};
 use crate::admin::{CommittedOffset, Each, IsolationLevel, OffsetSpec};
 use crate::error::{Error, ErrorKind, Result};
-use crate::machine::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_other_topic};
 use crate::net::cluster::Topics;
+use crate::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_other_topic};
 
 /// Precedes the topic id in the metadata of a committed offset.
 const TOPIC_ID_PREFIX: &str = "headwater.topic.id=";

@@ -30,9 +30,9 @@ use headwater_records::Scratch;
 use headwater_runtime::sync::{Notify, yield_now};
 use headwater_runtime::{Runtime, Tick};
 
-pub use crate::machine::position::{Discontinuity, DiscontinuityKind, LogPosition, PositionCheck};
 #[doc(inline)]
 pub use crate::machine::{assignor::Assignor, decode::BatchInfo};
+pub use crate::position::{Discontinuity, DiscontinuityKind, LogPosition, PositionCheck};
 pub use by_partition::PartitionBatch;
 pub use commit::GroupMetadata;
 pub use config::{ConsumerConfig, GroupProtocol, ResetPolicy};

@@ -15,9 +15,9 @@ use super::state::{Continuity, Hold, Position};
 use crate::admin::group_offsets::Asker;
 use crate::admin::{Each, OffsetSpec};
 use crate::error::{Error, ErrorKind, Result, check};
-use crate::machine::position::LogPosition;
 use crate::net::routing::Target;
 use crate::net::spread::by_topic;
+use crate::position::LogPosition;
 
 /// Partitions with the version at which they were looked at.
 type Versioned = BTreeMap<TopicPartition, u64>;

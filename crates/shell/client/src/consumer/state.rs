@@ -9,7 +9,7 @@ use headwater_runtime::Tick;
 use crate::admin::OffsetSpec;
 use crate::error::Error;
 use crate::machine::decode::BatchReader;
-use crate::machine::position::Discontinuity;
+use crate::position::Discontinuity;
 
 /// What a fetch brought for one partition.
 pub(super) type Fetched = BatchReader<Arc<Vec<u8>>>;

@@ -7,7 +7,6 @@ pub mod decode;
 pub mod frames;
 pub mod member;
 pub mod metadata;
-pub(crate) mod position;
 pub mod producer;
 pub mod session;
 pub(crate) mod share;

@@ -442,7 +442,7 @@ impl Core {
         }
         let outcome = self.cluster.attempts("metadata", deadline, attempt).await;
         outcome.map_err(|error| match (error.kind(), partition) {
-            (ErrorKind::Timeout, Some(partition)) if partition > 0 && self.knows(topic, 0) => {
+            (ErrorKind::Timeout, Some(partition)) if partition != 0 && self.knows(topic, 0) => {
                 let metadata = self.cluster.inner.metadata.borrow();
                 let count = metadata.topic(topic).map_or(0, |topic| topic.partitions.len());
                 Error::timeout(format!(
@@ -450,7 +450,7 @@ impl Core {
                      after {} ms.",
                     self.config.max_block_ms
                 ))
-                .caused_by(&error)
+.waiting_for_partition(&error)
             }
             (ErrorKind::Timeout, _) => Error::timeout(format!(
                 "Topic {topic} not present in metadata after {} ms.",

@@ -108,6 +108,13 @@ impl ConsumerRecords {
     }
 }
 
+/// Copies the records.
+impl From<Batch> for ConsumerRecords {
+    fn from(batch: Batch) -> ConsumerRecords {
+        ConsumerRecords::copy_of(batch)
+    }
+}
+
 impl IntoIterator for ConsumerRecords {
     type Item = ConsumerRecord;
     type IntoIter = std::collections::vec_deque::IntoIter<ConsumerRecord>;
