@@ -25,7 +25,7 @@ pub(crate) fn is_rejection(error: &headwater_client::Error, is_alone: bool) -> b
         Some(ErrorCode::InvalidRecord | ErrorCode::InvalidTimestamp | ErrorCode::RecordListTooLarge) => {
             is_alone
         }
-        _ => error.kind() == ErrorKind::RecordTooLarge,
+        _ => error.kind() == ErrorKind::RecordTooLarge || error.is_missing_partition(),
     }
 }
 

@@ -12,6 +12,7 @@ use headwater_client::shared::{ConsumerRecord, SharedAdmin, SharedConsumer};
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_failure_store::{Builder, DurableProducer, Error, Outcome};
 use headwater_test_broker::TestBroker;
+use headwater_testkit::TempDir;
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const SHORT: Duration = Duration::from_millis(50);
@@ -19,14 +20,12 @@ const SHORT: Duration = Duration::from_millis(50);
 /// A broker with the topic `t` that creates no other by itself, and the path of a store.
 struct World {
     broker: TestBroker,
-    directory: PathBuf,
+    directory: TempDir,
 }
 
 impl World {
     fn new(name: &str) -> World {
-        let directory =
-            std::env::temp_dir().join(format!("headwater-failure-store-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&directory).unwrap();
+        let directory = TempDir::new(name);
         let broker = TestBroker::builder().topic("t", 1).set("auto.create.topics.enable", "false");
         World { broker: broker.start().unwrap(), directory }
     }
@@ -61,12 +60,6 @@ impl World {
 
     async fn values(&self, topic: &str, count: usize) -> Vec<String> {
         self.read(topic, count).await.iter().map(|it| it.text().into()).collect()
-    }
-}
-
-impl Drop for World {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.directory);
     }
 }
 
@@ -137,6 +130,24 @@ async fn a_rejected_record_is_kept_and_blocks_no_other() {
         producer.discard(record).await.unwrap();
     }
     assert_eq!((producer.status().rejected_records, producer.status().bytes), (0, 0));
+}
+
+#[tokio::test]
+async fn a_record_for_a_missing_partition_is_rejected_and_blocks_no_other() {
+    let world = World::new("partition");
+    let producer = world.producer(SHORT).open().await.unwrap();
+    for (value, partition) in [("x", 7), ("a", 0), ("y", -1), ("b", 0)] {
+        assert_eq!(
+            producer.send(Record::new("later", value).with_partition(partition)).await,
+            Ok(Outcome::Stored)
+        );
+    }
+    world.create("later", "delete").await;
+    flush(&producer).await;
+    assert_eq!(world.values("later", 2).await, ["a", "b"]);
+    let rejected = producer.rejected().await.unwrap();
+    assert_eq!(Vec::from_iter(rejected.iter().map(|it| it.record.partition)), [Some(7), Some(-1)]);
+    assert!(rejected[0].reason.starts_with("Partition 7 of topic later"), "{}", rejected[0].reason);
 }
 
 #[tokio::test]
