@@ -30,11 +30,12 @@ fn is_rebalancing(error: &Error) -> bool {
 
 /// The partitions for which `offset_of` is after the last commit.
 pub(crate) fn advanced(partitions: &Partitions, offset_of: impl Fn(&Partition) -> i64) -> Offsets {
-    let offsets =
-        partitions.iter().map(|(name, partition)| (name, offset_of(partition), partition.committed));
-    offsets
-        .filter(|(_, offset, committed)| offset > committed)
-        .map(|(name, offset, _)| (name.clone(), offset.into()))
+    partitions
+        .iter()
+        .filter_map(|(name, partition)| {
+            let offset = offset_of(partition);
+            (offset > partition.committed).then(|| (name.clone(), partition.to_commit(offset)))
+        })
         .collect()
 }
 

@@ -174,11 +174,13 @@ impl Listener {
             let group = format!("{group}{}", hop.suffix);
             let consumer = clients.consumer().group(&group).commit_by_hand();
             // A record can be forwarded before the retry topic's consumer has joined.
-            let mut consumer =
-                if index == 0 { consumer } else { consumer.set("auto.offset.reset", "earliest") }.build()?;
+            let builder = if index == 0 { consumer } else { consumer.set("auto.offset.reset", "earliest") };
+            let reset_policy = builder.config()?.reset;
+            let mut consumer = builder.build()?;
+            consumer.report_discontinuities().await?;
             consumer.subscribe(topics.iter().map(|topic| format!("{topic}{}", hop.suffix))).await?;
             let committer = committer(producer.clone(), &group, context.policy.guarantee).await?;
-            let stage = Stage::new(Arc::clone(&context), index, consumer, committer);
+            let stage = Stage::new(Arc::clone(&context), index, consumer, reset_policy, committer);
             running.stages.spawn(stage.run(running.shutdown.subscribe()));
         }
         Ok(running)

@@ -4,8 +4,10 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use headwater_client::Record;
+use headwater_client::admin::CommittedOffset;
+use headwater_client::consumer::LogPosition;
 use headwater_client::shared::ConsumerRecord;
+use headwater_client::{Record, Uuid};
 use tokio::sync::watch;
 
 /// Fetching pauses when so many records or bytes are unfinished, or wait for an earlier record to be committed.
@@ -59,6 +61,11 @@ struct Queue {
 pub(crate) struct Partition {
     pub shared: Arc<Shared>,
     pub is_paused: bool,
+    /// The log was truncated or recreated, so its offsets are used again. Fetching pauses until these records are finished.
+    pub is_draining: bool,
+    topic_id: Uuid,
+    /// Each leader epoch that was read, with its first offset.
+    epochs: Vec<(i32, i64)>,
     /// The last offset that was committed, or where this member started to read.
     pub committed: i64,
     /// The offset after the last record that was read.
@@ -77,13 +84,16 @@ fn size(record: &ConsumerRecord) -> usize {
 }
 
 impl Partition {
-    pub fn starting_at(offset: i64) -> Partition {
+    pub fn starting_at(topic_id: Uuid, offset: i64) -> Partition {
         let (is_stopping, started_to) = (watch::Sender::new(false), AtomicI64::new(offset));
         let shared = Arc::new(Shared { output: Mutex::default(), is_stopping, started_to });
         let (queues, ready) = Default::default();
         Partition {
             shared,
             is_paused: false,
+            is_draining: false,
+            topic_id,
+            epochs: Vec::new(),
             committed: offset,
             end: offset,
             queues,
@@ -97,6 +107,9 @@ impl Partition {
     /// Queues records in the order of their offsets.
     pub fn extend(&mut self, records: impl Iterator<Item = Arc<ConsumerRecord>>, by_key: bool) {
         let mut records = records.inspect(|record| {
+            if self.epochs.last().is_none_or(|(epoch, _)| *epoch != record.leader_epoch) {
+                self.epochs.push((record.leader_epoch, record.offset));
+            }
             (self.end, self.records, self.bytes) =
                 (record.offset + 1, self.records + 1, self.bytes + size(record));
         });
@@ -145,6 +158,20 @@ impl Partition {
             }
             None => drop(self.queues.remove(&job.key)),
         }
+    }
+
+    /// The offset with the topic id and leader epoch, from which the next owner can detect a recreated or truncated log.
+    pub fn to_commit(&self, offset: i64) -> CommittedOffset {
+        let leader_epoch =
+            self.epochs.iter().rfind(|(_, first)| *first < offset).map_or(-1, |(epoch, _)| *epoch);
+        LogPosition { topic_id: self.topic_id, offset, leader_epoch }.into()
+    }
+
+    pub fn is_drained(&self) -> bool {
+        self.is_draining
+            && self.queues.is_empty()
+            && self.committed == self.end
+            && self.shared.output().is_empty()
     }
 
     pub fn has_jobs(&self) -> bool {

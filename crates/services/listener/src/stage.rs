@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use headwater_client::consumer::{ConsumerEvent, Offsets};
+use headwater_client::consumer::{
+    ConsumerEvent, Discontinuity, DiscontinuityKind, LogPosition, Offsets, ResetPolicy,
+};
 use headwater_client::shared::SharedConsumer;
-use headwater_client::{Batch, Error, ErrorKind, Result, TopicPartition};
+use headwater_client::{Batch, Error, ErrorKind, Result, TopicPartition, Uuid};
 use tokio::sync::watch;
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::MissedTickBehavior;
@@ -26,6 +28,7 @@ pub(crate) struct Stage<H> {
     context: Arc<Context<H>>,
     hop: usize,
     consumer: SharedConsumer,
+    reset_policy: ResetPolicy,
     committer: Committer,
     partitions: Partitions,
     workers: JoinSet<Job>,
@@ -37,11 +40,18 @@ pub(crate) fn task_failed(error: &JoinError) -> Error {
 }
 
 impl<H: Handler> Stage<H> {
-    pub fn new(context: Arc<Context<H>>, hop: usize, consumer: SharedConsumer, committer: Committer) -> Self {
+    pub fn new(
+        context: Arc<Context<H>>,
+        hop: usize,
+        consumer: SharedConsumer,
+        reset_policy: ResetPolicy,
+        committer: Committer,
+    ) -> Self {
         Stage {
             context,
             hop,
             consumer,
+            reset_policy,
             committer,
             partitions: Partitions::new(),
             workers: JoinSet::new(),
@@ -77,12 +87,54 @@ impl<H: Handler> Stage<H> {
 
     async fn on_event(&mut self, event: Result<ConsumerEvent>) -> Result<()> {
         match event {
-            Ok(ConsumerEvent::Records(batch)) => self.enqueue(&batch),
+            Ok(ConsumerEvent::Records(batch)) => {
+                self.add_partitions(&batch).await?;
+                self.enqueue(&batch);
+            }
             Ok(ConsumerEvent::Assigned(_)) => {}
             Ok(ConsumerEvent::Revoking(names)) => self.give_up(&names, true).await?,
             Ok(ConsumerEvent::Lost(names)) => self.give_up(&names, false).await?,
             Err(error) if error.retriable() => tracing::warn!(%error, "cannot poll; retrying"),
-            Err(error) => return Err(error),
+            Err(error) => match error.discontinuity() {
+                Some(found) if self.reset_policy != ResetPolicy::None => self.continue_after(found).await?,
+                _ => return Err(error),
+            },
+        }
+        Ok(())
+    }
+
+    async fn continue_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
+        tracing::warn!("{discontinuity}");
+        let name = discontinuity.partition.clone();
+        if let Some(partition) = self.partitions.get_mut(&name) {
+            partition.is_draining |= discontinuity.kind != DiscontinuityKind::RecordsDeleted;
+        }
+        match discontinuity.kind {
+            DiscontinuityKind::RecordsDeleted | DiscontinuityKind::BeyondEnd
+                if self.reset_policy != ResetPolicy::Earliest =>
+            {
+                self.consumer.run(async move |consumer| consumer.reset_position(&name)).await
+            }
+            _ => self.consumer.resume_after(discontinuity).await,
+        }
+    }
+
+    /// Starts to track the partitions whose first records are in this batch.
+    async fn add_partitions(&mut self, batch: &Batch) -> Result<()> {
+        let mut previous = None;
+        let mut new = Vec::new();
+        for record in batch.records() {
+            let name = (record.partition, record.topic);
+            if previous.replace(name) != Some(name) && !self.partitions.contains_key(&record.place()) {
+                new.push((record.place(), record.offset()));
+            }
+        }
+        if !new.is_empty() {
+            let positions = self.consumer.positions().await?;
+            for (name, offset) in new {
+                let topic_id = positions.get(&name).map_or(Uuid::ZERO, |it| LogPosition::from(it).topic_id);
+                self.partitions.entry(name).or_insert_with(|| Partition::starting_at(topic_id, offset));
+            }
         }
         Ok(())
     }
@@ -91,10 +143,7 @@ impl<H: Handler> Stage<H> {
         let (mut records, by_key) = (batch.records().peekable(), self.context.policy.parallel_keys.is_some());
         while let Some(first) = records.peek() {
             let (topic, index) = (Arc::from(first.topic), first.partition);
-            let partition = self
-                .partitions
-                .entry(first.place())
-                .or_insert_with(|| Partition::starting_at(first.offset()));
+            let partition = self.partitions.get_mut(&first.place()).expect("add_partitions has added it");
             let next = || records.next_if(|it| it.partition == index && *it.topic == *topic);
             partition.extend(
                 std::iter::from_fn(next).fuse().map(|record| self.pool.copy(&record, &topic)),
@@ -129,13 +178,15 @@ impl<H: Handler> Stage<H> {
 
     async fn apply_back_pressure(&mut self) -> Result<()> {
         for (name, partition) in &mut self.partitions {
-            let (is_full, names) = (partition.is_full(), std::slice::from_ref(name));
-            match (std::mem::replace(&mut partition.is_paused, is_full), is_full) {
+            let must_pause = partition.is_full() || (partition.is_draining && !partition.is_drained());
+            let names = std::slice::from_ref(name);
+            match (std::mem::replace(&mut partition.is_paused, must_pause), must_pause) {
                 (false, true) => self.consumer.pause(names).await?,
                 (true, false) => self.consumer.resume(names).await?,
                 _ => {}
             }
         }
+        self.partitions.retain(|_, partition| !partition.is_drained());
         Ok(())
     }
 
@@ -165,7 +216,7 @@ impl<H: Handler> Stage<H> {
         for (name, partition) in self.partitions.iter().filter(|(name, _)| names.contains(name)) {
             let started_to = partition.shared.started_to.load(Ordering::Relaxed);
             if started_to < partition.committed {
-                offsets.insert(name.clone(), started_to.into());
+                offsets.insert(name.clone(), partition.to_commit(started_to));
             }
         }
         commit::commit_offsets(&self.consumer, &mut self.partitions, offsets).await.map(drop)

@@ -128,3 +128,21 @@ async fn a_retry_longer_than_the_poll_interval_keeps_the_membership_and_resumes_
     running.shutdown().await.unwrap();
     assert_eq!((calls.all().len(), &*calls.all()[1]), (COUNT + 1, "0 2"));
 }
+
+#[tokio::test]
+async fn exactly_once_continues_at_the_start_of_a_recreated_topic() {
+    let cluster = Cluster::new(1);
+    let running = copier(&cluster, &Calls::default(), "").await;
+    let mut expected = Vec::new();
+    // The second topic is shorter than the position, and the third is longer.
+    for values in [&["a1", "a2", "a3"][..], &["a4"], &["a5", "a6"]] {
+        if !expected.is_empty() {
+            cluster.recreate_topic().await;
+        }
+        cluster.produce_values(values).await;
+        until(async || cluster.committed().await == values.len() as i64).await;
+        expected.extend_from_slice(values);
+    }
+    running.shutdown().await.unwrap();
+    assert_eq!(copied(&cluster, 6).await, expected);
+}

@@ -1,7 +1,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use headwater_client::admin::IsolationLevel;
+use headwater_client::admin::{IsolationLevel, NewTopic};
 use headwater_client::consumer::ResetPolicy;
 use headwater_client::shared::{Codec, ConsumerRecord, SharedAdmin, SharedConsumer, SharedProducer};
 use headwater_client::typed::Immediate;
@@ -22,8 +22,17 @@ impl Cluster {
         Cluster(TestBroker::builder().topic("t", partitions).topic("out", 1).start().unwrap())
     }
 
+    /// Deletes `t`, and creates it again with one partition.
+    pub async fn recreate_topic(&self) {
+        let admin = SharedAdmin::builder(self.0.bootstrap_servers()).build().unwrap();
+        admin.delete_topic("t").await.unwrap();
+        admin.create_topic(NewTopic::new("t")).await.unwrap();
+    }
+
     pub fn listener(&self) -> Listener {
-        Listener::new(self.0.bootstrap_servers(), "g", ["t"]).set("heartbeat.interval.ms", 100)
+        Listener::new(self.0.bootstrap_servers(), "g", ["t"])
+            .set("heartbeat.interval.ms", 100)
+            .set("allow.auto.create.topics", false)
     }
 
     pub async fn produce(&self, records: impl IntoIterator<Item = Record>) {
