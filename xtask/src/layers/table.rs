@@ -405,6 +405,11 @@ pub(super) const LAYERS: &[Row] = &[
         others: &[],
     },
     Row {
+        folder: "crates/services/rest-proxy",
+        ours: &["client", "host", "serdes"],
+        others: &["axum", "base64", "jiff", "percent-encoding", "serde", "serde_json", "tokio", "tracing"],
+    },
+    Row {
         folder: "crates/services/query",
         ours: &["schema", "sql", "client", "host", "serdes", "streams"],
         others: &[
@@ -480,6 +485,7 @@ pub(super) const LAYERS: &[Row] = &[
             "host",
             "query",
             "registry",
+            "rest-proxy",
             "serdes",
             "tools",
         ],

@@ -34,24 +34,20 @@ pub struct Clients {
     base: Arc<BaseConfig>,
     name: &'static str,
     thread: Arc<Lazy<ClientThread>>,
-    admin: Arc<Lazy<SharedAdmin>>,
+    /// At most one client of each type.
+    cache: Arc<Mutex<axum::http::Extensions>>,
 }
 
 impl Clients {
     /// Clients on a thread of their own.
     pub(crate) fn new(base: &BaseConfig, name: &'static str) -> Self {
-        Self {
-            base: Arc::new(base.clone()),
-            name,
-            thread: Arc::new(Lazy::new()),
-            admin: Arc::new(Lazy::new()),
-        }
+        Self { base: Arc::new(base.clone()), name, thread: Arc::new(Lazy::new()), cache: Arc::default() }
     }
 
     /// Clients on the same thread with other credentials.
     pub(crate) fn with_credentials(&self, credentials: Credentials) -> Self {
         let base = Arc::new(BaseConfig::clone(&self.base).login(credentials));
-        Self { base, admin: Arc::new(Lazy::new()), ..self.clone() }
+        Self { base, cache: Arc::default(), ..self.clone() }
     }
 
     /// The configuration from which producers, consumers and other clients are built: `clients.config()?.producer()`.
@@ -65,11 +61,26 @@ impl Clients {
         Ok(BaseConfig::clone(&self.base).thread(&thread))
     }
 
+    /// The client of type `T` that all clones share. It is dropped with the caller's cached credentials. `build` must not call this.
+    ///
+    /// # Errors
+    /// That of `build`, which is called again next time.
+    pub fn cached<T: Clone + Send + Sync + 'static, E>(
+        &self,
+        build: impl FnOnce() -> std::result::Result<T, E>,
+    ) -> std::result::Result<T, E> {
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        match cache.get::<T>() {
+            Some(client) => Ok(client.clone()),
+            None => Ok(cache.get_or_insert(build()?).clone()),
+        }
+    }
+
     /// The admin client, which all clones share.
     ///
     /// # Errors
     /// The system refuses a thread, or the client's properties are invalid.
     pub fn admin(&self) -> Result<SharedAdmin> {
-        self.admin.get(|| self.config()?.admin().client_id(&format!("headwater-{}", self.name)).build())
+        self.cached(|| self.config()?.admin().client_id(&format!("headwater-{}", self.name)).build())
     }
 }

@@ -31,7 +31,13 @@ impl Listeners {
             }
             outcome => outcome,
         };
-        let usual = usual_ports(config).map(|(_, port)| bind(host, port));
+        let usual = usual_ports(config).map(|(index, port)| match bind(host, port) {
+            Err(error) if config.services[index].0.is_usual_port_optional => {
+                tracing::warn!(%error, "a service takes a free port in place of its usual port");
+                bind(host, 0)
+            }
+            outcome => outcome,
+        });
         let sockets = std::iter::once(main).chain(usual).collect::<Result<_, _>>()?;
         Self::of(sockets).map_err(|error| StartError::about(&config.listener, error))
     }

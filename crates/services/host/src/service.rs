@@ -19,6 +19,8 @@ pub struct Service {
     pub start: fn(Context) -> Router,
     /// The port on which its users expect it.
     pub usual_port: Option<u16>,
+    /// Whether `usual.ports` only warns if that port is taken. A service that is added must not fail a start that worked before.
+    pub is_usual_port_optional: bool,
     /// The environment variable in which `headwater run --services` passes its URL.
     pub url_variable: Option<&'static str>,
     /// Its settings, without the prefix.
@@ -45,6 +47,7 @@ impl Service {
             prefix,
             start,
             usual_port: None,
+            is_usual_port_optional: false,
             url_variable: None,
             settings: &[],
             media_types: JSON,

@@ -1,5 +1,6 @@
 //! What the tests of all crates share. It depends on nothing, so every crate can have it as a dev-dependency.
 
+pub mod http;
 mod random;
 pub mod script;
 mod temp_dir;

@@ -8,7 +8,13 @@ use headwater_host::Service;
 use crate::data_directory::METRICS_TOKEN_FILE;
 use crate::nodes;
 
-const SERVICES: &[&Service] = &[&CONSOLE, &headwater_registry::REGISTRY, &CONNECT, &headwater_query::SQL];
+const SERVICES: &[&Service] = &[
+    &CONSOLE,
+    &headwater_registry::REGISTRY,
+    &CONNECT,
+    &headwater_query::SQL,
+    &headwater_rest_proxy::REST_PROXY,
+];
 
 static CONSOLE: Service =
     Service { start: |context| headwater_console::start(context, local_nodes), ..headwater_console::CONSOLE };

@@ -1,0 +1,181 @@
+//! A request's access to the cluster and the registry, as its caller.
+
+use std::fmt::Write as _;
+use std::sync::Arc;
+
+use axum::extract::{FromRequestParts, OriginalUri};
+use axum::http::request::Parts;
+use axum::http::{HeaderMap, HeaderName, header};
+use headwater_client::shared::{SharedAdmin, SharedProducer};
+use headwater_client::{Record, RecordMetadata};
+use headwater_host::{Caller, Context};
+use headwater_serdes::RegistryClient;
+
+use crate::error::{Error, ErrorKind, Result};
+use crate::instances::Instances;
+
+/// The most records in one produce request. It bounds the memory for their results.
+pub(crate) const MAX_RECORDS: usize = 50_000;
+
+/// All but the unreserved characters of RFC 3986.
+const RESERVED: &percent_encoding::AsciiSet =
+    &percent_encoding::NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+
+/// The router's state.
+#[derive(Clone)]
+pub(crate) struct Proxy {
+    pub context: Context,
+    pub instances: Arc<Instances>,
+}
+
+pub(crate) struct Call {
+    pub proxy: Proxy,
+    pub caller: Caller,
+    headers: HeaderMap,
+    /// The service's path on the port that received the request.
+    prefix: String,
+}
+
+impl FromRequestParts<Proxy> for Call {
+    type Rejection = <Caller as FromRequestParts<Proxy>>::Rejection;
+
+    async fn from_request_parts(
+        parts: &mut Parts,
+        proxy: &Proxy,
+    ) -> std::result::Result<Call, Self::Rejection> {
+        let caller = Caller::from_request_parts(parts, proxy).await?;
+        let original = parts.extensions.get::<OriginalUri>();
+        let prefix = original.and_then(|uri| uri.path().strip_suffix(parts.uri.path())).unwrap_or_default();
+        Ok(Call { proxy: proxy.clone(), caller, headers: parts.headers.clone(), prefix: prefix.to_owned() })
+    }
+}
+
+/// The proxy's own entry among the clients that a caller shares between services.
+#[derive(Clone)]
+struct Own<T>(T);
+
+impl Call {
+    pub(crate) fn header(&self, name: HeaderName) -> Option<&str> {
+        self.headers.get(name)?.to_str().ok()
+    }
+
+    /// The absolute URL of a resource of this server.
+    pub(crate) fn url(&self, segments: &[&str]) -> String {
+        let context = &self.proxy.context;
+        let mut url = match (context.settings().text("advertised.listeners"), self.header(header::HOST)) {
+            (Some(url), _) => url.trim_end_matches('/').to_owned(),
+            (None, Some(host)) => format!("{}://{host}{}", context.scheme(), self.prefix),
+            (None, None) => context.advertised_url(),
+        };
+        for segment in segments {
+            let _ = write!(url, "/{}", percent_encoding::utf8_percent_encode(segment, RESERVED));
+        }
+        url
+    }
+
+    pub(crate) fn admin(&self) -> Result<SharedAdmin> {
+        Ok(self.caller.clients().admin()?)
+    }
+
+    pub(crate) fn registry(&self) -> Result<RegistryClient> {
+        let context = &self.proxy.context;
+        let settings = context.settings();
+        let build = || {
+            let url = settings
+                .text("schema.registry.url")
+                .map(str::to_owned)
+                .or_else(|| context.url_of("registry"));
+            let absent = || {
+                ErrorKind::BadRequest
+                    .with("There is no Schema Registry. Set headwater.rest.schema.registry.url.")
+            };
+            let mut builder = RegistryClient::builder(&url.ok_or_else(absent)?);
+            let own_tls = settings.with_prefix("schema.registry.");
+            for (name, value) in
+                if own_tls.is_empty() { context.peers().trust_properties() } else { &own_tls }
+            {
+                builder = builder.set(&format!("schema.registry.{name}"), value);
+            }
+            // Anonymous callers share one client, so it must not have the header of any of them.
+            let authorization = self.header(header::AUTHORIZATION).filter(|_| self.caller.is_authenticated());
+            builder = match (settings.text("schema.registry.basic.auth.user.info"), authorization) {
+                (Some(user_info), _) => builder.set("basic.auth.user.info", user_info),
+                (None, Some(authorization)) => builder.authorization(authorization),
+                (None, None) => builder,
+            };
+            Ok::<_, Error>(Own(builder.build()?))
+        };
+        Ok(self.caller.clients().cached(build)?.0)
+    }
+
+    fn producer(&self) -> Result<SharedProducer> {
+        let clients = self.caller.clients();
+        let build = || {
+            // The timeouts end before the host's default of 30 s, so that the caller gets each record's result.
+            let builder = clients
+                .config()?
+                .producer()
+                .client_id("headwater-rest")
+                .set("acks", "all")
+                .set("linger.ms", 0);
+            let builder = builder
+                .set("max.block.ms", 5_000)
+                .set("request.timeout.ms", 10_000)
+                .set("delivery.timeout.ms", 20_000);
+            // The topic's limit applies instead of the client's.
+            builder.set("max.request.size", 16 << 20).build().map(Own)
+        };
+        Ok(clients.cached(build)?.0)
+    }
+
+    /// Writes the valid records to `topic` in order, and returns a result for each element.
+    pub(crate) async fn produce(
+        &self,
+        topic: &str,
+        records: Vec<Result<Record>>,
+    ) -> Result<Vec<Result<RecordMetadata>>> {
+        let producer = self.producer()?;
+        // Otherwise the producer would wait for a missing partition.
+        let partitions =
+            match records.iter().flatten().any(|record| record.partition.is_some_and(|index| index != 0)) {
+                true => self.admin()?.describe_topic(topic).await?.partitions.len(),
+                false => 1,
+            };
+        let mut deliveries = Vec::with_capacity(records.len());
+        for record in records {
+            let enqueue = async {
+                let record = record?;
+                match record.partition {
+                    Some(index) if !usize::try_from(index).is_ok_and(|index| index < partitions) => {
+                        Err(no_partition(topic, index))
+                    }
+                    _ => Ok(producer.enqueue(record).await?),
+                }
+            };
+            deliveries.push(enqueue.await);
+        }
+        let mut results = Vec::with_capacity(deliveries.len());
+        for delivery in deliveries {
+            let result: Result<RecordMetadata> = async { Ok(delivery?.await?) }.await;
+            // The producer reports a topic that is not created automatically as a timeout.
+            if results.is_empty() && result.as_ref().is_err_and(|error| error.kind == ErrorKind::Retriable) {
+                self.admin()?.describe_topic(topic).await?;
+            }
+            results.push(result);
+        }
+        Ok(results)
+    }
+}
+
+pub(crate) fn no_partition(topic: &str, index: i32) -> Error {
+    ErrorKind::PartitionNotFound.with(format!("Topic {topic} has no partition {index}."))
+}
+
+pub(crate) fn check_record_count(count: usize) -> Result<()> {
+    match count {
+        0 => Err(ErrorKind::InvalidBody.with("The request has no records.")),
+        1..=MAX_RECORDS => Ok(()),
+        _ => Err(ErrorKind::TooLarge
+            .with(format!("A request may have at most {MAX_RECORDS} records. None was written."))),
+    }
+}

@@ -1,0 +1,113 @@
+//! Errors with the codes of Confluent's REST Proxy.
+
+use axum::Json;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use headwater_client::{ErrorCode, ErrorKind as ClientError};
+use serde::Serialize;
+
+pub(crate) type Result<T> = std::result::Result<T, Error>;
+
+/// The value is the `error_code`. Its first three digits are the HTTP status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(into = "u16")]
+pub(crate) enum ErrorKind {
+    BadRequest = 400,
+    RefusedByBroker = 40002,
+    Authentication = 40101,
+    Authorization = 40301,
+    NotFound = 404,
+    TopicNotFound = 40401,
+    PartitionNotFound = 40402,
+    InstanceNotFound = 40403,
+    FormatMismatch = 40601,
+    InstanceExists = 40902,
+    IllegalState = 40903,
+    TooLarge = 413,
+    UnsupportedMediaType = 415,
+    InvalidBody = 422,
+    KeySchemaMissing = 42201,
+    ValueSchemaMissing = 42202,
+    Conversion = 42203,
+    InvalidConsumerConfig = 42204,
+    InvalidSchema = 42205,
+    TooManyInstances = 429,
+    Kafka = 50002,
+    Retriable = 50003,
+    NotImplemented = 501,
+}
+
+impl ErrorKind {
+    pub(crate) fn with(self, message: impl ToString) -> Error {
+        Error { kind: self, message: message.to_string() }
+    }
+
+    pub(crate) fn status(self) -> StatusCode {
+        let code = u16::from(self);
+        StatusCode::from_u16(if code < 1000 { code } else { code / 100 })
+            .expect("every code begins with a status")
+    }
+}
+
+impl From<ErrorKind> for u16 {
+    fn from(kind: ErrorKind) -> u16 {
+        kind as u16
+    }
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Error {
+    #[serde(rename = "error_code")]
+    pub kind: ErrorKind,
+    pub message: String,
+}
+
+impl IntoResponse for Error {
+    fn into_response(self) -> Response {
+        (self.kind.status(), Json(self)).into_response()
+    }
+}
+
+impl From<headwater_client::Error> for Error {
+    fn from(error: headwater_client::Error) -> Error {
+        let kind = match error.kind() {
+            ClientError::Api(
+                ErrorCode::TopicAuthorizationFailed
+                | ErrorCode::GroupAuthorizationFailed
+                | ErrorCode::ClusterAuthorizationFailed,
+            ) => ErrorKind::Authorization,
+            ClientError::Api(ErrorCode::SaslAuthenticationFailed) => ErrorKind::Authentication,
+            ClientError::Api(ErrorCode::UnknownTopicOrPartition) => ErrorKind::TopicNotFound,
+            ClientError::Api(ErrorCode::MessageTooLarge) | ClientError::RecordTooLarge => ErrorKind::TooLarge,
+            ClientError::Api(ErrorCode::UnknownServerError) => ErrorKind::Kafka,
+            _ if error.retriable() => ErrorKind::Retriable,
+            ClientError::Api(_) => ErrorKind::RefusedByBroker,
+            ClientError::IllegalState => ErrorKind::IllegalState,
+            ClientError::Config => ErrorKind::BadRequest,
+            _ => ErrorKind::Kafka,
+        };
+        kind.with(format!("{error:#}"))
+    }
+}
+
+impl From<headwater_serdes::Error> for Error {
+    fn from(error: headwater_serdes::Error) -> Error {
+        use headwater_serdes::Error::{Record, Refused, Unavailable};
+        let kind = match error {
+            Record(_) => ErrorKind::Conversion,
+            Refused { status: 401, .. } => ErrorKind::Authentication,
+            Refused { status: 403, .. } => ErrorKind::Authorization,
+            Unavailable(_) => ErrorKind::Retriable,
+            _ if error.is_bad_data() => ErrorKind::InvalidSchema,
+            _ => ErrorKind::Kafka,
+        };
+        kind.with(error)
+    }
+}
+
+impl From<serde_json::Error> for Error {
+    fn from(error: serde_json::Error) -> Error {
+        let kind = if error.is_data() { ErrorKind::InvalidBody } else { ErrorKind::BadRequest };
+        kind.with(format!("Invalid request body: {error}"))
+    }
+}

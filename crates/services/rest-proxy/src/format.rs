@@ -1,0 +1,253 @@
+//! The embedded formats: how a key or value appears in a request or response.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use headwater_client::Record;
+use headwater_client::shared::ConsumerRecord;
+use headwater_serdes::{
+    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Registration, RegistryClient, ResolvedSchema,
+    SchemaId, SchemaText, SchemaType, Version, id_header,
+};
+use serde::{Deserialize, Serialize};
+use serde_json::value::{RawValue, to_raw_value};
+
+use crate::error::{ErrorKind, Result};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub(crate) enum Format {
+    Binary,
+    Json,
+    /// Only in v3.
+    String,
+    Avro,
+    JsonSchema,
+    Protobuf,
+}
+
+impl Format {
+    const V2: [(&str, Format); 5] = [
+        ("binary", Format::Binary),
+        ("json", Format::Json),
+        ("avro", Format::Avro),
+        ("jsonschema", Format::JsonSchema),
+        ("protobuf", Format::Protobuf),
+    ];
+
+    pub(crate) fn of_v2_name(name: &str) -> Option<Format> {
+        Self::V2.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, format)| *format)
+    }
+
+    /// The formats that a `Content-Type` or `Accept` header names.
+    pub(crate) fn in_header(header: &str) -> Vec<Format> {
+        let header = header.to_ascii_lowercase();
+        Self::V2
+            .iter()
+            .map(|(_, format)| *format)
+            .filter(|format| header.contains(&format.media_type()))
+            .collect()
+    }
+
+    pub(crate) fn media_type(self) -> String {
+        let name = Self::V2.iter().find(|(_, format)| *format == self).map_or("binary", |(name, _)| name);
+        format!("application/vnd.kafka.{name}.v2+json")
+    }
+
+    pub(crate) fn schema_type(self) -> Option<SchemaType> {
+        match self {
+            Format::Avro => Some(SchemaType::Avro),
+            Format::JsonSchema => Some(SchemaType::Json),
+            Format::Protobuf => Some(SchemaType::Protobuf),
+            Format::Binary | Format::Json | Format::String => None,
+        }
+    }
+}
+
+/// Avro's JSON encoding and Protobuf's default values, as Confluent's proxy has them.
+fn json_options() -> JsonOptions {
+    JsonOptions { avro_style: AvroStyle::Standard, protobuf_defaults: true, ..JsonOptions::default() }
+}
+
+pub(crate) fn topic_subject(topic: &str, part: Part) -> String {
+    format!("{topic}-{}", part_name(part))
+}
+
+pub(crate) fn part_name(part: Part) -> &'static str {
+    match part {
+        Part::Key => "key",
+        Part::Value => "value",
+    }
+}
+
+/// How a request names a schema.
+pub(crate) enum SchemaChoice {
+    Id(i32),
+    Version(Version),
+    /// It is registered if the subject does not have it.
+    Text(SchemaText),
+}
+
+/// The schema that keys or values are written with.
+#[derive(Clone, Serialize)]
+pub(crate) struct UsedSchema {
+    pub subject: String,
+    pub schema_id: i32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schema_version: Option<i32>,
+    #[serde(skip)]
+    encoder: Encoder,
+}
+
+/// Converts the keys or the values of a request to bytes.
+#[derive(Clone, Serialize)]
+pub(crate) struct Serializer {
+    #[serde(rename = "type")]
+    pub format: Format,
+    #[serde(flatten)]
+    pub schema: Option<UsedSchema>,
+    #[serde(skip)]
+    part: Part,
+}
+
+impl Serializer {
+    /// With a format that needs a schema, it accepts only null.
+    pub(crate) fn without_schema(format: Format, part: Part) -> Serializer {
+        Serializer { format, schema: None, part }
+    }
+
+    pub(crate) async fn with_schema(
+        registry: &RegistryClient,
+        part: Part,
+        subject: String,
+        choice: SchemaChoice,
+    ) -> Result<Serializer> {
+        let (schema_id, schema_version) = match choice {
+            SchemaChoice::Id(id) => (id, None),
+            SchemaChoice::Text(text) => (registry.register(&subject, &text, false).await?.id, None),
+            SchemaChoice::Version(version) => {
+                let found = registry.version(&subject, version).await?;
+                (found.registration.id, Some(found.version))
+            }
+        };
+        let schema = registry.schema(SchemaId::Id(schema_id)).await?;
+        let codec = schema.codec()?.clone().with_options(json_options());
+        let encoder =
+            Encoder::new(codec, Registration { id: schema_id, guid: None }, part, IdPlacement::Prefix)?;
+        Ok(Serializer {
+            format: format_of(&schema),
+            schema: Some(UsedSchema { subject, schema_id, schema_version, encoder }),
+            part,
+        })
+    }
+
+    /// Sets the record's key or value, and returns its size. JSON's null is `None`.
+    pub(crate) fn write(&self, data: Option<&RawValue>, record: &mut Record) -> Result<usize> {
+        let Some(json) = data.map(RawValue::get) else { return Ok(0) };
+        let name = part_name(self.part);
+        let string = || {
+            serde_json::from_str::<String>(json)
+                .map_err(|_| ErrorKind::Conversion.with(format!("The {name} is not a string.")))
+        };
+        let bytes = match (&self.schema, self.format) {
+            (Some(schema), _) => schema.encoder.encode(json, &mut record.headers)?,
+            (None, Format::Binary) => from_base64(name, &string()?)?,
+            (None, Format::String) => string()?.into_bytes(),
+            (None, Format::Json) => compact(json)?,
+            (None, _) => {
+                let kind = if self.part == Part::Key {
+                    ErrorKind::KeySchemaMissing
+                } else {
+                    ErrorKind::ValueSchemaMissing
+                };
+                return Err(kind.with(format!(
+                    "The request has a {name}, but neither {name}_schema nor {name}_schema_id."
+                )));
+            }
+        };
+        let field = if self.part == Part::Key { &mut record.key } else { &mut record.value };
+        Ok(field.insert(bytes).len())
+    }
+}
+
+fn format_of(schema: &ResolvedSchema) -> Format {
+    match schema.format() {
+        SchemaType::Avro => Format::Avro,
+        SchemaType::Json => Format::JsonSchema,
+        SchemaType::Protobuf => Format::Protobuf,
+    }
+}
+
+pub(crate) fn from_base64(name: &str, text: &str) -> Result<Vec<u8>> {
+    BASE64_STANDARD
+        .decode(text)
+        .map_err(|error| ErrorKind::Conversion.with(format!("The {name} is not Base64: {error}")))
+}
+
+/// Valid JSON without white space and needless escapes, so that equal keys have equal bytes and one partition. Unlike parsing it into
+/// a tree, this keeps the order of members and every digit.
+fn compact(json: &str) -> Result<Vec<u8>> {
+    let mut out = Vec::with_capacity(json.len());
+    let mut rest = json;
+    loop {
+        let (tokens, from_string) = rest.split_at(rest.find('"').unwrap_or(rest.len()));
+        out.extend(tokens.bytes().filter(|byte| !byte.is_ascii_whitespace()));
+        let mut strings = serde_json::Deserializer::from_str(from_string).into_iter::<String>();
+        let Some(string) = strings.next() else { return Ok(out) };
+        serde_json::to_writer(&mut out, &string?)?;
+        rest = &from_string[strings.byte_offset()..];
+    }
+}
+
+/// Converts the keys and values of a consumer instance to JSON.
+pub(crate) enum Deserializer {
+    Binary,
+    Json,
+    Schema(RegistryClient),
+}
+
+impl Deserializer {
+    pub(crate) async fn read(&self, record: &ConsumerRecord, part: Part) -> Result<Option<Box<RawValue>>> {
+        let Some(bytes) = (if part == Part::Key { &record.key } else { &record.value }) else {
+            return Ok(None);
+        };
+        let json = match self {
+            Deserializer::Binary => to_raw_value(&BASE64_STANDARD.encode(bytes)),
+            Deserializer::Json => serde_json::from_slice(bytes),
+            Deserializer::Schema(registry) => {
+                let frame = Frame::read(id_header(part, &record.headers), bytes)
+                    .map_err(headwater_serdes::Error::from)?;
+                RawValue::from_string(registry.decode_frame(frame, json_options()).await?.json)
+            }
+        };
+        json.map(Some).map_err(|error| {
+            ErrorKind::Conversion.with(format!("The {} is not JSON: {error}", part_name(part)))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::{Random, seeds};
+    use serde_json::{Value, json};
+
+    use super::compact;
+
+    fn random_json(random: &mut Random, depth: u32) -> Value {
+        let text: String =
+            (0..random.below(6)).map(|_| *random.pick(&['"', '\\', ' ', '\n', 'é', ':', '😀'])).collect();
+        match random.below(if depth == 0 { 2 } else { 4 }) {
+            0 => json!(text),
+            1 => json!(random.below(1000)),
+            2 => (0..random.below(4)).map(|_| random_json(random, depth - 1)).collect(),
+            _ => json!({ text: random_json(random, depth - 1), "": null }),
+        }
+    }
+
+    #[test]
+    fn compact_json_does_not_depend_on_layout_or_escapes() {
+        for seed in seeds(300) {
+            let value = random_json(&mut Random::new(seed), 3);
+            let spread = format!("{value:#}").replace('é', "\\u00e9");
+            assert_eq!(compact(&spread).expect("JSON"), value.to_string().as_bytes(), "seed {seed}");
+        }
+    }
+}

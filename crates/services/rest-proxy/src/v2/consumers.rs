@@ -1,0 +1,173 @@
+//! Creating and deleting consumer instances, and choosing what they read.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, RandomState};
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use headwater_client::{PartitionIndex, TopicPartition};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::call::Call;
+use crate::error::{ErrorKind, Result};
+use crate::format::Format;
+use crate::instances::{Instance, InstanceId, LockedInstance, Subscription};
+
+/// Bounds the memory of an instance's prefetched records.
+const FETCH_MAX_BYTES: usize = 4 << 20;
+
+/// The group and the instance's name.
+pub(super) type InstancePath = Path<(String, String)>;
+
+fn instance_id(call: &Call, (group, name): (String, String)) -> InstanceId {
+    InstanceId { principal: call.caller.name().to_owned(), group, name }
+}
+
+pub(super) async fn lock(call: &Call, Path(path): InstancePath) -> Result<LockedInstance> {
+    call.proxy.instances.lock(&instance_id(call, path)).await
+}
+
+#[derive(Serialize)]
+pub(super) struct Created {
+    instance_id: String,
+    base_uri: String,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct PartitionName {
+    topic: String,
+    partition: i32,
+}
+
+impl From<PartitionName> for TopicPartition {
+    fn from(name: PartitionName) -> TopicPartition {
+        TopicPartition { topic: name.topic, partition: PartitionIndex(name.partition) }
+    }
+}
+
+impl From<TopicPartition> for PartitionName {
+    fn from(it: TopicPartition) -> PartitionName {
+        PartitionName { topic: it.topic, partition: it.partition.0 }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Partitions {
+    partitions: Vec<PartitionName>,
+}
+
+pub(super) fn partitions_in(body: &[u8]) -> Result<Vec<TopicPartition>> {
+    Ok(serde_json::from_slice::<Partitions>(body)?.partitions.into_iter().map(Into::into).collect())
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Topics {
+    topics: Option<Vec<String>>,
+    #[serde(skip_serializing)]
+    topic_pattern: Option<String>,
+}
+
+/// Only the listed settings reach the consumer. Others could send the services' credentials to another server.
+pub(super) async fn create(call: Call, Path(group): Path<String>, body: Bytes) -> Result<Json<Created>> {
+    let settings: BTreeMap<String, Value> =
+        if body.is_empty() { BTreeMap::new() } else { serde_json::from_slice(&body)? };
+    let mut name = format!("rest-consumer-{:016x}", RandomState::new().hash_one(&group));
+    let mut format = Format::Binary;
+    let mut timeout = call.proxy.context.settings().millis("consumer.request.timeout.ms");
+    let builder = call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
+    // Connect and SQL write in transactions by default.
+    let mut builder =
+        builder.set("isolation.level", "read_committed").set("fetch.max.bytes", FETCH_MAX_BYTES);
+    for (setting, value) in settings.iter().filter(|(_, value)| !value.is_null()) {
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let invalid = || {
+            ErrorKind::InvalidConsumerConfig
+                .with(format!("Invalid or unknown consumer setting {setting}={text}."))
+        };
+        match (setting.as_str(), text.as_str()) {
+            ("name" | "id", _) if (1..=255).contains(&text.len()) => name = text,
+            ("format", _) => format = Format::of_v2_name(&text).ok_or_else(invalid)?,
+            ("consumer.request.timeout.ms", _) => {
+                timeout = Duration::from_millis(text.parse().map_err(|_| invalid())?)
+            }
+            ("auto.commit.enable" | "enable.auto.commit", _) => {
+                builder = builder.set("enable.auto.commit", &text)
+            }
+            ("fetch.min.bytes", "-1") => {}
+            ("auto.offset.reset" | "fetch.min.bytes" | "isolation.level", _) => {
+                builder = builder.set(setting, &text)
+            }
+            _ => return Err(invalid()),
+        }
+    }
+    let consumer = builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
+    let base_uri = call.url(&["consumers", &group, "instances", &name]);
+    call.proxy
+        .instances
+        .insert(instance_id(&call, (group, name.clone())), Instance::new(consumer, format, timeout))?;
+    Ok(Json(Created { instance_id: name, base_uri }))
+}
+
+pub(super) async fn delete(call: Call, Path(path): InstancePath) -> Result<StatusCode> {
+    call.proxy.instances.close(&instance_id(&call, path)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn subscribe(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
+    let request: Topics = serde_json::from_slice(&body)?;
+    let mut instance = lock(&call, path).await?;
+    let subscription = match (request.topics, request.topic_pattern) {
+        (Some(topics), None) if !topics.is_empty() => {
+            instance.consumer.subscribe(topics.clone()).await?;
+            Subscription::Topics(topics)
+        }
+        (None, Some(pattern)) => {
+            instance.consumer.subscribe_pattern(&pattern).await?;
+            Subscription::Pattern
+        }
+        _ => return Err(ErrorKind::IllegalState.with("A subscription has either topics or a topic_pattern.")),
+    };
+    let previous = std::mem::replace(&mut instance.subscription, subscription);
+    instance.is_joining |= matches!(previous, Subscription::None | Subscription::Manual);
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn subscription(call: Call, path: InstancePath) -> Result<Json<Topics>> {
+    let instance = lock(&call, path).await?;
+    let topics = match &instance.subscription {
+        Subscription::Topics(topics) => topics.clone(),
+        Subscription::Pattern => {
+            let assigned = instance.consumer.assignment().await?;
+            BTreeSet::from_iter(assigned.into_iter().map(|it| it.topic)).into_iter().collect()
+        }
+        Subscription::None | Subscription::Manual => Vec::new(),
+    };
+    Ok(Json(Topics { topics: Some(topics), topic_pattern: None }))
+}
+
+pub(super) async fn unsubscribe(call: Call, path: InstancePath) -> Result<StatusCode> {
+    let mut instance = lock(&call, path).await?;
+    instance.subscription = Subscription::None;
+    instance.is_joining = false;
+    instance.consumer.unsubscribe().await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn assign(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
+    let mut instance = lock(&call, path).await?;
+    if matches!(instance.subscription, Subscription::Topics(_) | Subscription::Pattern) {
+        return Err(ErrorKind::IllegalState.with("Delete the subscription before assigning partitions."));
+    }
+    instance.consumer.assign(partitions_in(&body)?).await?;
+    instance.subscription = Subscription::Manual;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+pub(super) async fn assignment(call: Call, path: InstancePath) -> Result<Json<Partitions>> {
+    let assigned = lock(&call, path).await?.consumer.assignment().await?;
+    Ok(Json(Partitions { partitions: assigned.into_iter().map(Into::into).collect() }))
+}

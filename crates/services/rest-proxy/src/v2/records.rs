@@ -1,0 +1,133 @@
+//! `GET …/records`.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::extract::Query;
+use axum::http::{Method, header};
+use axum::response::{IntoResponse as _, Response};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use headwater_client::shared::ConsumerRecord;
+use headwater_serdes::Part;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+
+use super::consumers::{InstancePath, lock};
+use crate::call::Call;
+use crate::error::{ErrorKind, Result};
+use crate::format::{Deserializer, Format};
+use crate::instances::Subscription;
+
+/// Together with the wait for an assignment, it is less than the host's default limit for a request.
+const MAX_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A negative value means the default.
+#[derive(Deserialize)]
+pub(super) struct Parameters {
+    timeout: Option<i64>,
+    max_bytes: Option<i64>,
+    /// Not in Confluent's API, whose clients may refuse unknown members.
+    #[serde(default)]
+    headers: bool,
+}
+
+#[derive(Serialize)]
+struct Fetched<'a> {
+    topic: &'a str,
+    key: Option<Box<RawValue>>,
+    value: Option<Box<RawValue>>,
+    partition: i32,
+    offset: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    headers: Option<Vec<Header<'a>>>,
+}
+
+#[derive(Serialize)]
+struct Header<'a> {
+    name: &'a str,
+    value: Option<String>,
+}
+
+pub(super) async fn fetch(
+    call: Call,
+    method: Method,
+    path: InstancePath,
+    Query(parameters): Query<Parameters>,
+) -> Result<Response> {
+    if method == Method::HEAD {
+        return Err(ErrorKind::BadRequest.with("HEAD would consume records without returning them."));
+    }
+    let mut instance = lock(&call, path).await?;
+    let media_type = instance.format.media_type();
+    let accepted = Format::in_header(call.header(header::ACCEPT).unwrap_or_default());
+    if !accepted.is_empty() && !accepted.contains(&instance.format) {
+        return Err(ErrorKind::FormatMismatch.with(format!("This consumer instance returns {media_type}.")));
+    }
+    if matches!(instance.subscription, Subscription::None) {
+        return Err(ErrorKind::IllegalState
+            .with("The consumer instance has neither a subscription nor assigned partitions."));
+    }
+    let deserializer = match instance.format {
+        Format::Binary => Deserializer::Binary,
+        Format::Json => Deserializer::Json,
+        _ => Deserializer::Schema(call.registry()?),
+    };
+    let limit = call.proxy.context.settings().size("consumer.request.max.bytes");
+    let max_bytes = parameters
+        .max_bytes
+        .and_then(|bytes| usize::try_from(bytes).ok())
+        .map_or(limit, |bytes| bytes.min(limit));
+    let timeout = parameters
+        .timeout
+        .and_then(|ms| u64::try_from(ms).ok())
+        .map_or(instance.default_timeout, Duration::from_millis);
+    let records = instance.poll(timeout.min(MAX_TIMEOUT)).await?;
+    let mut fetched = Vec::new();
+    let mut bytes = 0;
+    for record in &records {
+        match convert(&deserializer, record, parameters.headers).await {
+            Ok(converted) => {
+                bytes +=
+                    converted.key.iter().chain(&converted.value).map(|json| json.get().len()).sum::<usize>();
+                // The first record is returned whatever its size, or the instance could never advance.
+                if bytes > max_bytes && !fetched.is_empty() {
+                    break;
+                }
+                fetched.push(converted);
+            }
+            Err(error) if fetched.is_empty() => {
+                let partition = record.topic_partition();
+                return Err(error.kind.with(format!(
+                    "Cannot read offset {} of {partition}: {}",
+                    record.offset, error.message
+                )));
+            }
+            // A later request reports it.
+            Err(_) => break,
+        }
+    }
+    instance.set_undelivered(&records[fetched.len()..]);
+    Ok(([(header::CONTENT_TYPE, media_type)], Json(fetched)).into_response())
+}
+
+async fn convert<'a>(
+    deserializer: &Deserializer,
+    record: &'a ConsumerRecord,
+    with_headers: bool,
+) -> Result<Fetched<'a>> {
+    let key = deserializer.read(record, Part::Key).await?;
+    let value = deserializer.read(record, Part::Value).await?;
+    let headers = record
+        .headers
+        .iter()
+        .map(|(name, value)| Header { name, value: value.as_ref().map(|it| BASE64_STANDARD.encode(it)) });
+    let headers = with_headers.then(|| headers.collect());
+    Ok(Fetched {
+        topic: &record.topic,
+        key,
+        value,
+        partition: record.partition,
+        offset: record.offset,
+        headers,
+    })
+}

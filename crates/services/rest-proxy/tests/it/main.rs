@@ -1,0 +1,93 @@
+//! The proxy and a registry in front of a broker.
+#![allow(clippy::unwrap_used)]
+
+mod security;
+mod v2;
+mod v3;
+
+use headwater_host::{Host, Options};
+use headwater_test_broker::TestBroker;
+use headwater_testkit::http::{Response, request};
+use serde_json::{Value, json};
+
+struct Proxy {
+    host: Host,
+    _broker: TestBroker,
+    /// Sent with every request.
+    headers: Vec<String>,
+}
+
+impl Proxy {
+    /// The topic `t` has one partition, and `wide` three.
+    fn start(settings: &[(&str, &str)]) -> Proxy {
+        let broker =
+            TestBroker::builder().topic("t", 1).topic("wide", 3).set("auto.create.topics.enable", "false");
+        let broker = broker.start().unwrap();
+        let options = Options::new(broker.bootstrap_servers());
+        Proxy::open(
+            broker,
+            settings
+                .iter()
+                .fold(options, |all, (name, value)| all.set(&format!("headwater.rest.{name}"), value)),
+        )
+    }
+
+    fn open(broker: TestBroker, options: Options) -> Proxy {
+        let options = options.set("headwater.services.listener", "127.0.0.1:0");
+        let host = Host::open(&[&headwater_rest_proxy::REST_PROXY, &headwater_registry::REGISTRY], &options)
+            .unwrap();
+        Proxy { host, _broker: broker, headers: Vec::new() }
+    }
+
+    /// `line` is a method and a path. An empty `format` sends `application/json`.
+    fn raw(&self, line: &str, format: &str, body: &str) -> Response {
+        let (method, path) = line.split_once(' ').unwrap();
+        let media_type =
+            if format.is_empty() { "json".to_owned() } else { format!("vnd.kafka.{format}.v2+json") };
+        let mut headers = self.headers.clone();
+        headers.extend(["Content-Type", "Accept"].map(|name| format!("{name}: application/{media_type}")));
+        request(method, &format!("{}/rest{path}", self.host.url()), &headers, body)
+    }
+
+    #[track_caller]
+    fn send(&self, line: &str, format: &str, body: Value, status: u16) -> Value {
+        let response = self.raw(line, format, &if body.is_null() { String::new() } else { body.to_string() });
+        assert_eq!(response.status, status, "{line}: {}", response.body);
+        serde_json::from_str(&response.body).unwrap_or_default()
+    }
+
+    #[track_caller]
+    fn get(&self, path: &str) -> Value {
+        self.send(&format!("GET {path}"), "", Value::Null, 200)
+    }
+
+    #[track_caller]
+    fn fails(&self, line: &str, format: &str, body: Value, code: u16) -> String {
+        let error = self.send(line, format, body, if code < 1000 { code } else { code / 100 });
+        assert_eq!(error["error_code"], code, "{error}");
+        error["message"].as_str().unwrap().to_owned()
+    }
+
+    /// Returns the path of a new instance that reads `t` from its start.
+    #[track_caller]
+    fn subscribe(&self, group: &str, format: &str) -> String {
+        let settings =
+            json!({"format": format, "auto.offset.reset": "earliest", "consumer.request.timeout.ms": 10_000});
+        let created = self.send(&format!("POST /consumers/{group}"), "", settings, 200);
+        let path =
+            created["base_uri"].as_str().unwrap().strip_prefix(&format!("{}/rest", self.host.url())).unwrap();
+        self.send(&format!("POST {path}/subscription"), "", json!({"topics": ["t"]}), 204);
+        path.to_owned()
+    }
+
+    /// One member of each record in the next response.
+    #[track_caller]
+    fn fetch(&self, instance: &str, query: &str, member: &str) -> Value {
+        self.get(&format!("{instance}/records?{query}"))
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| it[member].clone())
+            .collect()
+    }
+}

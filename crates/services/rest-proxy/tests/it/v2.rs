@@ -1,0 +1,143 @@
+use serde_json::Value::Null;
+use serde_json::json;
+
+use crate::Proxy;
+
+#[test]
+fn json_keeps_its_digits_and_order_and_arrives_with_the_first_request() {
+    let proxy = Proxy::start(&[]);
+    let body =
+        r#"{"records": [{"key": "k", "value": {"z": 18446744073709551616, "a": 1.10}}, {"key": "k"}]}"#;
+    let response = proxy.raw("POST /topics/t", "json", body);
+    assert_eq!(response.content_type, "application/vnd.kafka.v2+json");
+    assert!(
+        response.body.contains(r#"{"partition":0,"offset":1,"error_code":null,"error":null}"#),
+        "{response:?}"
+    );
+    let instance = proxy.subscribe("a%20b", "json");
+    assert_eq!(
+        proxy.raw(&format!("GET {instance}/records"), "json", "").body,
+        r#"[{"topic":"t","key":"k","value":{"z":18446744073709551616,"a":1.10},"partition":0,"offset":0},{"topic":"t","key":"k","value":null,"partition":0,"offset":1}]"#
+    );
+    proxy.fails(&format!("GET {instance}/records"), "avro", Null, 40601);
+    assert_eq!(
+        proxy.fetch(&proxy.subscribe("raw", "binary"), "", "key"),
+        json!(["Imsi", "Imsi"]),
+        "with its quotes"
+    );
+}
+
+#[test]
+fn records_with_a_schema_round_trip() {
+    for (format, schema, value) in [
+        (
+            "avro",
+            r#"{"type":"record","name":"R","fields":[{"name":"a","type":["null","int"]}]}"#,
+            json!({"a": {"int": 1}}),
+        ),
+        ("jsonschema", r#"{"type":"object","properties":{"a":{"type":"integer"}}}"#, json!({"a": 1})),
+        ("protobuf", r#"syntax = "proto3"; message R { int32 a = 1; }"#, json!({"a": 1})),
+    ] {
+        let proxy = Proxy::start(&[]);
+        let good = json!({"value": value});
+        proxy.fails("POST /topics/t", format, json!({"records": [good]}), 42202);
+        let id = &proxy.send(
+            "POST /topics/t",
+            format,
+            json!({"value_schema": schema, "records": [good]}),
+            200,
+        )["value_schema_id"];
+        proxy.send("POST /topics/t", format, json!({"value_schema_id": id, "records": [good]}), 200);
+        let bad = json!({"value_schema_id": id, "records": [good, {"value": {"a": "x"}}]});
+        assert!(proxy.fails("POST /topics/t", format, bad, 42203).starts_with("records[1]"));
+        assert_eq!(
+            proxy.fetch(&proxy.subscribe("g", format), "", "value"),
+            json!([value, value]),
+            "{format}"
+        );
+    }
+}
+
+#[test]
+fn records_that_were_in_no_response_are_neither_skipped_nor_committed() {
+    let proxy = Proxy::start(&[]);
+    // 0, 1, a byte that is not JSON, and 3.
+    let records = ["MA==", "MQ==", "/w==", "Mw=="].map(|value| json!({"value": value}));
+    proxy.send("POST /topics/t", "binary", json!({"records": records}), 200);
+    let first = proxy.subscribe("g", "json");
+    assert_eq!(proxy.fetch(&first, "max_bytes=1", "value"), json!([0]));
+    proxy.send(&format!("DELETE {first}"), "", Null, 204);
+    proxy.fails(&format!("GET {first}/records"), "", Null, 40403);
+
+    let second = proxy.subscribe("g", "json");
+    let post = |path: &str, body, status| proxy.send(&format!("POST {second}/{path}"), "", body, status);
+    let committed = || proxy.get(&format!("{second}/offsets"))["offsets"][0]["offset"].clone();
+    assert_eq!(proxy.fetch(&second, "", "value"), json!([1]));
+    assert!(proxy.fails(&format!("GET {second}/records"), "", Null, 42203).contains("offset 2 of t-0"));
+    post("offsets", Null, 200);
+    assert_eq!(committed(), 2);
+    let last = json!({"offsets": [{"topic": "t", "partition": 0, "offset": 3}]});
+    post("positions", last.clone(), 204);
+    assert_eq!(proxy.fetch(&second, "", "value"), json!([3]));
+    post("offsets", last, 200);
+    assert_eq!(committed(), 4);
+}
+
+#[test]
+fn assigned_partitions_are_read_from_either_end() {
+    let proxy = Proxy::start(&[]);
+    let produce = |value: i32| {
+        proxy.send("POST /topics/wide/partitions/2", "json", json!({"records": [{"value": value}]}), 200)
+    };
+    produce(1);
+    proxy.send("POST /consumers/g", "", json!({"name": "i", "format": "json"}), 200);
+    let instance = "/consumers/g/instances/i";
+    proxy.fails(&format!("GET {instance}/records"), "", Null, 40903);
+    let partitions = json!({"partitions": [{"topic": "wide", "partition": 2}]});
+    let post = |path: &str| proxy.send(&format!("POST {instance}/{path}"), "", partitions.clone(), 204);
+    post("assignments");
+    assert_eq!(proxy.get(&format!("{instance}/assignments")), partitions);
+    post("positions/end");
+    produce(2);
+    assert_eq!(proxy.fetch(instance, "timeout=10000", "value"), json!([2]));
+    post("positions/beginning");
+    assert_eq!(proxy.fetch(instance, "timeout=10000", "value"), json!([1, 2]));
+    assert_eq!(
+        proxy.get("/topics/wide/partitions/2/offsets"),
+        json!({"beginning_offset": 0, "end_offset": 2})
+    );
+}
+
+#[test]
+fn instances_are_limited_and_expire() {
+    let proxy = Proxy::start(&[("max.consumer.instances", "1"), ("consumer.instance.timeout.ms", "5000")]);
+    proxy.fails("POST /consumers/g", "", json!({"bootstrap.servers": "other:1"}), 42204);
+    proxy.send("POST /consumers/g", "", json!({"name": "i"}), 200);
+    proxy.fails("POST /consumers/g", "", json!({"name": "i"}), 40902);
+    proxy.fails("POST /consumers/g", "", Null, 429);
+    headwater_testkit::eventually(|| proxy.raw("POST /consumers/g", "", "").status, 200);
+    proxy.fails("GET /consumers/g/instances/i/subscription", "", Null, 40403);
+}
+
+#[test]
+fn metadata_is_listed_and_invalid_requests_write_nothing() {
+    let proxy = Proxy::start(&[]);
+    assert_eq!(proxy.get("/topics"), json!(["t", "wide"]));
+    let id = &proxy.get("/brokers")["brokers"][0];
+    let partitions = json!([{"partition": 0, "leader": id, "replicas": [{"broker": id, "leader": true, "in_sync": true}]}]);
+    assert_eq!(proxy.get("/topics/t")["partitions"], partitions);
+    let one = || json!({"records": [{"value": "abcd"}]});
+    proxy.fails("POST /topics/missing", "json", json!({"records": vec![json!({"value": 1}); 20]}), 40401);
+    proxy.fails("POST /topics/t/partitions/1", "json", one(), 40402);
+    proxy.fails("POST /topics/t", "", one(), 415);
+    proxy.fails("POST /topics/t", "json", json!({"records": [{"key": 1, "valeu": 1}]}), 422);
+    proxy.fails("POST /topics/t", "json", json!({"records": vec![json!({}); 50_001]}), 413);
+    let partly = proxy.send(
+        "POST /topics/t",
+        "json",
+        json!({"records": [{"value": 1, "partition": 9}, {"value": 2}]}),
+        200,
+    );
+    assert_eq!(partly["offsets"][0]["error"], "Topic t has no partition 9.");
+    assert_eq!(partly["offsets"][1]["offset"], 0);
+}
