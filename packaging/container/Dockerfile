@@ -5,12 +5,14 @@ COPY . /src
 RUN cd /src && cargo build --locked --profile dist -p headwater --features all-connectors
 
 FROM debian:trixie-slim
+# Connectors need the CA certificates. Health checks call curl and nc.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl netcat-openbsd && rm -r /var/lib/apt/lists/*
 RUN --mount=type=bind,source=packaging/container,target=/image \
     --mount=type=bind,from=build,source=/src/target/dist,target=/built \
-    mkdir /tmp/image && cp /image/install.sh /image/run /image/cluster /built/headwater /tmp/image && \
+    mkdir /tmp/image && cp /image/install.sh /image/run /image/cluster /image/health /image/cub /built/headwater /tmp/image && \
     /tmp/image/install.sh && rm -r /tmp/image
 USER appuser
 EXPOSE 9092
 VOLUME ["/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"]
-HEALTHCHECK --start-period=60s --start-interval=1s CMD ["headwater", "status", "--interval-s", "0.1"]
+HEALTHCHECK --start-period=60s --start-interval=1s CMD ["/etc/kafka/docker/health"]
 CMD ["/etc/kafka/docker/run"]

@@ -1,6 +1,6 @@
-# A broker and a web page for it. In the root of a checkout:
+# A broker and the console. In the root of a checkout:
 #   docker compose -f packaging/container/compose.yaml up
-# Programs on this machine connect to localhost:9092, other containers to broker:19092. The page is http://localhost:8080.
+# Programs on this machine connect to localhost:9092, other containers to broker:19092. The console is at http://localhost:8080.
 services:
   broker:
     image: headwater
@@ -21,7 +21,8 @@ services:
       KAFKA_LOG_DIRS: /var/lib/kafka/data
     volumes: ["data:/var/lib/kafka/data"]
   ui:
-    image: ghcr.io/kafbat/kafka-ui
+    image: headwater
+    pull_policy: never
     depends_on: {broker: {condition: service_healthy}}
     ports: ["127.0.0.1:8080:8080"]
     environment:

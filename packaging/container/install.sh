@@ -12,13 +12,21 @@ in_root sh -c 'id appuser >/dev/null 2>&1 || useradd --uid 1000 --create-home --
 install -D -m 755 "$here/headwater" "$root/usr/local/bin/headwater"
 install -D -m 755 "$here/run" "$root/etc/kafka/docker/run"
 install -D -m 755 "$here/cluster" "$root/etc/kafka/docker/cluster"
-# Health checks and scripts call the tools by these paths.
-install -d "$root/opt/kafka/bin"
-for tool in $(in_root headwater tools list | cut -d' ' -f1); do
-  ln -sf /usr/local/bin/headwater "$root/opt/kafka/bin/$tool.sh"
-  # As in Confluent's image, for `docker exec … kafka-topics`.
-  ln -sf headwater "$root/usr/local/bin/$tool"
+install -D -m 755 "$here/health" "$root/etc/kafka/docker/health"
+install -D -m 755 "$here/cub" "$root/usr/local/bin/cub"
+# Compose files that wrap the start call it by the path of their image.
+for script in /etc/confluent/docker/run /usr/bin/docker/run; do
+  install -D -m 755 "$here/run" "$root$script"
 done
-for folder in /var/lib/kafka/data /mnt/shared/config /etc/kafka/secrets /opt/kafka/config; do
+# Health checks and scripts call the tools by the paths of Apache's, Bitnami's and Confluent's images.
+install -d "$root/opt/kafka/bin" "$root/opt/bitnami/kafka/bin"
+for tool in $(in_root headwater tools list | cut -d' ' -f1); do
+  for link in "/opt/kafka/bin/$tool.sh" "/opt/bitnami/kafka/bin/$tool.sh" "/usr/local/bin/$tool.sh" "/usr/local/bin/$tool" "/usr/bin/$tool"; do
+    ln -sf /usr/local/bin/headwater "$root$link"
+  done
+done
+for folder in /mnt/shared/config /etc/kafka/secrets /opt/kafka/config; do
   in_root install -d -o appuser -g appuser "$folder"
 done
+# A container that is given another user is in group 0. The services' directory is created beside the data.
+in_root install -d -o appuser -g root -m 775 /var/lib/kafka /var/lib/kafka/data /bitnami/kafka /bitnami/kafka/data

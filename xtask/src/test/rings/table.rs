@@ -227,6 +227,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && conformance/scenarios/packages/run",
         ..RING
     },
+    Ring { name: "stack", run: "conformance/scenarios/deployment/run stack", ..RING },
     Ring { name: "examples", run: "conformance/scenarios/examples/run", ..RING },
     Ring {
         name: "chart",

@@ -19,6 +19,7 @@ mod produce;
 mod recover;
 mod redrive;
 mod reset;
+mod roles;
 mod run;
 mod schemas;
 mod server;
@@ -164,6 +165,7 @@ impl Command {
             Command::Run(arguments) => run::run(arguments),
             Command::Demo(arguments) => demo::run(arguments),
             Command::RemoveAtEnd { dir } => ephemeral::remove_at_end(dir),
+            Command::Server(arguments) if arguments.from_env => roles::run(arguments),
             Command::Server(arguments) => server::run(arguments),
             Command::Services(arguments) => services::run(arguments),
             Command::Storage(arguments) => storage::run(arguments),

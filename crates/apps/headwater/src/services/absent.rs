@@ -62,7 +62,7 @@ pub fn run(
     refusal()
 }
 
-pub fn run_connect_worker(_: &Path, _: Option<&[String]>) -> Result<(), Failure> {
+pub fn run_connect_worker(_: Properties, _: Option<&[String]>) -> Result<(), Failure> {
     refusal()
 }
 

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use headwater_broker::loggers::{LogLevel, Loggers, ROOT};
+use headwater_client::config::Properties;
 use headwater_connect::{LogControl, NewConnector};
-use headwater_tools::files::parse_properties;
 
 use crate::failure::Failure;
 use crate::terminal::logging;
@@ -24,10 +24,8 @@ pub(super) fn control_log() {
 }
 
 /// Runs a worker until a signal: a standalone one with these connector files, or without them a distributed one.
-pub fn run_connect_worker(worker_file: &Path, connector_files: Option<&[String]>) -> Result<(), Failure> {
+pub fn run_connect_worker(file: Properties, connector_files: Option<&[String]>) -> Result<(), Failure> {
     control_log();
-    let bytes = std::fs::read(worker_file).map_err(|error| Failure::about(worker_file.display(), error))?;
-    let file = parse_properties(&bytes).map_err(|error| Failure::about(worker_file.display(), error))?;
     let outcome = match connector_files {
         Some(files) => {
             let connectors: Result<Vec<_>, _> = files.iter().map(|file| connector(Path::new(file))).collect();

@@ -1,9 +1,10 @@
 //! `connect-standalone WORKER CONNECTOR…` and `connect-distributed WORKER`.
 
-use std::path::Path;
-
+use headwater_client::config::Properties;
 use headwater_tools::console::Console;
+use headwater_tools::files::parse_properties;
 
+use crate::failure::Failure;
 use crate::services;
 use crate::terminal::logging::{self, LogFormat};
 
@@ -23,7 +24,7 @@ fn run(worker: Option<&String>, connectors: Option<&[String]>, usage: &str, cons
         Some("-daemon") => "-daemon is not supported: use a service manager, or `&`.".to_owned(),
         Some(file) if !file.starts_with('-') => {
             let started = logging::start(None, "info", LogFormat::Text);
-            match started.and_then(|()| services::run_connect_worker(Path::new(file), connectors)) {
+            match started.and_then(|()| services::run_connect_worker(read_worker_file(file)?, connectors)) {
                 Ok(()) => return 0,
                 Err(failure) => failure.0,
             }
@@ -32,4 +33,9 @@ fn run(worker: Option<&String>, connectors: Option<&[String]>, usage: &str, cons
     };
     console.error_line(failure);
     1
+}
+
+fn read_worker_file(file: &str) -> Result<Properties, Failure> {
+    let bytes = std::fs::read(file).map_err(|error| Failure::about(file, error))?;
+    parse_properties(&bytes).map_err(|error| Failure::about(file, error))
 }

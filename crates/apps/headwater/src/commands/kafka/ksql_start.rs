@@ -5,6 +5,7 @@
 use std::path::Path;
 
 use headwater_client::config::Properties;
+use headwater_client::shared::BaseConfig;
 use headwater_tools::console::Console;
 
 use super::registry_start::listen;
@@ -30,6 +31,15 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("ksql.queries.file", ""),
 ];
 
+/// Settings of Kafka Streams that ksqlDB also accepts without the prefix `ksql.streams.`.
+const STREAMS_SETTINGS: &[&str] = &[
+    "auto.offset.reset",
+    "cache.max.bytes.buffering",
+    "commit.interval.ms",
+    "processing.guarantee",
+    "replication.factor",
+];
+
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     let outcome = match arguments {
         [file] if !file.starts_with('-') => serve(Path::new(file)),
@@ -40,14 +50,44 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 fn serve(file: &Path) -> Result<(), Failure> {
     logging::start(None, "info", LogFormat::Text)?;
-    let (plan, ignored) =
-        translate(settings::read_client(file)?).map_err(|why| Failure::about(file.display(), why))?;
+    run(settings::read_client(file)?, &file.display().to_string())
+}
+
+/// Runs the service until a signal. `source` names where the settings came from.
+pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
+    let (plan, ignored) = translate(file).map_err(|why| Failure::about(source, why))?;
     for key in ignored {
         tracing::warn!("{key} has no effect");
     }
+    report_command_topic(&plan)?;
     services::run(plan, &["sql".to_owned()], services::directory_of_port, |url| {
         tracing::info!(url, "the SQL service is ready")
     })
+}
+
+/// Warns if ksqlDB has run with this service id, because its queries do not continue. The start does not wait for a broker.
+fn report_command_topic(plan: &Plan) -> Result<(), Failure> {
+    let topic = format!(
+        "_confluent-ksql-{}_command_topic",
+        plan.get("headwater.sql.service.id").unwrap_or("default_")
+    );
+    let admin = BaseConfig::from_properties(&plan.client)?.admin().build()?;
+    let check = async move {
+        let topics = loop {
+            match admin.list_topics().await {
+                Err(error) if error.retriable() => {}
+                result => break result.unwrap_or_default(),
+            }
+        };
+        if topics.iter().any(|it| it.name == topic) {
+            tracing::warn!(
+                "ksqlDB's streams, tables and queries in {topic} are not taken over, and do not run. \
+                 `headwater consume {topic}` shows their statements. Run them with `headwater sql`, then delete that topic."
+            );
+        }
+    };
+    std::thread::spawn(|| headwater_serdes::block_on(check));
+    Ok(())
 }
 
 /// The plan, and the settings that are not part of it. The host warns of unknown ones that begin with `ksql.`.
@@ -84,6 +124,10 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     }
     if let Some(directory) = file.remove("ksql.streams.state.dir") {
         plan.set(DIRECTORY, directory);
+    }
+    for (key, value) in Vec::from_iter(file.extract_if(.., |key, _| STREAMS_SETTINGS.contains(&key.as_str())))
+    {
+        file.entry(format!("ksql.streams.{key}")).or_insert(value);
     }
     for (key, value) in file.extract_if(.., |key, _| key.starts_with("ksql.")) {
         let name = key["ksql.".len()..].replace("cache.max.bytes.buffering", "statestore.cache.max.bytes");

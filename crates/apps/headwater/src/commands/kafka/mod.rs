@@ -2,8 +2,9 @@
 //! Connect; and the scripts of Confluent's Schema Registry and of ksqlDB.
 
 mod connect_start;
-mod ksql_start;
-mod registry_start;
+pub(super) mod ksql_start;
+pub(super) mod registry_start;
+pub(super) mod rest_start;
 mod schema_console;
 mod server_start;
 mod server_stop;
@@ -61,6 +62,12 @@ const OWN: &[Tool] = &[
         about: "Write lines of JSON as Protobuf records",
         asks_cluster: true,
         main: |arguments, console| schema_console::producer(SchemaType::Protobuf, arguments, console),
+    },
+    Tool {
+        name: "kafka-rest-start",
+        about: "Start the REST Proxy from Confluent's properties file",
+        asks_cluster: false,
+        main: rest_start::main,
     },
     Tool {
         name: "kafka-server-start",

@@ -62,8 +62,12 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 fn serve(file: &Path) -> Result<(), Failure> {
     logging::start(None, "info", LogFormat::Text)?;
-    let (plan, ignored) =
-        translate(settings::read_client(file)?).map_err(|why| Failure::about(file.display(), why))?;
+    run(settings::read_client(file)?, &file.display().to_string())
+}
+
+/// Runs the service until a signal. `source` names where the settings came from.
+pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
+    let (plan, ignored) = translate(file).map_err(|why| Failure::about(source, why))?;
     for key in ignored {
         tracing::warn!("{key} has no effect");
     }
@@ -118,16 +122,22 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     Ok((plan, file.into_keys().collect()))
 }
 
-fn refuse_restrictions(file: &Properties) -> Result<(), String> {
+/// The settings that ask for protection which we do not give: those of Confluent's HTTP server and registry, and `more`.
+pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> Vec<&'a str> {
     let restricts = |(key, value): &(&String, &String)| {
         // The settings of a named listener have the prefix `listener.name.NAME.`.
         let key =
             key.strip_prefix("listener.name.").and_then(|rest| Some(rest.split_once('.')?.1)).unwrap_or(key);
-        let off = RESTRICTIONS.iter().find(|(start, _)| key.starts_with(start)).map(|(_, off)| *off);
+        let off =
+            more.iter().chain(RESTRICTIONS).find(|(start, _)| key.starts_with(start)).map(|(_, off)| *off);
         let excludes_tls12 = key == "ssl.enabled.protocols" && !value.contains("TLSv1.2");
         !value.is_empty() && (excludes_tls12 || off.is_some_and(|off| !value.eq_ignore_ascii_case(off)))
     };
-    let keys: Vec<&str> = file.iter().filter(restricts).map(|(key, _)| key.as_str()).collect();
+    file.iter().filter(restricts).map(|(key, _)| key.as_str()).collect()
+}
+
+fn refuse_restrictions(file: &Properties) -> Result<(), String> {
+    let keys = restrictions(file, &[]);
     if keys.is_empty() {
         return Ok(());
     }
@@ -137,7 +147,7 @@ fn refuse_restrictions(file: &Properties) -> Result<(), String> {
     ))
 }
 
-pub(super) fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), String> {
+pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), String> {
     let default = format!("http://0.0.0.0:{}", file.remove("port").as_deref().unwrap_or("8081"));
     let listener = file.remove("listeners").filter(|it| !it.is_empty()).unwrap_or(default);
     let malformed =

@@ -5,7 +5,9 @@
 //! of internal topics that nobody sets are 1, because there is one node; and where nobody says what roles the node has, it is alone and
 //! has both, whatever else is set.
 
+mod bitnami;
 mod jaas_file;
+mod log_directory;
 mod secrets;
 
 use std::collections::BTreeMap;
@@ -41,19 +43,12 @@ const NOT_KEYS: &[&str] = &[
 
 /// What holds for a node whose roles nobody names: `docker/server.properties` of Kafka, whose voters are static, so that its volumes
 /// open here.
-const DEFAULTS: &[(&str, &str)] = &[
-    ("process.roles", "broker,controller"),
-    ("node.id", "1"),
-    ("controller.listener.names", CONTROLLER),
-    ("log.dirs", "/tmp/kraft-combined-logs"),
-];
+const DEFAULTS: &[(&str, &str)] =
+    &[("process.roles", "broker,controller"), ("node.id", "1"), ("controller.listener.names", CONTROLLER)];
 const CONTROLLER: &str = "CONTROLLER";
 /// Where it listens; the second one where clients have the first.
 const CONTROLLER_PORTS: [u16; 2] = [9093, 19093];
 const ADVERTISED: &str = "PLAINTEXT://localhost:9092";
-
-/// Variables of the image bitnami/kafka begin so.
-const OF_BITNAMI: &str = "KAFKA_CFG_";
 
 type Texts = BTreeMap<String, String>;
 
@@ -66,24 +61,36 @@ pub struct FromEnv {
     pub cluster_id: String,
 }
 
+/// The environment. A variable that is not UTF-8 cannot be a setting.
+pub fn variables() -> Texts {
+    std::env::vars_os()
+        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
+        .collect()
+}
+
+/// Whether a variable gives a node its identity or its listeners.
+pub fn describes_node(variables: &Texts) -> bool {
+    has_node_variable(variables, PREFIX) || has_node_variable(variables, bitnami::PREFIX)
+}
+
+fn has_node_variable(variables: &Texts, prefix: &str) -> bool {
+    let names = ["PROCESS_ROLES", "NODE_ID", "BROKER_ID", "LISTENERS", "ADVERTISED_LISTENERS"];
+    names.iter().any(|name| variables.contains_key(&format!("{prefix}{name}")))
+}
+
 /// Reads the mounted file, if there is one, and the environment.
 pub fn read() -> Result<FromEnv, Failure> {
-    let mounted = Path::new(MOUNTED);
-    let file = if mounted.exists() { settings::read(mounted)? } else { Texts::new() };
-    // What is no UTF-8 names no key of Kafka's.
-    let variables = std::env::vars_os()
-        .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-    of(file, variables.collect(), Path::new(secrets::DIRECTORY))
+    let mut variables = variables();
+    let mounted = [MOUNTED, bitnami::MOUNTED].into_iter().map(Path::new).find(|file| file.exists());
+    let file = mounted.map(settings::read).transpose()?.unwrap_or_default();
+    bitnami::translate(&mut variables, &file)?;
+    let has_roles = file.contains_key("process.roles") || variables.contains_key("KAFKA_PROCESS_ROLES");
+    let mut found = of(file, variables, Path::new(secrets::DIRECTORY))?;
+    log_directory::choose(&mut found.texts, has_roles, Path::new("/"));
+    Ok(found)
 }
 
 fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Failure> {
-    if let Some(name) = variables.keys().find(|name| name.starts_with(OF_BITNAMI)) {
-        let rest = &name[OF_BITNAMI.len()..];
-        return Err(Failure(format!(
-            "{name} is a variable of the image bitnami/kafka. Here it is {PREFIX}{rest}, and so with all others.\n\
-             Data is in the directory that KAFKA_LOG_DIRS names: mount your volume there."
-        )));
-    }
     for (name, value) in variables.iter().filter(|(name, _)| !NOT_KEYS.contains(&name.as_str())) {
         if let Some(key) = key(name) {
             texts.insert(key, property_value(name, value)?);
@@ -120,7 +127,7 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
 
 /// A variable's value as Kafka gets it: the image writes it into a properties file, so backslashes are escapes and continue lines. Unlike
 /// there, a line break without a backslash stays in the value, as a certificate in PEM needs it.
-fn property_value(name: &str, value: &str) -> Result<String, Failure> {
+pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
     let mut entry = String::from("value=");
     let mut lines = value.trim_end_matches(['\n', '\r']).lines().peekable();
     while let Some(line) = lines.next() {
@@ -141,7 +148,8 @@ fn alone(texts: &mut Texts) -> Result<(), Failure> {
     if texts.contains_key("zookeeper.connect") {
         return Err(Failure(
             "KAFKA_ZOOKEEPER_CONNECT is for a broker with ZooKeeper, which Kafka 4 does not have either.\n\
-             Remove this variable and the container of ZooKeeper: the node then is a cluster of its own."
+             Remove this variable and the container of ZooKeeper: the node then is a cluster of its own.\n\
+             In place of AclAuthorizer, use org.apache.kafka.metadata.authorizer.StandardAuthorizer."
                 .to_owned(),
         ));
     }
@@ -182,7 +190,12 @@ fn names(listeners: &str) -> impl Iterator<Item = &str> {
 
 /// The key of a variable: `_` stands for a dot, `__` for `_`, `___` for `-`.
 fn key(variable: &str) -> Option<String> {
-    let name = variable.strip_prefix(PREFIX)?.to_lowercase();
+    key_after(PREFIX, variable)
+}
+
+/// As [`key`], for a variable with another prefix.
+pub fn key_after(prefix: &str, variable: &str) -> Option<String> {
+    let name = variable.strip_prefix(prefix)?.to_lowercase();
     let key = name.replace('_', ".").replace("...", "-").replace("..", "_");
     Some(key).filter(|key| !key.is_empty())
 }
@@ -221,23 +234,6 @@ mod tests {
         pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect()
     }
 
-    /// A directory that is removed with this.
-    struct Scratch(std::path::PathBuf);
-
-    impl Scratch {
-        fn new(name: &str) -> Self {
-            let path = std::env::temp_dir().join(format!("headwater-from-env-{name}-{}", std::process::id()));
-            std::fs::create_dir_all(&path).expect("a directory");
-            Self(path)
-        }
-    }
-
-    impl Drop for Scratch {
-        fn drop(&mut self) {
-            let _ = std::fs::remove_dir_all(&self.0);
-        }
-    }
-
     fn of(file: Texts, variables: Texts) -> Result<FromEnv, Failure> {
         super::of(file, variables, Path::new("/nonexistent"))
     }
@@ -264,7 +260,7 @@ mod tests {
     /// The variables of `docker/examples/docker-compose-files/single-node/ssl` of Apache Kafka.
     #[test]
     fn stores_and_passwords_are_found_in_the_directory_of_secrets() {
-        let secrets = Scratch::new("secrets");
+        let secrets = headwater_testkit::TempDir::new("secrets");
         let variables = texts(&[
             ("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "SSL:SSL,CONTROLLER:PLAINTEXT,SSL-INTERNAL:SSL"),
             ("KAFKA_ADVERTISED_LISTENERS", "SSL://localhost:9093,SSL-INTERNAL://broker:19093"),
@@ -278,18 +274,18 @@ mod tests {
             ("KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "truststore_creds"),
             ("KAFKA_SSL_CLIENT_AUTH", "required"),
         ]);
-        let read = || super::of(Texts::new(), variables.clone(), &secrets.0);
+        let read = || super::of(Texts::new(), variables.clone(), &secrets);
         let missing = read().expect_err("no files");
         assert!(missing.0.starts_with("KAFKA_SSL_KEYSTORE_FILENAME names "), "{missing}");
         let files = [("keystore_creds", "one\n"), ("key_creds", "two\r\n"), ("truststore_creds", "three")];
         for (name, text) in files.into_iter().chain([("keystore.jks", ""), ("truststore.jks", "")]) {
-            std::fs::write(secrets.0.join(name), text).expect("written");
+            std::fs::write(secrets.join(name), text).expect("written");
         }
         let found = read().expect("valid").texts;
         let passwords = ["ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"];
         assert_eq!(passwords.map(|setting| found[setting].as_str()), ["one", "two", "three"]);
-        assert_eq!(Path::new(&found["ssl.keystore.location"]), secrets.0.join("keystore.jks"));
-        assert_eq!(Path::new(&found["ssl.truststore.location"]), secrets.0.join("truststore.jks"));
+        assert_eq!(Path::new(&found["ssl.keystore.location"]), secrets.join("keystore.jks"));
+        assert_eq!(Path::new(&found["ssl.truststore.location"]), secrets.join("truststore.jks"));
         assert!(
             !found.keys().any(|setting| setting.ends_with("filename") || setting.ends_with("credentials"))
         );
@@ -298,9 +294,9 @@ mod tests {
 
     #[test]
     fn listeners_get_their_users_from_the_jaas_file() {
-        let directory = Scratch::new("jaas");
+        let directory = headwater_testkit::TempDir::new("jaas");
         let (file, plain) =
-            (directory.0.join("jaas.conf"), "org.apache.kafka.common.security.plain.PlainLoginModule");
+            (directory.join("jaas.conf"), "org.apache.kafka.common.security.plain.PlainLoginModule");
         let options = format!("-Xmx1G -Djava.security.auth.login.config={}", file.display());
         let own = format!("{plain} required user_own=\"o\";");
         let variables = texts(&[
@@ -384,7 +380,6 @@ mod tests {
         assert_eq!((found.texts, found.cluster_id.as_str()), (expected, "c"));
         let nothing = of(Texts::new(), Texts::new()).expect("valid");
         assert_eq!(nothing.cluster_id, DEFAULT_CLUSTER_ID);
-        assert_eq!(nothing.texts["log.dirs"], "/tmp/kraft-combined-logs");
         let own = of(Texts::new(), texts(&[("KAFKA_HEADWATER_FAULTS", "fetch:1x:drop")])).expect("valid");
         assert_eq!(own.texts["headwater.faults"], "fetch:1x:drop");
         assert_eq!(own.texts.len(), nothing.texts.len() + 1, "the rest is as without any");
@@ -429,7 +424,5 @@ mod tests {
         );
         let zookeeper = of(&[("KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181")]).expect_err("there is none");
         assert!(zookeeper.0.contains("Remove this variable"), "{zookeeper}");
-        let bitnami = of(&[("KAFKA_CFG_NODE_ID", "1")]).expect_err("of another image");
-        assert!(bitnami.0.contains("Here it is KAFKA_NODE_ID"), "{bitnami}");
     }
 }

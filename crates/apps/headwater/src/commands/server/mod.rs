@@ -22,9 +22,12 @@ pub struct ServerArguments {
     #[arg(conflicts_with_all = ["config", "from_env"])]
     pub file: Option<PathBuf>,
     /// Take the configuration from variables such as KAFKA_NODE_ID and CLUSTER_ID, as the image apache/kafka does, and format the
-    /// storage at the first start.
+    /// storage at the first start. Variables such as CONNECT_BOOTSTRAP_SERVERS start that service instead of a node.
     #[arg(long, conflicts_with = "config")]
     pub from_env: bool,
+    /// For the image's health check: print the URL that tests the service which the variables select, or nothing for a node.
+    #[arg(long, hide = true, requires = "from_env")]
+    pub print_health_url: bool,
     /// Override a setting of the file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,

@@ -1,0 +1,106 @@
+"""The image in each role of a Compose stack, with the variables of Confluent's, Bitnami's, Debezium's and Kafbat's images."""
+import json
+import urllib.error
+import urllib.request
+from typing import Any
+
+from containers import PATIENCE_S, Container, Engine, run_scenario
+from harness.results import Checks, Failed, must, wait_for
+
+REGISTRY = "http://registry:8081"
+AVRO = "application/vnd.kafka.avro.v2+json"
+# Each container's variables, as NAME=VALUE between spaces. The services start first, as they do without `depends_on`.
+STACK = {
+    "registry": "SCHEMA_REGISTRY_HOST_NAME=registry SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=PLAINTEXT://broker:9092",
+    "connect": f"""CONNECT_BOOTSTRAP_SERVERS=broker:9092 CONNECT_REST_ADVERTISED_HOST_NAME=connect CONNECT_GROUP_ID=c CONNECT_REST_PORT=8083
+        CONNECT_CONFIG_STORAGE_TOPIC=c-configs CONNECT_OFFSET_STORAGE_TOPIC=c-offsets CONNECT_STATUS_STORAGE_TOPIC=c-status
+        CONNECT_KEY_CONVERTER=org.apache.kafka.connect.storage.StringConverter CONNECT_VALUE_CONVERTER=io.confluent.connect.avro.AvroConverter
+        CONNECT_VALUE_CONVERTER_SCHEMA_REGISTRY_URL={REGISTRY} CONNECT_PLUGIN_PATH=/usr/share/java CONNECT_LOG4J_ROOT_LOGLEVEL=INFO
+        CONNECT_CONSUMER_INTERCEPTOR_CLASSES=io.confluent.monitoring.clients.interceptor.MonitoringConsumerInterceptor""",
+    "debezium": "BOOTSTRAP_SERVERS=broker:9092 GROUP_ID=1 CONFIG_STORAGE_TOPIC=d-configs OFFSET_STORAGE_TOPIC=d-offsets",
+    "sql": f"KSQL_BOOTSTRAP_SERVERS=broker:9092 KSQL_LISTENERS=http://0.0.0.0:8088 KSQL_KSQL_SCHEMA_REGISTRY_URL={REGISTRY} KSQL_AUTO_OFFSET_RESET=earliest",
+    "rest": f"KAFKA_REST_HOST_NAME=rest KAFKA_REST_BOOTSTRAP_SERVERS=broker:9092 KAFKA_REST_SCHEMA_REGISTRY_URL={REGISTRY}",
+    "ui": f"KAFKA_CLUSTERS_0_NAME=shop KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=broker:9092 KAFKA_CLUSTERS_0_SCHEMAREGISTRY={REGISTRY}",
+    "center": "CONTROL_CENTER_BOOTSTRAP_SERVERS=broker:9092 CONTROL_CENTER_KSQL_ONE_URL=http://sql:8088",
+    "broker": f"""KAFKA_CFG_NODE_ID=0 KAFKA_CFG_PROCESS_ROLES=controller,broker KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@broker:9093
+        KAFKA_CFG_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093 KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://:9092
+        KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER SCHEMA_REGISTRY_URL={REGISTRY}""",
+}
+
+
+def start(engine: Engine, name: str, variables: str) -> Container:
+    environment = dict(entry.split("=", 1) for entry in variables.split())
+    return Container(engine, name, name, ["/etc/confluent/docker/run"], environment, [f"{engine.volume(name)}:/bitnami:rw"])
+
+
+def call(url: str, body: object = None, media_type: str = "application/json") -> Any:
+    request = urllib.request.Request(url, None if body is None else json.dumps(body).encode(), {"Content-Type": media_type})
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE_S) as response:
+            return json.loads(response.read() or "null")
+    except urllib.error.HTTPError as error:
+        raise Failed(f"{url}: {error.code} {error.read().decode()}") from error
+
+
+def is_healthy(container: Container) -> bool:
+    must(not container.ended(), f"{container.dns_name} has ended")
+    return container.execute("/etc/kafka/docker/health").returncode == 0
+
+
+def succeeds(container: Container, command: str) -> None:
+    done = container.execute("sh", "-c", command)
+    must(done.returncode == 0, done.stdout + done.stderr)
+
+
+def records_flow(connect: Container) -> None:
+    schema = json.dumps({"type": "record", "name": "Order", "fields": [{"name": "cents", "type": "int"}]})
+    call("http://rest:8082/topics/orders", {"value_schema": schema, "records": [{"value": {"cents": cents}} for cents in (5, 500)]}, AVRO)
+    call("http://sql:8088/ksql", {"ksql": """CREATE STREAM orders WITH (kafka_topic='orders', value_format='AVRO');
+                                             CREATE STREAM large AS SELECT * FROM orders WHERE cents > 100;"""})
+    call("http://connect:8083/connectors", {"name": "file", "config": {"connector.class": "FileStreamSink", "topics": "LARGE", "file": "/tmp/large"}})
+    instance = call("http://rest:8082/consumers/g", {"format": "avro", "auto.offset.reset": "earliest"})["base_uri"]
+    call(f"{instance}/subscription", {"topics": ["LARGE"]})
+    records: list[Any] = wait_for(lambda: call(f"{instance}/records"), PATIENCE_S, "the REST consumer gets no record")
+    must([record["value"] for record in records] == [{"CENTS": {"int": 500}}], str(records))
+    wait_for(lambda: connect.execute("cat", "/tmp/large").stdout == "Struct{CENTS=500}\n", PATIENCE_S, "the sink writes no record", 0.5)
+
+
+def logs(engine: Engine, name: str, text: str) -> None:
+    wait_for(lambda: text in (engine.work / f"{name}.log").read_text(), PATIENCE_S, f"{name} does not log {text}")
+
+
+def is_refused(container: Container, variable: str, cause: str) -> None:
+    done = container.execute("/etc/kafka/docker/run", variable)
+    must(done.returncode == 1 and cause in done.stderr, done.stderr)
+
+
+def scenario(engine: Engine, checks: Checks) -> None:
+    stack = {name: start(engine, name, variables) for name, variables in STACK.items()}
+    for name, container in reversed(stack.items()):
+        checks.check(f"{name} is healthy", wait_for, lambda: is_healthy(container), PATIENCE_S, "it is not", 0.5)
+    checks.check("the data is in Bitnami's volume", must, (engine.volume("broker") / "kafka/data/meta.properties").exists(), "it is not")
+    for command in [
+        "cub kafka-ready -b broker:9092 1 60 && ! cub kafka-ready -b broker:9092 2 0 && cub sr-ready registry 8081 60",
+        "nc -z broker 9092 && ! nc -z registry 9092 && test -s /etc/ssl/certs/ca-certificates.crt",
+        "curl --fail http://ui:8080/api/topics http://center:9021/api/topics http://debezium:8083/connectors",
+        "/usr/bin/kafka-topics --bootstrap-server broker:9092 --create --topic _confluent-ksql-old_command_topic",
+    ]:
+        checks.check(command, succeeds, stack["broker"], command)
+    checks.check("records flow through the proxy, the registry, a query and a sink", records_flow, stack["connect"])
+    start(engine, "old-sql", "KSQL_BOOTSTRAP_SERVERS=broker:9092 KSQL_KSQL_SERVICE_ID=old")
+    checks.check("ksqlDB's command topic is reported", logs, engine, "old-sql", "_confluent-ksql-old_command_topic are not taken over")
+    for name, variable, cause in [
+        ("registry", "SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC", "authentication.method"),
+        ("connect", "CONNECT_REST_EXTENSION_CLASSES=x", "rest.extension.classes"),
+        ("sql", "KSQL_SSL_CLIENT_AUTH=true", "ssl.client.auth"),
+        ("rest", "KAFKA_REST_AUTHENTICATION_METHOD=BASIC", "authentication.method"),
+        ("ui", "AUTH_TYPE=LOGIN_FORM", "AUTH_TYPE"),
+    ]:
+        checks.check(f"{variable} stops the start", is_refused, stack[name], variable, cause)
+    checks.check("a service stops at SIGTERM", must, stack["ui"].remove() == 0, "its exit code is not 0")
+    stack["broker"].remove()
+    checks.check("without a broker the proxy is unhealthy", must, not is_healthy(stack["rest"]), "it is healthy")
+
+
+if __name__ == "__main__":
+    run_scenario(scenario)

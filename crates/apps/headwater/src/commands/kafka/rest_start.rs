@@ -1,0 +1,98 @@
+//! `kafka-rest-start FILE`: the REST Proxy alone, configured by a properties file of Confluent's.
+//!
+//! A setting that restricts access and that we do not have is refused. Other unknown settings get a warning.
+
+use std::path::Path;
+
+use headwater_client::config::Properties;
+use headwater_tools::console::Console;
+
+use super::registry_start::{listen, restrictions};
+use crate::failure::Failure;
+use crate::remote::servers;
+use crate::services::{self, ALLOW_PUBLIC, Plan};
+use crate::settings;
+use crate::terminal::logging::{self, LogFormat};
+
+/// Starts of the names of settings that restrict access, each with the value that turns it off.
+const RESTRICTIONS: &[(&str, &str)] = &[
+    ("kafka.rest.resource.extension.class", ""),
+    ("confluent.rest.auth.", ""),
+    ("api.endpoints.", ""),
+    ("api.v2.enable", "true"),
+    ("api.v3.enable", "true"),
+    ("api.v3.produce.rate.limit.enabled", "false"),
+    ("rate.limit.enable", "false"),
+    ("csrf.prevention.enable", "false"),
+    // All clients share the settings with the prefix `client.`.
+    ("producer.security.protocol", "PLAINTEXT"),
+    ("consumer.security.protocol", "PLAINTEXT"),
+];
+
+pub fn main(arguments: &[String], console: &mut Console) -> i32 {
+    let outcome = match arguments {
+        [file] if !file.starts_with('-') => logging::start(None, "info", LogFormat::Text)
+            .and_then(|()| run(settings::read_client(Path::new(file))?, file)),
+        _ => Err(Failure("USAGE: kafka-rest-start kafka-rest.properties".to_owned())),
+    };
+    outcome.map_err(|failure| console.error_line(failure.0)).is_err().into()
+}
+
+/// Runs the service until a signal. `source` names where the settings came from.
+pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
+    let plan = translate(file).map_err(|why| Failure::about(source, why))?;
+    services::run(plan, &["rest".to_owned()], |_| None, |url| tracing::info!(url, "the REST Proxy is ready"))
+}
+
+fn translate(mut file: Properties) -> Result<Plan, Failure> {
+    file.values_mut().for_each(|value| *value = value.trim().to_owned());
+    let refused = restrictions(&file, RESTRICTIONS).join(", ");
+    if !refused.is_empty() {
+        return Err(Failure(format!(
+            "this proxy would not enforce {refused}. It authenticates and authorizes by the cluster's users and ACLs; see docs/develop/rest-proxy.md."
+        )));
+    }
+    let mut plan = Plan::default();
+    file.entry("port".to_owned()).or_insert_with(|| "8082".to_owned());
+    listen(&mut file, &mut plan).map_err(Failure)?;
+    plan.set(ALLOW_PUBLIC, "true");
+    plan.client.insert("bootstrap.servers".to_owned(), "localhost:9092".to_owned());
+    for (key, value) in file {
+        let name = key.strip_prefix("client.").unwrap_or(&key);
+        if name == "bootstrap.servers" {
+            let brokers = Vec::from_iter(value.split(',').filter_map(servers::whole));
+            plan.client.insert(name.to_owned(), brokers.join(","));
+        } else if ["security.", "ssl.", "sasl."].iter().any(|start| name.starts_with(start)) {
+            // The keys are sorted, so one with the prefix comes first and wins.
+            plan.client.entry(name.to_owned()).or_insert(value);
+        } else {
+            plan.set(
+                if name == "basic.auth.user.info" { "schema.registry.basic.auth.user.info" } else { name },
+                value,
+            );
+        }
+    }
+    Ok(plan)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn confluents_settings_become_ours_and_restrictions_that_we_lack_are_refused() {
+        let translated = |text: &str| translate(headwater_base::properties::parse(text).expect("properties"));
+        let plan = translated(
+            "bootstrap.servers=SSL://a:1\nclient.security.protocol=SSL\nschema.registry.url=http://r",
+        )
+        .expect("a plan");
+        assert_eq!(
+            [services::LISTENER, "schema.registry.url"].map(|key| plan.get(key)),
+            ["0.0.0.0:8082", "http://r"].map(Some)
+        );
+        assert_eq!(Vec::from_iter(plan.client.values()), ["a:1", "SSL"]);
+        for key in ["authentication.method", "api.endpoints.blocklist", "api.v3.enable"] {
+            assert!(translated(&format!("{key}=x")).err().expect(key).0.contains(key));
+        }
+    }
+}

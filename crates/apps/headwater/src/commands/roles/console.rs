@@ -1,0 +1,137 @@
+//! The console in place of Kafbat UI or Control Center.
+
+use headwater_client::config::Properties;
+
+use super::settings_after;
+use crate::commands::kafka::registry_start::listen;
+use crate::failure::Failure;
+use crate::remote::servers;
+use crate::services::{self, ALLOW_PUBLIC, Plan};
+
+/// Marks the settings of the Kafka clients.
+const CLIENT: &str = "client.";
+
+/// Starts of variables that protect the pages or the data, each with the value that turns it off. Spring accepts several spellings, so
+/// names are compared by their letters and digits.
+const RESTRICTIONS: &[(&str, &str)] = &[
+    ("AUTHTYPE", "DISABLED"),
+    ("AUTHENABLED", "false"),
+    ("RBAC", ""),
+    ("SERVERSSL", "false"),
+    ("SERVERADDRESS", "0.0.0.0"),
+    // A configuration file can have any of the others.
+    ("SPRINGCONFIG", ""),
+    ("SPRINGAPPLICATIONJSON", ""),
+    ("KAFKACLUSTERS0MASKING", ""),
+    ("KAFKACLUSTERS0AUDIT", "false"),
+    ("CONTROLCENTERRESTAUTHENTICATIONMETHOD", "NONE"),
+    ("CONTROLCENTERRESTSSL", ""),
+    ("CONTROLCENTERAUTH", ""),
+    ("CONTROLCENTERMETADATA", ""),
+    ("CONTROLCENTERTOPICINSPECTIONENABLE", "true"),
+    ("CONTROLCENTERBROKERCONFIGEDITENABLE", "true"),
+];
+
+fn refuse_restrictions(variables: &Properties) -> Result<(), Failure> {
+    for (name, value) in variables.iter().filter(|(_, value)| !value.is_empty()) {
+        let letters = name.to_ascii_uppercase().replace(['_', '-', '.'], "");
+        if RESTRICTIONS
+            .iter()
+            .any(|(start, off)| letters.starts_with(start) && !value.eq_ignore_ascii_case(off))
+        {
+            return Err(Failure(format!(
+                "The console would not enforce {name}. It authenticates and authorizes by the cluster's users and ACLs; see docs/operate/console.md."
+            )));
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn kafbat_settings(variables: &Properties) -> Result<Properties, Failure> {
+    refuse_restrictions(variables)?;
+    let mut given = settings_after("KAFKA_CLUSTERS_0_", variables)?;
+    let mut settings = Properties::new();
+    if let (Some(user), Some(password)) =
+        (given.remove("schemaregistryauth.username"), given.remove("schemaregistryauth.password"))
+    {
+        settings.insert("schema.registry.basic.auth.user.info".to_owned(), format!("{user}:{password}"));
+    }
+    for (key, value) in given {
+        let name = match key.replace('.', "").as_str() {
+            "bootstrapservers" => "client.bootstrap.servers",
+            "name" => "cluster.name",
+            "readonly" => "read.only",
+            "schemaregistry" => "schema.registry.url",
+            "ksqldbserver" => "sql.url",
+            "ssltruststorelocation" => "client.ssl.truststore.location",
+            "ssltruststorepassword" => "client.ssl.truststore.password",
+            _ => &key,
+        };
+        settings.insert(name.replacen("properties.", CLIENT, 1), value);
+    }
+    settings.extend(variables.get("SERVER_PORT").map(|port| ("port".to_owned(), port.clone())));
+    for name in variables
+        .keys()
+        .filter(|name| name.starts_with("KAFKA_CLUSTERS_1_") || name.starts_with("SERVER_SERVLET_"))
+    {
+        tracing::warn!("{name} has no effect: the console shows one cluster, at the root path");
+    }
+    Ok(settings)
+}
+
+pub(super) fn control_center_settings(variables: &Properties) -> Result<Properties, Failure> {
+    refuse_restrictions(variables)?;
+    let rename = |key: String| match key.as_str() {
+        "bootstrap.servers" => format!("{CLIENT}{key}"),
+        "rest.listeners" => "listeners".to_owned(),
+        _ if key.starts_with("ksql.") && key.ends_with(".url") && !key.contains(".advertised.") => {
+            "sql.url".to_owned()
+        }
+        _ if ["streams.security.", "streams.sasl.", "streams.ssl."].iter().any(|it| key.starts_with(it)) => {
+            key.replacen("streams.", CLIENT, 1)
+        }
+        _ => key,
+    };
+    Ok(settings_after("CONTROL_CENTER_", variables)?
+        .into_iter()
+        .map(|(key, value)| (rename(key), value))
+        .collect())
+}
+
+pub(super) fn run(mut settings: Properties) -> Result<(), Failure> {
+    let mut plan = Plan::default();
+    listen(&mut settings, &mut plan).map_err(Failure)?;
+    plan.set(ALLOW_PUBLIC, "true");
+    for (key, value) in settings {
+        match key.strip_prefix(CLIENT) {
+            Some(name) => drop(plan.client.insert(name.to_owned(), value)),
+            None => plan.set(&key, value),
+        }
+    }
+    if let Some(brokers) = plan.client.get_mut("bootstrap.servers") {
+        *brokers = Vec::from_iter(brokers.split(',').filter_map(servers::whole)).join(",");
+    }
+    services::run(plan, &["console".to_owned()], services::directory_of_port, |url| {
+        tracing::info!(url, "the console is ready")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::variables;
+    use super::*;
+
+    #[test]
+    fn kafbats_variables_become_settings_and_its_protections_are_refused() {
+        let text = "KAFKA_CLUSTERS_0_READ_ONLY=true KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SSL AUTH_TYPE=disabled SERVER_PORT=1";
+        assert_eq!(
+            kafbat_settings(&variables(text)).expect("valid"),
+            variables("read.only=true client.security.protocol=SSL port=1")
+        );
+        for name in
+            ["AUTH_TYPE", "auth.type", "KAFKA_CLUSTERS_0_MASKING_0_TYPE", "SPRING_CONFIG_ADDITIONAL-LOCATION"]
+        {
+            assert!(kafbat_settings(&variables(&format!("{name}=x"))).expect_err(name).0.contains(name));
+        }
+    }
+}

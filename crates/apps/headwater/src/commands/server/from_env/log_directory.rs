@@ -1,0 +1,69 @@
+//! The default of `log.dirs`. Confluent's image stores data in its volume, so Compose files mount that and set nothing.
+
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use super::Texts;
+
+const VOLUME: &str = "var/lib/kafka/data";
+
+/// Sets `log.dirs` if the user has not. `root` is the root of the file system.
+pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
+    if texts.contains_key("log.dirs") || (has_roles && texts.contains_key("log.dir")) {
+        return;
+    }
+    // The default of apache/kafka and of release 0.1.
+    let temporary = root.join(if has_roles { "tmp/kafka-logs" } else { "tmp/kraft-combined-logs" });
+    let volume = root.join(VOLUME);
+    let directory = match texts.get("log.dir") {
+        _ if has_data(&temporary) => temporary.clone(),
+        Some(named) => named.into(),
+        None if has_data(&volume) || (volume.is_dir() && !is_mount_point(&temporary)) => volume,
+        None => temporary.clone(),
+    };
+    if directory == temporary && !is_mount_point(&temporary) {
+        tracing::warn!(
+            "The data is in {}, and is lost with the container. Set KAFKA_LOG_DIRS to a volume.",
+            directory.display()
+        );
+    }
+    texts.insert("log.dirs".to_owned(), directory.display().to_string());
+}
+
+/// A directory that cannot be read may have data. Choosing it makes the start fail instead of creating an empty node.
+fn has_data(directory: &Path) -> bool {
+    directory.read_dir().map_or_else(|_| directory.exists(), |mut entries| entries.next().is_some())
+}
+
+fn is_mount_point(directory: &Path) -> bool {
+    let device = |path: &Path| path.metadata().map(|metadata| metadata.dev()).ok();
+    device(directory) != device(&directory.join(".."))
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::TempDir;
+
+    use super::*;
+
+    #[test]
+    fn data_goes_to_the_volume_unless_the_earlier_default_has_some() {
+        for (has_roles, earlier) in [(true, "tmp/kafka-logs"), (false, "tmp/kraft-combined-logs")] {
+            let root = TempDir::new("log-directory");
+            let chosen = |given: &[(&str, &str)]| {
+                let mut texts = headwater_client::config::properties(given.iter().copied());
+                choose(&mut texts, has_roles, &root);
+                root.join(texts.get("log.dirs").or(texts.get("log.dir")).expect("a directory"))
+            };
+            assert_eq!(chosen(&[]), root.join(earlier), "outside the image there is no volume");
+            for directory in [VOLUME, earlier] {
+                std::fs::create_dir_all(root.join(directory)).expect("created");
+            }
+            assert_eq!(chosen(&[]), root.join(VOLUME));
+            assert_eq!(chosen(&[("log.dir", "/own")]), Path::new("/own"));
+            std::fs::write(root.join(earlier).join("meta.properties"), "").expect("written");
+            assert_eq!(chosen(&[]), root.join(earlier));
+            assert_eq!(chosen(&[("log.dirs", "/own")]), Path::new("/own"));
+        }
+    }
+}
