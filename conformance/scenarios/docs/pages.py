@@ -6,6 +6,7 @@ A page is read from its top to its end as one person would type it:
 
 - In a block fenced as `sh` each line is a command. In one fenced as `console` a command begins with `$ ` (continued after `\\` and inside quotes), and
   the lines up to the next one are its output, both streams together. Each has to end with 0. Other blocks are not run.
+- A command that ends with `# fails` has to fail. A block inside an HTML comment runs too: it waits for something without being shown.
 - A block whose fence names a file, as in "```python broker.py", is written to that file.
 - A node in the foreground keeps its terminal; the next command is typed into another one. At the end of the page such a node gets
   Ctrl-C and has to end with 0.
@@ -156,7 +157,8 @@ class Terminal:
         """Runs a command; None, or what is wrong."""
         self.begin = len(self.pieces)
         node = re.search(r"(headwater|--) (start|server|demo) ", command + " ") and not command.rstrip().endswith("&")
-        self.shell.stdin.write(f"{{ {command}\n}} </dev/null\nprintf '\\n{MARK} %s\\n' $?\n".encode())
+        negation = "! " if command.endswith("# fails") else ""
+        self.shell.stdin.write(f"{negation}{{ {command}\n}} </dev/null\nprintf '\\n{MARK} %s\\n' $?\n".encode())
         self.shell.stdin.flush()
         # The demo starts all services and waits for their first results.
         end = time.monotonic() + PATIENCE_S * (3 if "headwater demo" in command else 1)
