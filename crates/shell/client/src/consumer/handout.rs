@@ -19,7 +19,7 @@ impl Assigned {
     ) -> Result<()> {
         while let Some(fetched) = self.fetched.front_mut().filter(|_| max_records > records.len()) {
             let taken = fetched.take(max_records - records.len(), scratch, records);
-            let epoch = records.last().map(|record| record.leader_epoch);
+            let epoch = fetched.last_epoch();
             let old = self.position.map_or(-1, |position| position.epoch);
             self.position = Some(Position { offset: fetched.position(), epoch: epoch.unwrap_or(old) });
             if taken.is_err() {
@@ -102,13 +102,13 @@ impl Core {
             let Some(it) = state.partitions.values_mut().nth(turn) else { return Ok(None) };
             while let Some(fetched) = it.fetched.front_mut().filter(|_| !it.paused && it.reset.is_none()) {
                 let taken = fetched.take_one(&mut scratch);
+                let epoch = fetched.last_epoch();
                 let (position, done) = (fetched.position(), fetched.is_done());
                 if done {
                     it.fetched.pop_front();
                     self.gave.set(true);
                     self.wake.notify_one();
                 }
-                let epoch = taken.as_ref().ok().and_then(|record| Some(record.as_ref()?.leader_epoch));
                 let old = it.position.map_or(-1, |position| position.epoch);
                 it.position = Some(Position { offset: position, epoch: epoch.unwrap_or(old) });
                 match taken {

@@ -113,6 +113,7 @@ pub struct BatchReader<B: Buffer> {
     rest: Range<usize>,
     /// The next offset to hand out.
     position: i64,
+    last_epoch: Option<i32>,
     /// The offset behind all that is here.
     end: i64,
     /// Ids of producers whose transactions are aborted, with the first offset of each, in order; `None` when
@@ -144,6 +145,7 @@ impl<B: Buffer> BatchReader<B> {
             source,
             rest: range,
             position,
+            last_epoch: None,
             end: end.max(position),
             aborted,
             aborting: BTreeSet::new(),
@@ -162,6 +164,12 @@ impl<B: Buffer> BatchReader<B> {
     #[must_use]
     pub fn position(&self) -> i64 {
         self.records.front().map_or(self.position, |record| record.offset)
+    }
+
+    /// The leader epoch that belongs to the position. Markers and aborted batches count: with the epoch of an earlier record, the
+    /// position would be after the end of its epoch, which means a truncation.
+    pub(crate) fn last_epoch(&self) -> Option<i32> {
+        self.last_epoch
     }
 
     /// Takes up to `most` records. Fewer come only at the end.
@@ -227,7 +235,10 @@ impl<B: Buffer> BatchReader<B> {
             self.read_batch(&batch, scratch)?;
         }
         self.rest.start += batch.bytes().len();
-        self.position = self.position.max(batch.next_offset().0);
+        if batch.next_offset().0 > self.position {
+            self.position = batch.next_offset().0;
+            self.last_epoch = Some(batch.leader_epoch.0);
+        }
         Ok(true)
     }
 
@@ -401,6 +412,18 @@ mod tests {
             assert_eq!(offsets(&mut fetched), [8, 20, 21]);
             assert_eq!((fetched.position(), fetched.is_done()), (22, true));
         }
+    }
+
+    #[test]
+    fn the_position_after_a_marker_has_the_markers_epoch() {
+        let mut commit = marker(2, 1, ControlType::Commit);
+        // The partition leader epoch, which the CRC does not cover.
+        commit[12..16].copy_from_slice(&7_i32.to_be_bytes());
+        let bytes = [batch(0, 2, Codec::None, 1), commit].concat();
+        let range = 0..bytes.len();
+        let mut fetched = Fetched::new(Rc::new(bytes), range, 0, None, true);
+        assert_eq!(offsets(&mut fetched), [0, 1]);
+        assert_eq!((fetched.position(), fetched.last_epoch()), (3, Some(7)));
     }
 
     #[test]
