@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, header};
-use headwater_client::shared::{SharedAdmin, SharedProducer};
+use headwater_client::shared::{SharedAdmin, SharedDelivery, SharedProducer};
 use headwater_client::{Record, RecordMetadata};
 use headwater_host::{Caller, Context};
 use headwater_serdes::RegistryClient;
@@ -141,30 +141,48 @@ impl Call {
                 true => self.admin()?.describe_topic(topic).await?.partitions.len(),
                 false => 1,
             };
-        let mut deliveries = Vec::with_capacity(records.len());
-        for record in records {
-            let enqueue = async {
-                let record = record?;
-                match record.partition {
-                    Some(index) if !usize::try_from(index).is_ok_and(|index| index < partitions) => {
-                        Err(no_partition(topic, index))
-                    }
-                    _ => Ok(producer.enqueue(record).await?),
-                }
-            };
-            deliveries.push(enqueue.await);
-        }
-        let mut results = Vec::with_capacity(deliveries.len());
-        for delivery in deliveries {
-            let result: Result<RecordMetadata> = async { Ok(delivery?.await?) }.await;
+        let mut results = Vec::with_capacity(records.len());
+        let mut records = records.into_iter();
+        // Each queued record waits for a missing topic in turn, and could be written long after the response. So records are sent
+        // one at a time until the topic is known to exist.
+        let mut topic_exists = records.len() > 1 && self.admin()?.describe_topic(topic).await.is_ok();
+        while !topic_exists && let Some(record) = records.next() {
+            let result = acknowledged(enqueue(&producer, partitions, record).await).await;
+            topic_exists = result.is_ok();
             // The producer reports a topic that is not created automatically as a timeout.
-            if results.is_empty() && result.as_ref().is_err_and(|error| error.kind == ErrorKind::Retriable) {
+            if result.as_ref().is_err_and(|error| error.kind == ErrorKind::Retriable) {
                 self.admin()?.describe_topic(topic).await?;
+                topic_exists = true;
             }
             results.push(result);
         }
+        let mut deliveries = Vec::with_capacity(records.len());
+        for record in records {
+            deliveries.push(enqueue(&producer, partitions, record).await);
+        }
+        for delivery in deliveries {
+            results.push(acknowledged(delivery).await);
+        }
         Ok(results)
     }
+}
+
+async fn enqueue(
+    producer: &SharedProducer,
+    partitions: usize,
+    record: Result<Record>,
+) -> Result<SharedDelivery> {
+    let record = record?;
+    match record.partition {
+        Some(index) if !usize::try_from(index).is_ok_and(|index| index < partitions) => {
+            Err(no_partition(&record.topic, index))
+        }
+        _ => Ok(producer.enqueue(record).await?),
+    }
+}
+
+async fn acknowledged(delivery: Result<SharedDelivery>) -> Result<RecordMetadata> {
+    Ok(delivery?.await?)
 }
 
 pub(crate) fn no_partition(topic: &str, index: i32) -> Error {

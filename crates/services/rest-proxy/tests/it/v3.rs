@@ -57,3 +57,17 @@ fn each_record_has_its_own_format_and_result() {
     );
     assert_eq!(proxy.fetch(&proxy.subscribe("b", "binary"), "headers=true", "headers")[0], headers);
 }
+
+#[test]
+fn records_for_a_missing_topic_are_not_written_once_it_is_created() {
+    let proxy = Proxy::start(&[]);
+    let records = json!({"records": vec![json!({"value": 1}); 20]});
+    proxy.fails("POST /topics/late", "json", records.clone(), 40401);
+    proxy.send(
+        &format!("POST {}/topics", cluster(&proxy)),
+        "",
+        json!({"topic_name": "late", "partitions_count": 1}),
+        201,
+    );
+    assert_eq!(proxy.send("POST /topics/late", "json", records, 200)["offsets"][0]["offset"], 0);
+}
