@@ -68,9 +68,15 @@ pub fn variables() -> Texts {
         .collect()
 }
 
-/// Whether a variable gives a node its identity or its listeners.
+/// Whether a node's file is mounted, or a variable gives a node its identity or its listeners.
 pub fn describes_node(variables: &Texts) -> bool {
-    has_node_variable(variables, PREFIX) || has_node_variable(variables, bitnami::PREFIX)
+    mounted_file().is_some()
+        || has_node_variable(variables, PREFIX)
+        || has_node_variable(variables, bitnami::PREFIX)
+}
+
+fn mounted_file() -> Option<&'static Path> {
+    [MOUNTED, bitnami::MOUNTED].into_iter().map(Path::new).find(|file| file.exists())
 }
 
 fn has_node_variable(variables: &Texts, prefix: &str) -> bool {
@@ -81,8 +87,7 @@ fn has_node_variable(variables: &Texts, prefix: &str) -> bool {
 /// Reads the mounted file, if there is one, and the environment.
 pub fn read() -> Result<FromEnv, Failure> {
     let mut variables = variables();
-    let mounted = [MOUNTED, bitnami::MOUNTED].into_iter().map(Path::new).find(|file| file.exists());
-    let file = mounted.map(settings::read).transpose()?.unwrap_or_default();
+    let file = mounted_file().map(settings::read).transpose()?.unwrap_or_default();
     bitnami::translate(&mut variables, &file)?;
     let has_roles = file.contains_key("process.roles") || variables.contains_key("KAFKA_PROCESS_ROLES");
     let mut found = of(file, variables, Path::new(secrets::DIRECTORY))?;
