@@ -4,6 +4,8 @@
 //! outgrows a record. A value is `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`; the ends are exclusive, and the
 //! name is only for people. A topic that is deleted and created again has a new id, and so an empty ledger.
 
+pub(crate) mod copy;
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};

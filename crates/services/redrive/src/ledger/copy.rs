@@ -1,0 +1,48 @@
+//! Carries the ledger over to restored topics, which have other ids and offsets.
+
+use std::collections::BTreeMap;
+
+use headwater_client::{Error, ErrorKind, Record, Result, Uuid};
+
+use super::{LEDGER_TOPIC, Ledger};
+
+/// The records of [`LEDGER_TOPIC`], read from a backup.
+#[derive(Debug, Default)]
+pub struct LedgerCopy(BTreeMap<String, Ledger>);
+
+impl LedgerCopy {
+    /// Applies the next record.
+    pub fn add(&mut self, key: &[u8], value: Option<&[u8]>) {
+        let key = String::from_utf8_lossy(key);
+        if let Some((text, _)) = key.split_once('/')
+            && let Ok(id) = text.parse()
+        {
+            self.0.entry(text.to_owned()).or_insert_with(|| Ledger::new("", id)).replay(&key, value);
+        }
+    }
+
+    /// The partitions and offsets of the letters that were sent from the topic with this id.
+    ///
+    /// # Errors
+    /// An entry of the topic is damaged or from a newer version.
+    pub fn sent(&self, topic_id: &str) -> Result<Vec<(i32, i64)>> {
+        let Some(ledger) = self.0.get(topic_id) else { return Ok(Vec::new()) };
+        if let Some(key) = &ledger.unreadable {
+            return Err(Error::new(
+                ErrorKind::IllegalState,
+                format!("The entry {key} of {LEDGER_TOPIC} cannot be read."),
+            ));
+        }
+        let blocks = ledger.blocks.iter();
+        Ok(blocks
+            .flat_map(|(&(partition, first), block)| block.offsets(first).map(move |it| (partition, it)))
+            .collect())
+    }
+
+    /// The records that mark these partitions and offsets as sent, for a topic without entries.
+    #[must_use]
+    pub fn records(topic: &str, id: Uuid, letters: &[(i32, i64)]) -> Vec<Record> {
+        let ledger = Ledger::new(topic, id);
+        ledger.records(&ledger.update(letters.iter().copied()))
+    }
+}
