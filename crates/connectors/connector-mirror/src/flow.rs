@@ -11,6 +11,7 @@ use headwater_connector_api::{ConnectError, Context, Problem, Properties, Result
 use tokio::time::{Instant, sleep_until};
 
 use crate::naming::{Filter, Naming};
+use crate::settings::MIGRATION;
 
 /// The longest wait of a poll.
 pub(crate) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
@@ -24,7 +25,7 @@ pub(crate) enum Cluster {
 }
 
 impl Cluster {
-    fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Source => "source",
             Self::Target => "target",
@@ -36,6 +37,13 @@ impl Cluster {
         let message = format!("The {} cluster: {error:#}", self.name());
         if error.retriable() { ConnectError::retriable(message) } else { ConnectError::fatal(message) }
     }
+}
+
+/// The log start offset and the high watermark of a partition.
+#[derive(Clone, Copy)]
+pub(crate) struct Extent {
+    pub start: i64,
+    pub end: i64,
 }
 
 /// One direction between two clusters.
@@ -61,6 +69,12 @@ impl Flow {
         let is_heartbeats =
             self.config.boolean("heartbeats.replication.enabled") && self.naming.is_heartbeats(topic);
         (self.topics.accepts(topic) || is_heartbeats) && self.naming.may_mirror(topic)
+    }
+
+    /// Whether the copies must equal the source's topics. Transforms can change, drop and reroute records.
+    pub(crate) fn is_migration(&self) -> bool {
+        self.config.boolean(MIGRATION)
+            && self.config.originals().get("transforms").is_none_or(|it| it.trim().is_empty())
     }
 
     /// The cluster and the name of the offset syncs topic.

@@ -8,7 +8,8 @@
 //! | `offset_map.rs` | the translation of one partition's offsets; pure |
 //! | `formats.rs` | the bytes of offset syncs, checkpoints and heartbeats |
 //! | `flow.rs`, `settings.rs`, `naming.rs` | the two clusters and their clients; the settings; names and filters |
-//! | `migration.rs` | the connectors and the progress of `headwater mirror` |
+//! | `scanner.rs` | reads records as checksums |
+//! | `migration/` | `headwater mirror`: its connectors, its checks of the target, `--verify` and `--apply-settings` |
 //!
 //! Invariants:
 //! - A consumer that starts at a translated offset reads every mirrored record that its group had not read in the source.
@@ -24,6 +25,7 @@ mod heartbeat;
 pub mod migration;
 mod naming;
 mod offset_map;
+mod scanner;
 mod settings;
 mod source;
 #[cfg(test)]

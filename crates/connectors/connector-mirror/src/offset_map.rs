@@ -33,15 +33,41 @@ impl Run {
     }
 }
 
-/// Runs in ascending order of both offsets.
+/// The offsets between two known runs, or before the first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Gap {
+    /// The offset that was looked up.
+    pub upstream: i64,
+    pub upstream_start: i64,
+    pub upstream_end: i64,
+    pub downstream_start: i64,
+    pub downstream_end: i64,
+}
+
+/// Where a source offset is in the target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Location {
+    /// Its record has this offset.
+    At(i64),
+    /// It follows all known runs, which end at this offset.
+    End(i64),
+    Between(Gap),
+}
+
 #[derive(Debug, Default)]
-pub(crate) struct OffsetMap(Vec<Run>);
+pub(crate) struct OffsetMap {
+    /// In ascending order of both offsets.
+    runs: Vec<Run>,
+    /// The target has given the offsets of mirrored records to later ones.
+    pub was_truncated: bool,
+}
 
 impl OffsetMap {
     pub(crate) fn add(&mut self, run: Run) {
-        let runs = &mut self.0;
+        let runs = &mut self.runs;
         // The target's log was truncated or created again, so earlier runs say nothing about it.
-        if runs.last().is_some_and(|last| run.downstream < last.downstream_end()) {
+        if let Some(last) = runs.last().filter(|last| run.downstream < last.downstream_end()) {
+            self.was_truncated = run.downstream > 0 && run.upstream >= last.upstream_end();
             runs.clear();
         }
         // Records were copied again. The later copy counts, because the earlier one may be aborted.
@@ -63,9 +89,29 @@ impl OffsetMap {
         }
     }
 
+    pub(crate) fn downstream_end(&self) -> i64 {
+        self.runs.last().map_or(0, |run| run.downstream_end())
+    }
+
+    pub(crate) fn locate(&self, upstream: i64) -> Location {
+        let (before, after) =
+            self.runs.split_at(self.runs.partition_point(|it| it.upstream_end() <= upstream));
+        match after.first() {
+            None => Location::End(self.downstream_end()),
+            Some(run) if run.upstream <= upstream => Location::At(run.downstream + upstream - run.upstream),
+            Some(next) => Location::Between(Gap {
+                upstream,
+                upstream_start: before.last().map_or(0, |run| run.upstream_end()),
+                upstream_end: next.upstream,
+                downstream_start: before.last().map_or(0, |run| run.downstream_end()),
+                downstream_end: next.downstream,
+            }),
+        }
+    }
+
     /// Where a consumer continues in the target; `None` for an offset before all known runs.
     pub(crate) fn translate(&self, upstream: i64) -> Option<i64> {
-        let run = self.0[..self.0.partition_point(|it| it.upstream <= upstream)].last()?;
+        let run = self.runs[..self.runs.partition_point(|it| it.upstream <= upstream)].last()?;
         Some(run.downstream + (upstream - run.upstream).min(run.length))
     }
 }
@@ -115,11 +161,21 @@ mod tests {
     fn with_lost_and_discarded_syncs_a_consumer_skips_nothing() {
         for seed in seeds(10) {
             let (map, copied) = copy(&mut Random::new(seed), 5000, true);
-            assert!((MAX_RUNS / 2..=MAX_RUNS).contains(&map.0.len()));
+            assert!((MAX_RUNS / 2..=MAX_RUNS).contains(&map.runs.len()));
             for offset in 0..copied[copied.len() - 1].0 {
                 let (_, first_unread) = copied[copied.partition_point(|(up, _)| *up < offset)];
                 assert!(map.translate(offset).unwrap_or(0) <= first_unread, "seed {seed}, offset {offset}");
             }
+        }
+    }
+
+    #[test]
+    fn a_truncated_target_is_reported_until_the_topic_is_copied_again() {
+        let mut map = OffsetMap::default();
+        for (upstream, downstream, expected) in [(0, 0, false), (10, 5, true), (20, 15, true), (0, 0, false)]
+        {
+            map.add(Run { upstream, downstream, length: 10 });
+            assert_eq!(map.was_truncated, expected, "{upstream}");
         }
     }
 

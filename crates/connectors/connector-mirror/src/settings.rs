@@ -9,6 +9,8 @@ use crate::naming::{DEFAULT_POLICY, IDENTITY_POLICY};
 pub(crate) const BYTES_CONVERTER: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
 /// Our addition: topic settings whose value is copied even where it is the source's default.
 pub(crate) const SOURCE_DEFAULTS: &str = "use.source.defaults.for";
+/// Our addition, which `headwater mirror` sets.
+pub(crate) const MIGRATION: &str = "migration.enabled";
 const EXCLUDED_TOPIC_SETTINGS: &str = "follower.replication.throttled.replicas, leader.replication.throttled.replicas, \
     message.timestamp.difference.max.ms, log.message.timestamp.before.max.ms, log.message.timestamp.after.max.ms, \
     message.timestamp.type, unclean.leader.election.enable, min.insync.replicas";
@@ -84,6 +86,7 @@ fn topics(definition: ConfigDef) -> ConfigDef {
         .define(Setting::boolean("heartbeats.replication.enabled").default(true).low().doc("Whether heartbeat topics are mirrored even if the patterns leave them out."))
         .define(Setting::string("offset-syncs.topic.location").default("source").one_of(&["source", "target"]).doc("The cluster that has the offset syncs topic."))
         .define(Setting::boolean("emit.offset-syncs.enabled").default(true).low().doc("Whether offset syncs are written. The translation of offsets needs them."))
+        .define(Setting::boolean(MIGRATION).default(false).low().doc("Whether a copy's limits are raised for the source's records, and a deleted copy is mirrored again. Transforms switch it off."))
         .define(java_class("topic.filter.class", "org.apache.kafka.connect.mirror.DefaultTopicFilter"))
         .refuse(&["topics.blacklist"], "its name is topics.exclude since Kafka 4.0.")
 }

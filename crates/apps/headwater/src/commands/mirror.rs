@@ -41,6 +41,15 @@ pub struct MirrorArguments {
     /// Exit as soon as all consumers can switch. Default: run until interrupted.
     #[arg(long)]
     pub until_ready: bool,
+    /// Let consumers switch although records are missing or a group is ahead in the target.
+    #[arg(long)]
+    pub accept_differences: bool,
+    /// Compare all records of both clusters by checksums, and exit. With --until-ready, mirror first.
+    #[arg(long)]
+    pub verify: bool,
+    /// Give the copies the source's values of the topic settings that differ, and exit. With --until-ready, mirror first.
+    #[arg(long)]
+    pub apply_settings: bool,
     /// Any other setting of the connectors, such as topics.exclude=tmp-.*. Can be repeated.
     #[arg(long, alias = "override", value_name = "SETTING=VALUE")]
     pub set: Vec<String>,
@@ -53,7 +62,23 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
     let settings = connector_settings(arguments)?;
     let source = client_properties("--from", &arguments.from, arguments.from_config.as_deref())?;
     let target = client_properties("--to", &arguments.to, arguments.to_config.as_deref())?;
-    services::run_mirror(source, target, settings, arguments.format, arguments.until_ready)?;
+    let MirrorArguments { format, until_ready, accept_differences, verify, apply_settings, .. } = *arguments;
+    if until_ready || !(verify || apply_settings) {
+        let is_ready = services::run_mirror(
+            source.clone(),
+            target.clone(),
+            settings.clone(),
+            format,
+            until_ready,
+            accept_differences,
+        )?;
+        if !is_ready && until_ready {
+            return Err(Failure("The mirror was interrupted before consumers could switch.".to_owned()));
+        }
+    }
+    if verify || apply_settings {
+        services::finish_mirror(source, target, settings, format, verify, apply_settings)?;
+    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -84,6 +84,18 @@ pub fn run_mirror(
     _: Properties,
     _: OutputFormat,
     _: bool,
+    _: bool,
+) -> Result<bool, Failure> {
+    refusal()
+}
+
+pub fn finish_mirror(
+    _: Properties,
+    _: Properties,
+    _: Properties,
+    _: OutputFormat,
+    _: bool,
+    _: bool,
 ) -> Result<(), Failure> {
     refusal()
 }

@@ -5,36 +5,46 @@ use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use headwater_client::config::Properties;
-use headwater_connector_mirror::migration::{GroupState, Monitor, Progress, Request};
+use headwater_connector_mirror::migration::{self, GroupState, Monitor, Outcome, Progress, Request, Status};
+use headwater_operations::Observer as _;
 use serde_json::json;
 
 use crate::failure::Failure;
-use crate::terminal::OutputFormat;
+use crate::terminal::{self, OutputFormat};
 
 /// The least time between two reports in which only the counts differ.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+/// `--until-ready` fails after this many consecutive checks that need the user, because one check is not an atomic snapshot.
+const MAX_BLOCKED_CHECKS: usize = 6;
 
 /// Runs until a signal or a failure, or with `until_ready` until consumers can switch. `source` and `target` are client properties.
+/// Returns whether consumers could switch at the end.
 pub fn run_mirror(
     source: Properties,
     target: Properties,
     settings: Properties,
     format: OutputFormat,
     until_ready: bool,
-) -> Result<(), Failure> {
+    accept_differences: bool,
+) -> Result<bool, Failure> {
     let request = Request { source, target, settings };
     let connectors = headwater_client::run(async |_| {
         request.connectors().await.map_err(|error| Failure(error.to_string()))
     })?;
     let mut reporter = Reporter { format, last: None };
     let monitor = async |worker: headwater_connect::EmbeddedWorker| {
-        let watch = Monitor::watch(
+        let mut blocked_checks = 0;
+        let watch = Monitor::watch_status(
             &connectors[0],
             async || worker.offsets(&connectors[0]).await,
             |outcome| match outcome {
-                Ok(progress) => {
-                    reporter.report(&progress);
-                    !(until_ready && progress.can_switch())
+                Ok(mut status) => {
+                    if accept_differences {
+                        status.accept_differences();
+                    }
+                    reporter.report(&status);
+                    blocked_checks = if status.is_blocked() { blocked_checks + 1 } else { 0 };
+                    !(until_ready && (status.can_switch() || blocked_checks == MAX_BLOCKED_CHECKS))
                 }
                 Err(outage) => {
                     tracing::warn!(cause = %outage, "cannot compare the clusters; retrying");
@@ -42,7 +52,11 @@ pub fn run_mirror(
                 }
             },
         );
-        watch.await.map_err(|error| error.to_string())
+        watch.await.map_err(|error| error.to_string())?;
+        match &reporter.last {
+            Some((_, status)) if status.is_blocked() => Err(refusal(status)),
+            _ => Ok(()),
+        }
     };
     headwater_connect::run_connectors(
         headwater_connector_table::CONNECTORS,
@@ -50,40 +64,87 @@ pub fn run_mirror(
         &connectors,
         monitor,
     )
-    .map_err(Failure)
+    .map_err(Failure)?;
+    Ok(reporter.last.is_some_and(|(_, status)| status.can_switch()))
+}
+
+fn refusal(status: &Status) -> String {
+    let mut lines = vec!["Consumers cannot switch."];
+    lines.extend(status.failures.iter().chain(&status.differences).map(String::as_str));
+    if status.failures.is_empty() {
+        lines.push("To switch anyway, add --accept-differences.");
+    }
+    lines.join("\n")
+}
+
+/// Runs `--verify`, and unless that fails, `--apply-settings`.
+pub fn finish_mirror(
+    source: Properties,
+    target: Properties,
+    settings: Properties,
+    format: OutputFormat,
+    verify: bool,
+    apply_settings: bool,
+) -> Result<(), Failure> {
+    let request = Request { source, target, settings };
+    headwater_client::run(async |_| {
+        let [connector, _] = request.connectors().await.map_err(|error| Failure(error.to_string()))?;
+        if verify {
+            let outcome = migration::verify(&connector).await.map_err(|error| Failure(error.to_string()))?;
+            print_outcome("records", &outcome, format)?;
+        }
+        if apply_settings {
+            let outcome =
+                migration::apply_settings(&connector).await.map_err(|error| Failure(error.to_string()))?;
+            print_outcome("settings", &outcome, format)?;
+        }
+        Ok(())
+    })
+}
+
+fn print_outcome(subject: &str, outcome: &Outcome, format: OutputFormat) -> Result<(), Failure> {
+    let Outcome { results, failures, .. } = outcome;
+    let mut output = terminal::Reporter::new(format);
+    results.iter().for_each(|result| output.say(result));
+    if format == OutputFormat::Json {
+        output.json(&json!({"compared": subject, "results": results, "failures": failures}));
+    }
+    if !failures.is_empty() {
+        return Err(Failure(format!("The {subject} of the clusters differ.\n{}", failures.join("\n"))));
+    }
+    output.say(&format!("The target has the {subject} of the source."));
+    Ok(())
 }
 
 struct Reporter {
     format: OutputFormat,
-    last: Option<(Instant, Progress)>,
+    last: Option<(Instant, Status)>,
 }
 
 impl Reporter {
-    fn report(&mut self, progress: &Progress) {
-        let last = self.last.as_ref().map(|(_, last)| last);
-        let is_news = last.is_none_or(|last| {
-            last.groups != progress.groups
-                || last.is_caught_up != progress.is_caught_up
-                || last.topics != progress.topics
+    fn report(&mut self, status: &Status) {
+        let is_due = self.last.as_ref().is_none_or(|(time, last)| {
+            let mut recounted = last.clone();
+            recounted.progress.total = status.progress.total;
+            recounted.progress.lag = status.progress.lag;
+            recounted != *status || (last != status && time.elapsed() >= REPORT_INTERVAL)
         });
-        let is_due = self
-            .last
-            .as_ref()
-            .is_some_and(|(time, last)| last != progress && time.elapsed() >= REPORT_INTERVAL);
-        if !is_news && !is_due {
+        if !is_due {
             return;
         }
+        let last = self.last.take().map(|(_, last)| last).unwrap_or_default();
         let report = match self.format {
-            OutputFormat::Json => as_json(progress),
-            OutputFormat::Text => as_text(progress, last),
+            OutputFormat::Json => as_json(status),
+            OutputFormat::Text => as_text(status, &last),
         };
         // The mirror continues if its output is closed.
         let _ = writeln!(std::io::stdout(), "{report}");
-        self.last = Some((Instant::now(), progress.clone()));
+        self.last = Some((Instant::now(), status.clone()));
     }
 }
 
-fn as_json(progress: &Progress) -> String {
+fn as_json(status: &Status) -> String {
+    let Status { progress, failures, differences, notes, omitted_groups, .. } = status;
     let name = |state: &GroupState| match state {
         GroupState::Active => "active",
         GroupState::Waiting => "waiting",
@@ -92,11 +153,17 @@ fn as_json(progress: &Progress) -> String {
     };
     let groups = BTreeMap::from_iter(progress.groups.iter().map(|(group, state)| (group, name(state))));
     let Progress { topics, partitions, total, lag, is_caught_up, .. } = progress;
-    json!({"topics": topics, "partitions": partitions, "total": total, "lag": lag, "caught_up": is_caught_up, "groups": groups, "can_switch": progress.can_switch()}).to_string()
+    json!({
+        "topics": topics, "partitions": partitions, "total": total, "lag": lag, "caught_up": is_caught_up,
+        "groups": groups, "can_switch": status.can_switch(),
+        "failures": failures, "differences": differences, "notes": notes, "omitted_groups": omitted_groups,
+    })
+    .to_string()
 }
 
 /// The counts, and a line for each change since `last`.
-fn as_text(progress: &Progress, last: Option<&Progress>) -> String {
+fn as_text(status: &Status, last: &Status) -> String {
+    let progress = &status.progress;
     let Progress { topics, partitions, total, lag, .. } = progress;
     let mut lines = vec![match topics {
         0 => "No topic of the source matches. Waiting for one.".to_owned(),
@@ -105,10 +172,16 @@ fn as_text(progress: &Progress, last: Option<&Progress>) -> String {
             total - lag
         ),
     }];
-    for (group, state) in progress
-        .groups
-        .iter()
-        .filter(|(group, state)| last.and_then(|it| it.groups.get(*group)) != Some(state))
+    lines.extend(status.notes.difference(&last.notes).map(|note| format!("Note: {note}")));
+    let omitted = Vec::from_iter(status.omitted_groups.difference(&last.omitted_groups).map(String::as_str));
+    if !omitted.is_empty() {
+        lines.push(format!("Note: These groups are not mirrored: {}.", omitted.join(", ")));
+    }
+    let problems =
+        status.failures.difference(&last.failures).chain(status.differences.difference(&last.differences));
+    lines.extend(problems.map(|problem| format!("Warning: {problem}")));
+    for (group, state) in
+        progress.groups.iter().filter(|(group, state)| last.progress.groups.get(*group) != Some(state))
     {
         lines.push(match state {
             GroupState::Active => {
@@ -119,11 +192,11 @@ fn as_text(progress: &Progress, last: Option<&Progress>) -> String {
             GroupState::Switched => format!("Group {group} has switched."),
         });
     }
-    if progress.can_switch() && !last.is_some_and(Progress::can_switch) {
-        lines.push(
-            "Consumers can switch: the target has caught up, and it has the offsets of every group."
-                .to_owned(),
-        );
+    if status.can_switch() && !last.can_switch() {
+        let groups = if status.omitted_groups.is_empty() { "every group" } else { "the mirrored groups" };
+        lines.push(format!(
+            "Consumers can switch: the target has caught up, and it has the offsets of {groups}."
+        ));
     }
     lines.join("\n")
 }

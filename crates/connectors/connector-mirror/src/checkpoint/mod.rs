@@ -1,5 +1,6 @@
 //! `MirrorCheckpointConnector`. Its one task finds the groups itself, so a new group restarts nothing.
 
+pub(crate) mod locator;
 pub(crate) mod store;
 mod task;
 
@@ -36,6 +37,10 @@ pub(crate) async fn list_groups(
     groups.retain(|group| filter.accepts(&group.id));
     groups.sort_by(|left, right| left.id.cmp(&right.id));
     Ok(groups)
+}
+
+pub(crate) fn has_members(group: &GroupListing) -> bool {
+    !matches!(group.state.as_str(), "Empty" | "Dead" | "")
 }
 
 /// What to do if an open transaction is committing one of a group's offsets.

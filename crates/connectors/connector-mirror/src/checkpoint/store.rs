@@ -9,7 +9,7 @@ use headwater_connector_api::Result;
 
 use crate::flow::{Cluster, Flow};
 use crate::formats::{Checkpoint, OffsetSync};
-use crate::offset_map::OffsetMap;
+use crate::offset_map::{Location, OffsetMap};
 
 /// The state that a topic's records add up to. Malformed records are skipped.
 pub(crate) struct Table<S> {
@@ -56,6 +56,10 @@ impl Syncs {
             OffsetSync::read(record).map(|sync| maps.entry(sync.source).or_default().add(sync.run))
         })
         .await
+    }
+
+    pub(crate) fn locate(&self, source: &TopicPartition, upstream: i64) -> Location {
+        self.state().get(source).map_or(Location::End(0), |map| map.locate(upstream))
     }
 
     pub(crate) fn translate(&self, source: &TopicPartition, upstream: i64) -> Option<i64> {

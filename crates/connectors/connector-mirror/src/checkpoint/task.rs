@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use headwater_client::admin::{CommittedOffset, OffsetSpec};
+use headwater_client::admin::CommittedOffset;
+use headwater_client::consumer::LogPosition;
+use headwater_client::shared::GroupListing;
 use headwater_client::{ErrorCode, TopicPartition};
 use headwater_connector_api::{Fields, Result, SourceBatch, SourceTask, async_trait};
 
+use super::locator::Locator;
 use super::store::{CheckpointMap, Checkpoints, Syncs};
-use super::{PendingOffsets, group_offsets, list_groups, remote_partition};
-use crate::flow::{Cluster, Flow, Timer, internal_record, now_ms};
+use super::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
+use crate::flow::{Cluster, Extent, Flow, Timer, internal_record, now_ms};
 use crate::formats::Checkpoint;
-use crate::settings::interval;
+use crate::settings::{MIGRATION, interval};
 use crate::source::topics::{self, Admins};
 
 /// A poll takes no further group after this many checkpoints.
@@ -20,7 +23,9 @@ pub(super) struct CheckpointTask {
     flow: Flow,
     admins: Admins,
     syncs: Syncs,
-    groups: Vec<String>,
+    /// Only in a migration, because it needs permission to read the records of both clusters.
+    locator: Option<Locator>,
+    groups: Vec<GroupListing>,
     /// The last checkpoints.
     emitted: CheckpointMap,
     /// The last offsets that this connector has committed in the target.
@@ -33,10 +38,10 @@ pub(super) struct CheckpointTask {
 
 #[derive(Default)]
 struct Round {
-    remaining_groups: Vec<String>,
+    remaining_groups: Vec<GroupListing>,
     commits: bool,
     /// The first and the end offset of each mirrored partition in the target.
-    extents: BTreeMap<TopicPartition, (i64, i64)>,
+    extents: BTreeMap<TopicPartition, Extent>,
 }
 
 impl CheckpointTask {
@@ -46,7 +51,8 @@ impl CheckpointTask {
         let groups = list_groups(&flow, admins.of(Cluster::Source)).await?;
         Ok(Self {
             syncs: Syncs::open(&flow).await?,
-            groups: groups.into_iter().map(|group| group.id).collect(),
+            locator: flow.config.boolean(MIGRATION).then(|| Locator::new(&flow)).transpose()?,
+            groups,
             committed: emitted.iter().map(|(key, checkpoint)| (key.clone(), checkpoint.downstream)).collect(),
             emitted,
             refresh_timer: Timer::new(interval(&flow.config, "refresh.groups")),
@@ -61,11 +67,7 @@ impl CheckpointTask {
     async fn begin_round(&mut self, commits: bool) -> Result<()> {
         let (flow, target) = (&self.flow, self.admins.of(Cluster::Target));
         if self.refresh_timer.take() {
-            self.groups = list_groups(flow, self.admins.of(Cluster::Source))
-                .await?
-                .into_iter()
-                .map(|group| group.id)
-                .collect();
+            self.groups = list_groups(flow, self.admins.of(Cluster::Source)).await?;
         }
         if self.groups.is_empty() {
             return Ok(());
@@ -73,39 +75,40 @@ impl CheckpointTask {
         self.syncs.refresh().await?;
         let prefix = flow.naming.remote("");
         let topics = topics::list(flow, target, |name| name.starts_with(&prefix)).await?;
-        let partitions = Vec::from_iter(topics.values().flat_map(topics::Topic::partitions));
-        let firsts = flow.list_offsets(target, partitions.clone(), OffsetSpec::Earliest).await?;
-        let ends = flow.list_offsets(target, partitions, OffsetSpec::Latest).await?;
-        let extents = ends
-            .into_iter()
-            .filter_map(|(partition, end)| firsts.get(&partition).map(|first| (partition, (*first, end))));
-        self.round = Round { remaining_groups: self.groups.clone(), commits, extents: extents.collect() };
+        let extents = topics::extents(flow, target, &topics).await?;
+        self.round = Round { remaining_groups: self.groups.clone(), commits, extents };
         Ok(())
     }
 
-    async fn checkpoints_of(&self, group: &str) -> Result<Vec<Checkpoint>> {
-        let offsets =
-            group_offsets(&self.flow, self.admins.of(Cluster::Source), group, PendingOffsets::Ignore).await?;
-        let checkpoint = |(source, committed): (TopicPartition, CommittedOffset)| {
-            let key = (group.to_owned(), remote_partition(&self.flow, &source));
-            let previous = self.emitted.get(&key).map(|it| (it.upstream, it.downstream));
-            let (first, end) = *self.round.extents.get(&key.1)?;
+    async fn checkpoints_of(&mut self, group: &GroupListing) -> Result<Vec<Checkpoint>> {
+        let flow = &self.flow;
+        let mut offsets =
+            group_offsets(flow, self.admins.of(Cluster::Source), &group.id, PendingOffsets::Ignore).await?;
+        offsets.retain(|source, _| flow.mirrors(&source.topic));
+        let mut checkpoints = Vec::new();
+        for (source, committed) in offsets {
+            let key = (group.id.clone(), remote_partition(flow, &source));
+            let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
+            let upstream = committed.offset;
             // Syncs can be newer than the round's end offsets. Those of a deleted topic are older, and beyond its end too.
-            let translated = self.syncs.translate(&source, committed.offset);
-            let downstream = choose(committed.offset, translated, previous, (first, end));
-            Some(Checkpoint {
-                group: key.0,
-                target: key.1,
-                upstream: committed.offset,
-                downstream,
-                metadata: committed.metadata,
-            })
-        };
-        Ok(offsets
-            .into_iter()
-            .filter(|(source, _)| self.flow.mirrors(&source.topic))
-            .filter_map(checkpoint)
-            .collect())
+            let downstream = match &mut self.locator {
+                // The previous checkpoint may belong to the copy of a rehearsal.
+                Some(locator) if !has_members(group) => {
+                    let translation =
+                        locator.translate(flow, &source, self.syncs.locate(&source, upstream), end).await?;
+                    translation.map_or(start, |it| it.offset.max(start))
+                }
+                _ => {
+                    let previous = self.emitted.get(&key).map(|it| (it.upstream, it.downstream));
+                    choose(upstream, self.syncs.translate(&source, upstream), previous, (start, end))
+                }
+            };
+            // With the source's topic id, a consumer would take the copy for a recreated topic.
+            let has_topic_id = !LogPosition::from(&committed).topic_id.is_zero();
+            let metadata = if has_topic_id { String::new() } else { committed.metadata };
+            checkpoints.push(Checkpoint { group: key.0, target: key.1, upstream, downstream, metadata });
+        }
+        Ok(checkpoints)
     }
 
     /// Moves a group forward in the target. It moves it back only from an offset that this connector has committed.
@@ -177,7 +180,7 @@ impl SourceTask for CheckpointTask {
         {
             let checkpoints = self.checkpoints_of(&group).await?;
             if self.round.commits && !checkpoints.is_empty() {
-                self.commit(&group, &checkpoints).await?;
+                self.commit(&group.id, &checkpoints).await?;
             }
             checkpoints.into_iter().for_each(|checkpoint| self.emit(checkpoint, &mut batch));
         }

@@ -1,28 +1,30 @@
 //! `headwater mirror`: the settings of its two connectors, and the state that tells when consumers can switch.
 
-use std::collections::BTreeMap;
+mod groups;
+mod monitor;
+mod omissions;
+mod settings;
+mod verify;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use headwater_client::TopicPartition;
-use headwater_client::admin::OffsetSpec;
 use headwater_client::config::properties;
-use headwater_client::shared::GroupListing;
-use headwater_connector_api::{
-    ConnectError, Connector as _, Context, FileAccess, Properties, Result, SourceOffsets,
-};
+use headwater_connector_api::{ConnectError, Connector as _, Context, FileAccess, Properties, Result};
 
-use crate::checkpoint::store::{Checkpoints, Syncs};
-use crate::checkpoint::{self, PendingOffsets, group_offsets, list_groups, remote_partition};
+pub use self::monitor::Monitor;
+pub use self::settings::apply_settings;
+pub use self::verify::verify;
+use crate::checkpoint;
 use crate::flow::{Cluster, Flow};
 use crate::naming::IDENTITY_POLICY;
-use crate::settings::SOURCE_DEFAULTS;
-use crate::source::topics::{self, Admins};
-use crate::source::{next_offset, source_partition};
+use crate::settings::{MIGRATION, SOURCE_DEFAULTS};
+use crate::source::limits::MAX_REQUEST_SIZE;
+use crate::source::topics::Topic;
 use crate::{MirrorCheckpoint, MirrorSource};
 
 /// How long the command waits for each cluster at its start.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
-const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What the user has asked for.
 pub struct Request {
@@ -50,7 +52,10 @@ impl Request {
             ("replication.factor", "-1"),
             // Other defaults in the target would delete or refuse records.
             (SOURCE_DEFAULTS, "cleanup.policy,retention.ms,retention.bytes,max.message.bytes"),
-            ("producer.override.max.request.size", "16777216"),
+            (MAX_REQUEST_SIZE, "16777216"),
+            (MIGRATION, "true"),
+            // Unlike a standby site, the target takes over the sink connectors.
+            ("groups.exclude", "console-consumer-.*,__.*"),
             ("sync.topic.acls.enabled", "false"),
             ("sync.group.offsets.enabled", "true"),
             ("refresh.topics.interval.seconds", "5"),
@@ -87,6 +92,16 @@ impl Request {
 
 fn context() -> Context {
     Context::new("headwater-mirror", 0, FileAccess::Unrestricted)
+}
+
+/// A warning names a topic or group that could not be read, so a result without it would claim too much.
+fn fail_on_warning(flow: &Flow) -> Result<()> {
+    flow.context
+        .report()
+        .warnings
+        .into_iter()
+        .next()
+        .map_or(Ok(()), |warning| Err(ConnectError::fatal(warning)))
 }
 
 /// How far a consumer group is on its way to the target.
@@ -129,136 +144,76 @@ impl Progress {
     }
 }
 
-/// Compares the two clusters.
-pub struct Monitor {
-    flow: Flow,
-    admins: Admins,
-    syncs: Syncs,
-    checkpoints: Checkpoints,
-    /// The source's end offsets at the previous look. While producers write, a mirror never reaches the current ones.
-    previous_ends: BTreeMap<TopicPartition, i64>,
+/// The progress of a mirror, with sentences about all that differs or is left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Status {
+    /// The counts and the groups.
+    pub progress: Progress,
+    /// Partitions that the mirror has stopped copying.
+    pub failures: BTreeSet<String>,
+    /// Missing or extra records, and groups that would skip records.
+    pub differences: BTreeSet<String>,
+    /// What does not prevent consumers from switching.
+    pub notes: BTreeSet<String>,
+    /// Share groups, and groups that the settings exclude.
+    pub omitted_groups: BTreeSet<String>,
+    /// The groups that wait only because of `differences`.
+    differing_groups: BTreeSet<String>,
+    /// Every partition has caught up or failed.
+    is_settled: bool,
 }
 
-impl Monitor {
-    async fn open(connector: &Properties) -> Result<Self> {
-        let flow = checkpoint::flow(connector, &context())?;
-        let admins = Admins::new(&flow)?;
-        if flow.naming.is_identity {
-            admins.refuse_same_cluster().await?;
-        }
-        let (syncs, checkpoints) = (Syncs::open(&flow).await?, Checkpoints::open(&flow).await?);
-        Ok(Self { flow, admins, syncs, checkpoints, previous_ends: BTreeMap::new() })
+impl Status {
+    /// Whether the target has the source's records, and every group continues at the right one.
+    #[must_use]
+    pub fn can_switch(&self) -> bool {
+        self.progress.can_switch() && self.differences.is_empty()
     }
 
-    /// Reports the progress or an outage twice a second, until `report` returns false. `stored` reads the committed offsets of the
-    /// source connector. `connector` has the settings of either connector.
-    ///
-    /// # Errors
-    /// Any error but an outage, such as a topic or group that cannot be read.
-    pub async fn watch(
-        connector: &Properties,
-        stored: impl AsyncFn() -> Result<SourceOffsets>,
-        mut report: impl FnMut(Result<Progress>) -> bool,
-    ) -> Result<()> {
-        let mut opened = None;
-        loop {
-            let look = async {
-                let monitor = match &mut opened {
-                    Some(monitor) => monitor,
-                    empty => empty.insert(Self::open(connector).await?),
-                };
-                monitor.progress(&stored().await?).await
-            };
-            match look.await {
-                Err(error) if !error.is_retriable() => return Err(error),
-                outcome => {
-                    if !report(outcome) {
-                        return Ok(());
-                    }
-                }
-            }
-            tokio::time::sleep(LOOK_INTERVAL).await;
-        }
+    /// Whether all that can be copied is copied, and the user must act before consumers can switch.
+    #[must_use]
+    pub fn is_blocked(&self) -> bool {
+        self.is_settled && !(self.failures.is_empty() && self.differences.is_empty())
     }
 
-    async fn progress(&mut self, stored: &SourceOffsets) -> Result<Progress> {
-        let (flow, source) = (&self.flow, self.admins.of(Cluster::Source));
-        let topics = topics::list(flow, source, |name| flow.mirrors(name)).await?;
-        let copies = topics::list(flow, self.admins.of(Cluster::Target), |_| true).await?;
-        let is_created = |it: &topics::Topic| {
-            copies
-                .get(&flow.naming.remote(&it.name))
-                .is_some_and(|copy| copy.partition_count >= it.partition_count)
-        };
-        let partitions = Vec::from_iter(topics.values().flat_map(topics::Topic::partitions));
-        let firsts = flow.list_offsets(source, partitions.clone(), OffsetSpec::Earliest).await?;
-        let ends = flow.list_offsets(source, partitions.clone(), OffsetSpec::Latest).await?;
-        let is_caught_up = topics.values().all(is_created) && ends.len() == partitions.len();
-        let mut progress = Progress {
-            topics: topics.len(),
-            partitions: partitions.len(),
-            is_caught_up,
-            ..Progress::default()
-        };
-        // The offset up to which a group's offset has its final translation.
-        let mut translatable = BTreeMap::new();
-        for (partition, &end) in &ends {
-            let first = firsts.get(partition).copied().unwrap_or(0).min(end);
-            let next = stored
-                .get(&source_partition(flow, partition))
-                .and_then(|it| next_offset(it, topics[&partition.topic].id));
-            let next = next.unwrap_or(first).clamp(first, end);
-            progress.total += end - first;
-            progress.lag += end - next;
-            progress.is_caught_up &=
-                next >= self.previous_ends.get(partition).map_or(end, |previous| end.min(*previous));
-            translatable.insert(partition.clone(), if next == end { i64::MAX } else { next });
-        }
-        self.previous_ends = ends;
-        progress.groups = self.groups(&translatable).await?;
-        // What could not be read is missing above, so the result would claim too much.
-        match self.flow.context.report().warnings.into_iter().next() {
-            Some(warning) => Err(ConnectError::fatal(warning)),
-            None => Ok(progress),
-        }
+    /// Turns the differences into notes.
+    pub fn accept_differences(&mut self) {
+        self.notes.append(&mut self.differences);
+        let groups = std::mem::take(&mut self.differing_groups);
+        self.progress.groups.extend(groups.into_iter().map(|group| (group, GroupState::Ready)));
     }
+}
 
-    async fn groups(
-        &self,
-        translatable: &BTreeMap<TopicPartition, i64>,
-    ) -> Result<BTreeMap<String, GroupState>> {
-        let (flow, source, target) =
-            (&self.flow, self.admins.of(Cluster::Source), self.admins.of(Cluster::Target));
-        let has_members = |group: &GroupListing| !matches!(group.state.as_str(), "Empty" | "Dead" | "");
-        self.syncs.refresh().await?;
-        let (in_target, mut states) = (list_groups(flow, target).await?, BTreeMap::new());
-        for group in list_groups(flow, source).await? {
-            // A stopped group is not ready before its last transaction has ended.
-            let pending = if has_members(&group) { PendingOffsets::Ignore } else { PendingOffsets::Fail };
-            let mut offsets = group_offsets(flow, source, &group.id, pending).await?;
-            offsets.retain(|partition, _| translatable.contains_key(partition));
-            let state = if offsets.is_empty() {
-                continue;
-            } else if has_members(&group) {
-                GroupState::Active
-            } else if in_target.iter().any(|it| it.id == group.id && has_members(it)) {
-                GroupState::Switched
-            } else {
-                let committed = group_offsets(flow, target, &group.id, PendingOffsets::Fail).await?;
-                let checkpoints = self.checkpoints.state();
-                let is_final = offsets.iter().all(|(partition, upstream)| {
-                    let key = (group.id.clone(), remote_partition(flow, partition));
-                    checkpoints.get(&key).zip(committed.get(&key.1)).is_some_and(|(checkpoint, committed)| {
-                        upstream.offset <= translatable[partition]
-                            && checkpoint.upstream == upstream.offset
-                            && Some(checkpoint.downstream) >= self.syncs.translate(partition, upstream.offset)
-                            && committed.offset >= checkpoint.downstream
-                    })
-                });
-                if is_final { GroupState::Ready } else { GroupState::Waiting }
-            };
-            states.insert(group.id, state);
+/// The result of [`verify`] or [`apply_settings`], in sentences.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// What is equal, or was changed.
+    pub results: Vec<String>,
+    /// What still differs.
+    pub failures: Vec<String>,
+}
+
+impl Outcome {
+    /// Starts with a failure for each topic whose copy is missing or has another number of partitions.
+    fn for_topics(flow: &Flow, topics: &BTreeMap<String, Topic>, copies: &BTreeMap<String, Topic>) -> Self {
+        let mut failures =
+            Vec::from_iter(topics.values().filter_map(|topic| partition_mismatch(flow, topic, copies)));
+        if topics.is_empty() {
+            failures.push("No topic of the source matches.".to_owned());
         }
-        Ok(states)
+        Self { results: Vec::new(), failures }
+    }
+}
+
+fn partition_mismatch(flow: &Flow, topic: &Topic, copies: &BTreeMap<String, Topic>) -> Option<String> {
+    let Topic { name, partition_count, .. } = topic;
+    match copies.get(&flow.naming.remote(name)).map(|copy| copy.partition_count) {
+        None => Some(format!("Topic {name} has no copy in the target.")),
+        Some(count) if count == *partition_count => None,
+        Some(count) => Some(format!(
+            "The partition count of {name} is {partition_count} in the source and {count} in the target."
+        )),
     }
 }

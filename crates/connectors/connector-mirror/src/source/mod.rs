@@ -1,9 +1,11 @@
 //! `MirrorSourceConnector`. The connector creates topics and partitions and deals the partitions out; tasks do the rest.
 
 mod acls;
+pub(crate) mod limits;
+pub(crate) mod position;
 mod syncs;
 mod task;
-mod topic_settings;
+pub(crate) mod topic_settings;
 pub(crate) mod topics;
 
 use std::time::Duration;
@@ -17,11 +19,10 @@ use headwater_connector_api::{
 
 use crate::flow::{Cluster, Flow, client_settings};
 use crate::settings;
-pub(crate) use task::next_offset;
 use topics::Admins;
 
 const ASSIGNED_PARTITIONS: &str = "task.assigned.partitions";
-/// Our addition to a task's settings. It restarts the task when a topic was deleted and created again.
+/// Our addition to a task's settings. It restarts the task when a topic or its copy was deleted and created again.
 const TOPIC_IDS: &str = "task.topic.ids";
 const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
 
@@ -89,13 +90,19 @@ impl Connector for MirrorSource {
             flow.ensure_internal_topic(cluster, &topic, "offset-syncs.topic.replication.factor").await?;
         }
         let topics = topics::prepare_target(&flow, &admins).await?;
+        let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
+        let copies = topics::list_copies(&flow, &admins, &names).await?;
+        let ids = |topic: &topics::Topic| match copies.get(&flow.naming.remote(&topic.name)) {
+            Some(copy) if flow.is_migration() => format!("{}:{}", topic.id, copy.id),
+            _ => topic.id.to_string(),
+        };
         let partitions =
-            Vec::from_iter(topics.iter().flat_map(|topic| topic.partitions().map(|it| (it, topic.id))));
+            Vec::from_iter(topics.iter().flat_map(|topic| topic.partitions().map(|it| (it, ids(topic)))));
         let task_count = max_tasks.min(partitions.len());
         let task = |index: usize| {
             let own = partitions.iter().skip(index).step_by(task_count);
             let (names, mut ids): (Vec<_>, Vec<_>) =
-                own.map(|(partition, id)| (partition.to_string(), id.to_string())).unzip();
+                own.map(|(partition, id)| (partition.to_string(), id.as_str())).unzip();
             ids.dedup();
             let settings = [
                 (ASSIGNED_PARTITIONS, names.join(",")),

@@ -1,40 +1,45 @@
 //! A task that reads its partitions of the source.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use headwater_client::admin::OffsetSpec;
+use headwater_client::consumer::{Discontinuity, DiscontinuityKind};
 use headwater_client::shared::SharedConsumer;
-use headwater_client::{ConsumedRecord, TopicPartition, Uuid};
+use headwater_client::{ConsumedRecord, TopicPartition};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaType};
 use headwater_connector_api::{
-    ConnectError, Fields, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait,
+    ConnectError, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait,
 };
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
+use super::limits::{self, COMPRESSION, Limits, Obstacle};
+use super::position::{Position, is_other_topic};
 use super::syncs::SyncWriter;
 use super::topics::{self, Admins};
 use super::{ASSIGNED_PARTITIONS, acls, source_partition, topic_settings};
-use crate::flow::{Cluster, Flow, POLL_TIMEOUT, Timer};
+use crate::checkpoint::remote_partition;
+use crate::flow::{Cluster, Flow, POLL_TIMEOUT, Timer, now_ms};
 use crate::formats::partition;
+use crate::scanner::Scanner;
 use crate::settings;
-
-/// Our addition to a stored offset.
-const TOPIC_ID: &str = "topic_id";
 
 struct TopicState {
     remote: Arc<str>,
-    id: Uuid,
+    /// Only in a migration.
+    limits: Option<Limits>,
 }
 
 pub(super) struct MirrorTask {
     flow: Arc<Flow>,
     consumer: SharedConsumer,
     topics: HashMap<String, TopicState>,
-    /// The offset after the last one that a batch has reported.
-    reported: BTreeMap<TopicPartition, i64>,
-    /// When the consumer's positions are compared with `reported`.
+    admins: Arc<Admins>,
+    positions: BTreeMap<TopicPartition, Position>,
+    /// The partitions whose positions the next batch stores.
+    changed: BTreeSet<TopicPartition>,
+    /// When the consumer's positions are compared with `positions`.
     position_check: Timer,
     bytes: Schema,
     syncs: Option<SyncWriter>,
@@ -44,13 +49,6 @@ pub(super) struct MirrorTask {
 
 fn source_error(error: headwater_client::Error) -> ConnectError {
     Cluster::Source.error(error)
-}
-
-/// The offset of the next record to copy; `None` if nothing is stored, or it is of an earlier topic with the same name.
-pub(crate) fn next_offset(stored: &Fields, topic_id: Uuid) -> Option<i64> {
-    let is_other_topic =
-        topic_id != Uuid::ZERO && stored.text(TOPIC_ID).is_some_and(|id| id != topic_id.to_string());
-    stored.integer("offset").filter(|offset| *offset >= 0 && !is_other_topic)?.checked_add(1)
 }
 
 impl MirrorTask {
@@ -66,13 +64,16 @@ impl MirrorTask {
         let flow = Arc::new(flow);
         let existing = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
         partitions.retain(|it| existing.contains_key(&it.topic));
-        let state =
-            |topic: &str| TopicState { remote: flow.naming.remote(topic).into(), id: existing[topic].id };
+        let state = |topic: &str| TopicState { remote: flow.naming.remote(topic).into(), limits: None };
         let topics = HashMap::from_iter(partitions.iter().map(|it| (it.topic.clone(), state(&it.topic))));
         let source_topics =
             topics.iter().map(|(name, state)| (Arc::clone(&state.remote), name.clone())).collect();
         let syncs =
             flow.config.boolean("emit.offset-syncs.enabled").then(|| SyncWriter::new(&flow, source_topics));
+        let position = |it: &TopicPartition| Position {
+            stopped: None,
+            ..Position::read(offsets.get(&source_partition(&flow, it)))
+        };
         let mut task = Self {
             consumer: flow
                 .client(Cluster::Source, "consumer")?
@@ -81,39 +82,145 @@ impl MirrorTask {
                 .build()
                 .map_err(source_error)?,
             topics,
-            reported: BTreeMap::new(),
+            admins: Arc::clone(admins),
+            positions: partitions.iter().map(|it| (it.clone(), position(it))).collect(),
+            changed: BTreeSet::new(),
             position_check: Timer::new(Some(POLL_TIMEOUT)),
             bytes: Schema::optional(SchemaType::Bytes),
             syncs: syncs.transpose()?,
             _background: copy_settings_and_acls(&flow, admins, &partitions),
             flow,
         };
-        task.seek(admins, partitions, offsets).await?;
+        task.consumer.report_discontinuities().await.map_err(source_error)?;
+        task.consumer.assign(partitions).await.map_err(source_error)?;
+        if task.flow.is_migration() {
+            task.read_limits().await?;
+            task.check_copies().await?;
+        }
+        task.seek(&existing).await?;
         Ok(task)
     }
 
-    async fn seek(
-        &mut self,
-        admins: &Admins,
-        partitions: Vec<TopicPartition>,
-        offsets: &SourceOffsets,
-    ) -> Result<()> {
-        let flow = &self.flow;
-        let first_offsets =
-            flow.list_offsets(admins.of(Cluster::Source), partitions.clone(), OffsetSpec::Earliest).await?;
-        self.consumer.assign(partitions).await.map_err(source_error)?;
-        for (partition, first) in first_offsets {
-            let Some(stored) = offsets.get(&source_partition(flow, &partition)) else { continue };
-            let next = next_offset(stored, self.topics[&partition.topic].id);
-            match next {
-                None => flow.context.warn(format!("Topic {} was deleted and created again in the source. Its new records are appended to the copy.", partition.topic)),
-                Some(next) if next < first => flow.context.warn(format!("The source deleted offsets {next} to {} of {partition} before they were mirrored.", first - 1)),
-                Some(_) => {}
+    async fn read_limits(&mut self) -> Result<()> {
+        let mut states = Vec::from_iter(self.topics.values_mut());
+        for states in states.chunks_mut(topic_settings::TOPICS_PER_REQUEST) {
+            let remotes = states.iter().map(|state| state.remote.to_string()).collect();
+            let settings =
+                topic_settings::describe(&self.flow, self.admins.of(Cluster::Target), remotes).await?;
+            for state in states {
+                state.limits = settings.get(&*state.remote).map(|settings| Limits::new(&self.flow, settings));
             }
-            self.consumer.seek(&partition, next.unwrap_or(first).max(first)).await.map_err(source_error)?;
-            self.reported.extend(next.map(|next| (partition, next)));
         }
         Ok(())
+    }
+
+    /// Starts again with partitions whose copy was deleted.
+    async fn check_copies(&mut self) -> Result<()> {
+        let copies = topics::list_copies(&self.flow, &self.admins, self.topics.keys()).await?;
+        let extents = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
+        let mut scanner = Scanner::new(&self.flow, Cluster::Target)?;
+        for (partition, stored) in self.positions.clone() {
+            let remote = remote_partition(&self.flow, &partition);
+            let Some((copy, extent)) = copies.get(&remote.topic).zip(extents.get(&remote)) else {
+                return Err(ConnectError::retriable(format!("The target does not have {remote} yet.")));
+            };
+            let is_recreated = stored.next_offset > 0 && is_other_topic(stored.target_topic_id, copy.id);
+            if is_recreated && scanner.first(&remote, extent.start..extent.end).await?.is_some() {
+                let cause = "its copy was recreated and already has records. Stop the mirror, delete the topic in the target, and start the mirror.";
+                self.stop_partition(&partition, cause).await?;
+                continue;
+            }
+            let kept = if is_recreated || extent.end == 0 { Position::default() } else { stored };
+            *self.update(&partition) = Position { target_topic_id: copy.id, ..kept };
+        }
+        Ok(())
+    }
+
+    async fn seek(&mut self, existing: &BTreeMap<String, topics::Topic>) -> Result<()> {
+        let partitions = Vec::from_iter(self.positions.keys().cloned());
+        let starts =
+            self.flow.list_offsets(self.admins.of(Cluster::Source), partitions, OffsetSpec::Earliest).await?;
+        for (partition, position) in &mut self.positions {
+            if position.next_offset == 0 || position.topic_id.is_zero() {
+                position.topic_id = existing[&partition.topic].id;
+            }
+            if position.next_offset == 0 {
+                position.next_offset = starts.get(partition).copied().unwrap_or(0);
+            }
+            self.consumer.seek_to_position(partition, position.log_position()).await.map_err(source_error)?;
+        }
+        Ok(())
+    }
+
+    /// A position that the next batch stores.
+    fn update(&mut self, partition: &TopicPartition) -> &mut Position {
+        self.changed.insert(partition.clone());
+        self.positions.entry(partition.clone()).or_default()
+    }
+
+    /// The other partitions continue.
+    async fn stop_partition(&mut self, partition: &TopicPartition, cause: &str) -> Result<()> {
+        let position = self.update(partition);
+        let message = format!("{partition} is not mirrored from offset {} on: {cause}", position.next_offset);
+        position.stopped = Some((now_ms(), message.clone()));
+        self.flow.context.warn(message);
+        self.consumer.pause(std::slice::from_ref(partition)).await.map_err(source_error)
+    }
+
+    async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
+        if self.update(&discontinuity.partition).resume_after(discontinuity) {
+            let consequence = match discontinuity.kind {
+                DiscontinuityKind::RecordsDeleted => "The copy lacks them.",
+                _ => "The source's new records are appended to the copy.",
+            };
+            self.flow.context.warn(format!("{discontinuity}. {consequence}"));
+        }
+        self.consumer.resume_after(discontinuity).await.map_err(source_error)
+    }
+
+    /// Prepares the copy for records of one partition. Returns the index of the first one that it cannot accept, with the cause.
+    async fn admit(&mut self, records: &[ConsumedRecord<'_>]) -> Result<Option<(usize, String)>> {
+        let Some(TopicState { remote, limits: Some(limits) }) = self.topics.get_mut(records[0].topic) else {
+            return Ok(None);
+        };
+        let now_ms = now_ms();
+        for (index, record) in records.iter().enumerate() {
+            while let Some(obstacle) = limits.obstacle(record, now_ms) {
+                let (name, value) = match obstacle {
+                    Obstacle::Setting(name, value) => (name, value),
+                    Obstacle::Permanent(cause) => return Ok(Some((index, cause))),
+                };
+                match limits::change(&self.admins.target, remote, name, &value).await {
+Ok(()) => {}
+Err(error) if error.retriable() => return Err(Cluster::Target.error(error)),
+Err(error) if name == COMPRESSION => self.flow.context.warn(format!("{remote} is not compressed in the target. Set producer.override.compression.type. Cause: {error}")),
+Err(error) => return Ok(Some((index, format!("the copy needs {name}={value}, which the target refuses: {error}")))),
+}
+                limits.set(name, &value);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Converts records of one partition.
+    async fn copy(&mut self, records: &[ConsumedRecord<'_>], batch: &mut SourceBatch) -> Result<()> {
+        let partition = records[0].place();
+        if self.positions[&partition].stopped.is_some() {
+            return Ok(());
+        }
+        let refusal = self.admit(records).await?;
+        let admitted = &records[..refusal.as_ref().map_or(records.len(), |(index, _)| *index)];
+        let remote = &self.topics[&partition.topic].remote;
+        batch.records.extend(admitted.iter().map(|record| self.convert(remote, record)));
+        if let Some(last) = admitted.last() {
+            let position = self.update(&partition);
+            position.next_offset = last.offset() + 1;
+            position.last_record = Some((position.next_offset, last.leader_epoch()));
+        }
+        match refusal {
+            Some((_, cause)) => self.stop_partition(&partition, &cause).await,
+            None => Ok(()),
+        }
     }
 
     fn convert(&self, remote: &Arc<str>, consumed: &ConsumedRecord<'_>) -> Record {
@@ -131,15 +238,6 @@ impl MirrorTask {
                 .collect(),
         }
     }
-
-    fn report(&mut self, partition: TopicPartition, next: i64, offsets: &mut SourceOffsets) {
-        if next > 0 && self.reported.get(&partition) != Some(&next) {
-            let (offset, id) = (Fields::new().with("offset", next - 1), self.topics[&partition.topic].id);
-            let offset = if id == Uuid::ZERO { offset } else { offset.with(TOPIC_ID, id.to_string()) };
-            offsets.set(source_partition(&self.flow, &partition), offset);
-            self.reported.insert(partition, next);
-        }
-    }
 }
 
 #[async_trait]
@@ -151,22 +249,32 @@ impl SourceTask for MirrorTask {
             sleep(POLL_TIMEOUT).await;
             return Ok(batch);
         }
-        let polled = self.consumer.poll_batch(POLL_TIMEOUT).await.map_err(source_error)?;
-        let consumed = Vec::from_iter(polled.records());
-        batch.records.reserve(consumed.len());
-        for run in
-            consumed.chunk_by(|left, right| left.partition == right.partition && left.topic == right.topic)
-        {
-            let last = run[run.len() - 1];
-            let remote = &self.topics[last.topic].remote;
-            batch.records.extend(run.iter().map(|record| self.convert(remote, record)));
-            self.report(last.place(), last.offset() + 1, &mut batch.offsets);
+        match self.consumer.poll_batch(POLL_TIMEOUT).await {
+            Ok(polled) => {
+                let consumed = Vec::from_iter(polled.records());
+                batch.records.reserve(consumed.len());
+                for records in consumed.chunk_by(is_same_partition) {
+                    self.copy(records, &mut batch).await?;
+                }
+            }
+            Err(error) => match error.discontinuity() {
+                Some(discontinuity) => self.resume_after(discontinuity).await?,
+                None => return Err(source_error(error)),
+            },
         }
         // Positions also pass markers and aborted records. Without them a transactional topic would always seem to lag.
         if self.position_check.take() {
-            for (partition, position) in self.consumer.positions().await.map_err(source_error)? {
-                self.report(partition, position.offset, &mut batch.offsets);
+            for (partition, consumed) in self.consumer.positions().await.map_err(source_error)? {
+                let position = &self.positions[&partition];
+                if position.stopped.is_none() && consumed.offset > position.next_offset {
+                    self.update(&partition).next_offset = consumed.offset;
+                }
             }
+        }
+        for partition in std::mem::take(&mut self.changed) {
+            batch
+                .offsets
+                .set(source_partition(&self.flow, &partition), self.positions[&partition].to_fields());
         }
         Ok(batch)
     }
@@ -174,6 +282,10 @@ impl SourceTask for MirrorTask {
     fn write_observer(&mut self) -> Option<Box<dyn WriteObserver>> {
         Some(Box::new(self.syncs.take()?))
     }
+}
+
+fn is_same_partition(left: &ConsumedRecord<'_>, right: &ConsumedRecord<'_>) -> bool {
+    left.partition == right.partition && left.topic == right.topic
 }
 
 /// A task copies the settings of the topics whose first partition it has. The first task copies ACLs.

@@ -6,16 +6,18 @@ use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::messages::describe_configs_response::DescribeConfigsResourceResult as Entry;
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{Error, ErrorCode};
-use headwater_connect_data::Config;
 use headwater_connector_api::Result;
 
+use super::limits::{COMPRESSION, RAISED};
 use super::topics::Admins;
 use crate::flow::{Cluster, Flow};
 use crate::naming::Patterns;
 use crate::settings::SOURCE_DEFAULTS;
 
+/// The topics whose settings are in memory at once.
+pub(crate) const TOPICS_PER_REQUEST: usize = 200;
 // Values of `config_source` in a DescribeConfigs response.
-const FROM_TOPIC: i8 = 1;
+pub(crate) const FROM_TOPIC: i8 = 1;
 const FROM_BROKER_FILE: i8 = 4;
 const FROM_DEFAULT: i8 = 5;
 
@@ -23,20 +25,30 @@ pub(super) struct SettingRules {
     excluded: Patterns,
     source_defaults: Patterns,
     copies_all_defaults: bool,
+    is_migration: bool,
 }
 
 impl SettingRules {
-    pub(super) fn new(config: &Config) -> Result<Self> {
+    pub(super) fn new(flow: &Flow) -> Result<Self> {
+        let config = &flow.config;
         Ok(Self {
             excluded: Patterns::new(config, "config.properties.exclude")?,
             source_defaults: Patterns::new(config, SOURCE_DEFAULTS)?,
             copies_all_defaults: config.string("use.defaults.from") == "source",
+            is_migration: flow.is_migration(),
         })
     }
 
     /// The value that a setting of the source should have in the target: `Some(None)` is the target's default, and `None` any.
     fn wanted<'a>(&self, entry: &'a Entry) -> Option<Option<&'a str>> {
         if entry.read_only || entry.is_sensitive || self.excluded.matches(&entry.name) {
+            return None;
+        }
+        // Kafka's default list has the brokers' names of the timestamp limits. A migration raises them only where it must.
+        if !self.is_migration
+            && entry.name.starts_with("message.timestamp.")
+            && self.excluded.matches(&format!("log.{}", entry.name))
+        {
             return None;
         }
         match entry.config_source {
@@ -59,13 +71,26 @@ impl SettingRules {
         let change = |entry: &'a Entry| {
             let (wanted, current) = (self.wanted(entry)?, target.iter().find(|it| it.name == entry.name)?);
             let own = current.value.as_deref().filter(|_| current.config_source == FROM_TOPIC);
-            (own != wanted).then_some((entry.name.as_str(), wanted))
+            let is_kept = self.is_migration && is_needed_by_records(entry, current);
+            (own != wanted && !is_kept).then_some((entry.name.as_str(), wanted))
         };
         source.iter().filter_map(change).collect()
     }
 }
 
-pub(super) async fn describe(
+/// Whether the source's value would lower a limit of the copy or remove its codec.
+fn is_needed_by_records(source: &Entry, target: &Entry) -> bool {
+    let number = |entry: &Entry| entry.value.as_ref()?.parse::<i64>().ok();
+    match source.name.as_str() {
+        COMPRESSION => source.value.as_deref() == Some("producer"),
+        name => {
+            RAISED.contains(&name)
+                && (source.config_source == FROM_DEFAULT || number(source) <= number(target))
+        }
+    }
+}
+
+pub(crate) async fn describe(
     flow: &Flow,
     (cluster, admin): (Cluster, &SharedAdmin),
     topics: Vec<String>,
@@ -87,10 +112,8 @@ pub(super) async fn describe(
 
 /// Makes the settings of these source topics' copies equal to theirs.
 pub(super) async fn sync(flow: &Flow, admins: &Admins, topics: &[String]) -> Result<()> {
-    /// The topics whose settings are in memory at once.
-    const CHUNK: usize = 200;
-    let rules = SettingRules::new(&flow.config)?;
-    for topics in topics.chunks(CHUNK) {
+    let rules = SettingRules::new(flow)?;
+    for topics in topics.chunks(TOPICS_PER_REQUEST) {
         let remotes = topics.iter().map(|topic| flow.naming.remote(topic)).collect();
         let of_target = describe(flow, admins.of(Cluster::Target), remotes).await?;
         for (topic, source) in describe(flow, admins.of(Cluster::Source), topics.to_vec()).await? {

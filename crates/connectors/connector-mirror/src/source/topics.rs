@@ -1,14 +1,14 @@
 //! Finds the topics to mirror, and creates them and their new partitions in the target.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_client::admin::NewTopic;
+use headwater_client::admin::{NewTopic, OffsetSpec};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{Error, ErrorCode, TopicPartition, Uuid};
 use headwater_connector_api::{ConnectError, Result};
 
 use super::topic_settings::{self, SettingRules};
-use crate::flow::{Cluster, Flow};
+use crate::flow::{Cluster, Extent, Flow};
 use crate::formats::partition;
 
 /// An admin client for each cluster.
@@ -47,6 +47,7 @@ pub(crate) struct Topic {
     pub name: String,
     pub id: Uuid,
     pub partition_count: i32,
+    pub replication_factor: usize,
 }
 
 impl Topic {
@@ -72,11 +73,41 @@ pub(crate) async fn list(
         if let Some(it) = flow.tolerate(cluster, &format!("Cannot describe topic {name}"), outcome)? {
             topics.insert(
                 name,
-                Topic { name: it.name, id: it.id, partition_count: it.partitions.len() as i32 },
+                Topic {
+                    name: it.name,
+                    id: it.id,
+                    partition_count: it.partitions.len() as i32,
+                    replication_factor: it.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0),
+                },
             );
         }
     }
     Ok(topics)
+}
+
+/// The existing copies of these source topics, by their names in the target.
+pub(crate) async fn list_copies(
+    flow: &Flow,
+    admins: &Admins,
+    topics: impl IntoIterator<Item = &String>,
+) -> Result<BTreeMap<String, Topic>> {
+    let remotes = BTreeSet::from_iter(topics.into_iter().map(|name| flow.naming.remote(name)));
+    list(flow, admins.of(Cluster::Target), |name| remotes.contains(name)).await
+}
+
+pub(crate) async fn extents(
+    flow: &Flow,
+    cluster: (Cluster, &SharedAdmin),
+    topics: &BTreeMap<String, Topic>,
+) -> Result<BTreeMap<TopicPartition, Extent>> {
+    let partitions = Vec::from_iter(topics.values().flat_map(Topic::partitions));
+    let starts = flow.list_offsets(cluster, partitions.clone(), OffsetSpec::Earliest).await?;
+    let ends = flow.list_offsets(cluster, partitions, OffsetSpec::Latest).await?;
+    let extent = |(partition, end): (TopicPartition, i64)| {
+        let start = end.min(*starts.get(&partition)?);
+        Some((partition, Extent { start, end }))
+    };
+    Ok(ends.into_iter().filter_map(extent).collect())
 }
 
 /// Returns the source's topics that have all their partitions in the target. The others get a warning.
@@ -90,7 +121,7 @@ pub(super) async fn prepare_target(flow: &Flow, admins: &Admins) -> Result<Vec<T
         .filter(|(remote, _)| !existing.contains_key(*remote))
         .map(|(_, topic)| topic.name.clone());
     let settings = topic_settings::describe(flow, admins.of(Cluster::Source), missing.collect()).await?;
-    let (rules, mut prepared) = (SettingRules::new(&flow.config)?, Vec::new());
+    let (rules, mut prepared) = (SettingRules::new(flow)?, Vec::new());
     for (remote, topic) in topics {
         let outcome = match (existing.get(&remote), settings.get(&topic.name)) {
             (Some(it), _) if it.partition_count >= topic.partition_count => Ok(()),

@@ -1,0 +1,113 @@
+//! Decides for each group whether the target has the offsets at which it must continue.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_client::TopicPartition;
+use headwater_client::admin::CommittedOffset;
+use headwater_connector_api::Result;
+
+use super::monitor::{Mirrored, Monitor};
+use super::{GroupState, Status};
+use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
+use crate::flow::Cluster;
+use crate::naming::Filter;
+
+impl Monitor {
+    pub(super) async fn check_groups(
+        &mut self,
+        partitions: &BTreeMap<TopicPartition, Mirrored>,
+        status: &mut Status,
+    ) -> Result<()> {
+        let in_target = list_groups(&self.flow, self.admins.of(Cluster::Target)).await?;
+        let active_in_target = BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
+        let filter = Filter::new(&self.flow.config, "groups")?;
+        for group in self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))? {
+            if !filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
+                status.omitted_groups.insert(group.id);
+                continue;
+            }
+            // A stopped group is not ready before its last transaction has ended.
+            let pending = if has_members(&group) { PendingOffsets::Ignore } else { PendingOffsets::Fail };
+            let mut offsets =
+                group_offsets(&self.flow, self.admins.of(Cluster::Source), &group.id, pending).await?;
+            offsets.retain(|partition, _| partitions.contains_key(partition));
+            let state = if offsets.is_empty() {
+                continue;
+            } else if has_members(&group) {
+                self.switched.remove(&group.id);
+                GroupState::Active
+            } else if active_in_target.contains(&group.id) || self.switched.contains(&group.id) {
+                self.switched.insert(group.id.clone());
+                GroupState::Switched
+            } else {
+                self.check_stopped_group(&group.id, &offsets, partitions, status).await?
+            };
+            status.progress.groups.insert(group.id, state);
+        }
+        Ok(())
+    }
+
+    async fn check_stopped_group(
+        &mut self,
+        group: &str,
+        offsets: &BTreeMap<TopicPartition, CommittedOffset>,
+        partitions: &BTreeMap<TopicPartition, Mirrored>,
+        status: &mut Status,
+    ) -> Result<GroupState> {
+        // The task commits before it writes a checkpoint, so the checkpoints are read first.
+        let checkpoints = Vec::from_iter(offsets.keys().map(|partition| {
+            let key = (group.to_owned(), remote_partition(&self.flow, partition));
+            self.checkpoints.state().get(&key).map(|it| (it.upstream, it.downstream))
+        }));
+        let commits =
+            group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail).await?;
+        let mut differences = Vec::new();
+        for ((partition, upstream), checkpoint) in offsets.iter().zip(checkpoints) {
+            let upstream = upstream.offset;
+            let remote = remote_partition(&self.flow, partition);
+            let (Some(&Mirrored { source, target: Some(target), next_offset }), Some(committed)) =
+                (partitions.get(partition), commits.get(&remote).map(|it| it.offset))
+            else {
+                return Ok(GroupState::Waiting);
+            };
+            if next_offset < upstream.min(source.end) {
+                return Ok(GroupState::Waiting);
+            }
+            let location = self.syncs.locate(partition, upstream);
+            let translation = self.locator.translate(&self.flow, partition, location, target.end).await?;
+            let expected = translation.map_or(target.start, |it| it.offset.max(target.start));
+            // Offsets with only markers between them are equivalent.
+            let between = committed.min(expected)..committed.max(expected);
+            let is_equivalent = (target.start..=target.end).contains(&committed)
+                && self.locator.target.first(&remote, between).await?.is_none();
+            if !is_equivalent {
+                // The task moves a group forward, and back from an offset that it has committed itself.
+                if committed < expected
+                    || checkpoint.is_none_or(|(from, to)| from != upstream || to == committed)
+                {
+                    return Ok(GroupState::Waiting);
+                }
+                differences.push(format!(
+                    "Group {group} is ahead in the target: it has offset {committed} of {remote} instead of {expected}, and would \
+                     skip records. Unless it has already switched, delete the group in the target."
+                ));
+            }
+            if target.start > 0
+                && expected == target.start
+                && !self.is_present(partition, upstream.max(source.start), target).await?
+            {
+                differences.push(format!(
+                    "The target has deleted records of {partition} that group {group} has not read."
+                ));
+            } else if translation.is_some_and(|it| !it.is_exact) {
+                status.notes.insert(format!("Group {group} may read some records of {remote} again."));
+            }
+        }
+        if differences.is_empty() {
+            return Ok(GroupState::Ready);
+        }
+        status.differences.extend(differences);
+        status.differing_groups.insert(group.to_owned());
+        Ok(GroupState::Waiting)
+    }
+}

@@ -1,0 +1,286 @@
+//! Compares the two clusters twice a second.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use headwater_client::TopicPartition;
+use headwater_client::admin::OffsetSpec;
+use headwater_connector_api::{Properties, Result, SourceOffsets};
+
+use super::settings::Comparison;
+use super::{Progress, Status, context, fail_on_warning, omissions, partition_mismatch};
+use crate::checkpoint::locator::Locator;
+use crate::checkpoint::store::{Checkpoints, Syncs};
+use crate::checkpoint::{self, remote_partition};
+use crate::flow::{Cluster, Extent, Flow, Timer, now_ms};
+use crate::source::position::{Position, is_other_topic};
+use crate::source::source_partition;
+use crate::source::topics::{self, Admins, Topic};
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// How often settings and omissions are read while the readiness does not change.
+const NOTES_INTERVAL: Duration = Duration::from_secs(10);
+const COPY_AGAIN: &str =
+    "To copy the topic again, stop the mirror, delete the topic in the target, and start the mirror.";
+
+/// Compares the two clusters.
+pub struct Monitor {
+    pub(super) flow: Flow,
+    pub(super) admins: Admins,
+    pub(super) syncs: Syncs,
+    pub(super) checkpoints: Checkpoints,
+    pub(super) locator: Locator,
+    /// The groups that had members in the target after their last members in the source.
+    pub(super) switched: BTreeSet<String>,
+    started_ms: i64,
+    /// The source's offsets at the previous check. While producers write, a mirror never reaches the current end.
+    previous: BTreeMap<TopicPartition, Extent>,
+    settings: Comparison,
+    omissions: Vec<String>,
+    notes_timer: Timer,
+    was_ready: bool,
+}
+
+/// A partition in both clusters.
+#[derive(Clone, Copy)]
+pub(super) struct Mirrored {
+    pub source: Extent,
+    /// `None` until it is created, and if the mirror has stopped copying it.
+    pub target: Option<Extent>,
+    /// The next source offset to copy.
+    pub next_offset: i64,
+}
+
+impl Monitor {
+    async fn open(connector: &Properties, started_ms: i64) -> Result<Self> {
+        let flow = checkpoint::flow(connector, &context())?;
+        let admins = Admins::new(&flow)?;
+        if flow.naming.is_identity {
+            admins.refuse_same_cluster().await?;
+        }
+        Ok(Self {
+            syncs: Syncs::open(&flow).await?,
+            checkpoints: Checkpoints::open(&flow).await?,
+            locator: Locator::new(&flow)?,
+            switched: BTreeSet::new(),
+            started_ms,
+            previous: BTreeMap::new(),
+            settings: Comparison::default(),
+            omissions: Vec::new(),
+            notes_timer: Timer::new(Some(NOTES_INTERVAL)),
+            was_ready: false,
+            flow,
+            admins,
+        })
+    }
+
+    /// As [`Monitor::watch_status`], without the explanations. A mirror with differences is not reported as caught up.
+    ///
+    /// # Errors
+    /// As [`Monitor::watch_status`].
+    pub async fn watch(
+        connector: &Properties,
+        stored: impl AsyncFn() -> Result<SourceOffsets>,
+        mut report: impl FnMut(Result<Progress>) -> bool,
+    ) -> Result<()> {
+        let progress = |status: Status| Progress {
+            is_caught_up: status.progress.is_caught_up && status.differences.is_empty(),
+            ..status.progress
+        };
+        Self::watch_status(connector, stored, |outcome| report(outcome.map(progress))).await
+    }
+
+    /// Reports the status or an outage twice a second, until `report` returns false. `stored` reads the committed offsets of the
+    /// source connector, whose settings are `connector`.
+    ///
+    /// # Errors
+    /// Any error but an outage, such as a topic or group that cannot be read.
+    pub async fn watch_status(
+        connector: &Properties,
+        stored: impl AsyncFn() -> Result<SourceOffsets>,
+        mut report: impl FnMut(Result<Status>) -> bool,
+    ) -> Result<()> {
+        let started_ms = now_ms();
+        let mut opened = None;
+        loop {
+            let check = async {
+                let monitor = match &mut opened {
+                    Some(monitor) => monitor,
+                    empty => empty.insert(Self::open(connector, started_ms).await?),
+                };
+                monitor.status(&stored().await?).await
+            };
+            match check.await {
+                Err(error) if !error.is_retriable() => return Err(error),
+                outcome => {
+                    if !report(outcome) {
+                        return Ok(());
+                    }
+                }
+            }
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    async fn status(&mut self, stored: &SourceOffsets) -> Result<Status> {
+        let topics =
+            topics::list(&self.flow, self.admins.of(Cluster::Source), |name| self.flow.mirrors(name)).await?;
+        if self.notes_timer.take() || !self.settings.retention.keys().eq(topics.keys()) {
+            self.refresh_notes(&topics).await?;
+        }
+        let mut status = Status::default();
+        let partitions = self.check_partitions(&topics, stored, &mut status).await?;
+        self.check_groups(&partitions, &mut status).await?;
+        if status.progress.can_switch() && !self.was_ready {
+            self.refresh_notes(&topics).await?;
+        }
+        self.was_ready = status.progress.can_switch();
+        status.notes.extend(self.settings.notes());
+        status.notes.extend(self.omissions.iter().cloned());
+        fail_on_warning(&self.flow).map(|()| status)
+    }
+
+    async fn refresh_notes(&mut self, topics: &BTreeMap<String, Topic>) -> Result<()> {
+        self.settings = Comparison::read(&self.flow, &self.admins, topics).await?;
+        self.omissions = omissions::list(&self.flow, &self.admins).await?;
+        Ok(())
+    }
+
+    async fn check_partitions(
+        &mut self,
+        topics: &BTreeMap<String, Topic>,
+        stored: &SourceOffsets,
+        status: &mut Status,
+    ) -> Result<BTreeMap<TopicPartition, Mirrored>> {
+        // Stored offsets, syncs and the target's offsets are read in this order, so each covers the one before it.
+        self.syncs.refresh().await?;
+        let synced_ends = BTreeMap::from_iter(
+            self.syncs.state().iter().map(|(partition, map)| (partition.clone(), map.downstream_end())),
+        );
+        let copies = topics::list_copies(&self.flow, &self.admins, topics.keys()).await?;
+        let targets = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
+        let sources = topics::extents(&self.flow, self.admins.of(Cluster::Source), topics).await?;
+        status.progress.topics = topics.len();
+        status.progress.partitions = topics.values().map(|topic| topic.partition_count as usize).sum();
+        status.is_settled = sources.len() == status.progress.partitions;
+        let mut partitions = BTreeMap::new();
+        for (partition, &source) in &sources {
+            let remote = remote_partition(&self.flow, partition);
+            let target = targets.get(&remote).copied();
+            let position = Position::read(stored.get(&source_partition(&self.flow, partition)));
+            // The task has not yet noticed a recreated or truncated topic, or the deletion of unread records.
+            let is_outdated = position.next_offset > 0
+                && (is_other_topic(position.topic_id, topics[&partition.topic].id)
+                    || !(source.start..=source.end).contains(&position.next_offset)
+                    || (self.flow.is_migration()
+                        && copies.get(&remote.topic).is_none_or(|copy| copy.id != position.target_topic_id)));
+            let next_offset = if is_outdated { source.start } else { position.next_offset.max(source.start) };
+            status.progress.total += source.end - source.start;
+            status.progress.lag += source.end - next_offset;
+            let mirrored = Mirrored { source, target, next_offset };
+            if let Some((_, cause)) =
+                position.stopped.as_ref().filter(|(time_ms, _)| *time_ms >= self.started_ms)
+            {
+                status.failures.insert(cause.clone());
+                partitions.insert(partition.clone(), Mirrored { target: None, ..mirrored });
+                continue;
+            }
+            let goal =
+                self.previous.get(partition).map_or(source.end, |previous| previous.end.min(source.end));
+            status.is_settled &= target.is_some() && !is_outdated && next_offset >= goal;
+            if !is_outdated {
+                describe_history(partition, &position, status);
+                let synced_end = synced_ends.get(partition).copied().unwrap_or(0);
+                // One marker follows the last mirrored record.
+                if next_offset == source.end && target.is_some_and(|target| target.end > synced_end + 1) {
+                    status
+                        .notes
+                        .insert(format!("Another producer has written to {} in the target.", remote.topic));
+                }
+                status.differences.extend(self.find_loss(partition, mirrored, synced_end).await?);
+            }
+            partitions.insert(partition.clone(), mirrored);
+        }
+        status.progress.is_caught_up = status.is_settled && status.failures.is_empty();
+        if status.is_settled {
+            status
+                .notes
+                .extend(topics.values().filter_map(|topic| partition_mismatch(&self.flow, topic, &copies)));
+        }
+        self.previous = sources;
+        Ok(partitions)
+    }
+
+    /// Describes the mirrored records that the source has and the target has lost.
+    async fn find_loss(
+        &mut self,
+        partition: &TopicPartition,
+        mirrored: Mirrored,
+        synced_end: i64,
+    ) -> Result<Option<String>> {
+        let Mirrored { source, target: Some(target), next_offset } = mirrored else { return Ok(None) };
+        if next_offset == source.start || !self.flow.is_migration() {
+            return Ok(None);
+        }
+        if target.end < synced_end || self.syncs.state().get(partition).is_some_and(|map| map.was_truncated) {
+            // The syncs of a deleted copy remain if the source has no record to copy again.
+            let first = self.locator.source.first(partition, source.start..next_offset).await?;
+            return Ok(first.map(|_| {
+                format!("The copy of {partition} was truncated, and lacks mirrored records. {COPY_AGAIN}")
+            }));
+        }
+        let retention = self.settings.retention.get(&partition.topic).copied().unwrap_or_default();
+        if (retention.is_compacted && target.start == 0)
+            || self.is_present(partition, source.start, target).await?
+        {
+            return Ok(None);
+        }
+        // The clusters delete expired records at different times.
+        if let Some(retention_ms) = retention.time_ms {
+            let spec = OffsetSpec::Timestamp((now_ms() - retention_ms).max(0));
+            let listed =
+                self.flow.list_offsets(self.admins.of(Cluster::Source), [partition.clone()], spec).await?;
+            let Some(&unexpired) = listed.get(partition).filter(|offset| **offset >= 0) else {
+                return Ok(None);
+            };
+            if self.is_present(partition, unexpired, target).await? {
+                return Ok(None);
+            }
+        }
+        Ok(Some(format!(
+            "The target has deleted records of {partition} that the source still has. Check its retention. {COPY_AGAIN}"
+        )))
+    }
+
+    pub(super) async fn is_present(
+        &mut self,
+        partition: &TopicPartition,
+        upstream: i64,
+        target: Extent,
+    ) -> Result<bool> {
+        let location = self.syncs.locate(partition, upstream);
+        self.locator.is_present(&self.flow, partition, location, target.start).await
+    }
+}
+
+/// Reports the discontinuities that tasks have met.
+fn describe_history(partition: &TopicPartition, position: &Position, status: &mut Status) {
+    // Kafka Streams deletes the records of a repartition topic as soon as it has processed them.
+    if position.deleted > 0 && !partition.topic.ends_with("-repartition") {
+        status.differences.insert(format!(
+            "The source deleted {} offsets of {partition} before they were mirrored.",
+            position.deleted
+        ));
+    }
+    if position.truncations > 0 {
+        status.differences.insert(format!(
+            "{partition} was truncated in the source, so its copy has records that the source has lost. {COPY_AGAIN}"
+        ));
+    }
+    if position.recreations > 0 {
+        status.notes.insert(format!(
+            "Topic {} was recreated in the source. Its copy also has the records of the deleted topic.",
+            partition.topic
+        ));
+    }
+}
