@@ -156,8 +156,8 @@ pub(super) const LAYERS: &[Row] = &[
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
-        ours: &["base", "protocol", "records", "tls", "client", "health"],
-        others: &["serde", "serde_json", "sha2"],
+        ours: &["base", "protocol", "records", "tls", "client", "health", "redrive"],
+        others: &["futures-util", "serde", "serde_json", "sha2"],
     },
     Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {

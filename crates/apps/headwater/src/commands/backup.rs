@@ -13,8 +13,8 @@ use crate::failure::Failure;
 use crate::remote::servers::{ServerOption, ask};
 use crate::terminal::{OutputFormat, Reporter};
 
-/// The backup is complete, but retention had deleted records before they were copied.
-const GAPS: u8 = 3;
+/// The backup can be restored, but it lacks something, or its consistency is not proven.
+const INCOMPLETE: u8 = 3;
 
 /// Arguments of `backup`.
 #[derive(Debug, clap::Args)]
@@ -24,6 +24,9 @@ pub struct BackupArguments {
     /// Only this topic; can be repeated.
     #[arg(long = "topic", value_name = "NAME")]
     pub topics: Vec<String>,
+    /// Copy nothing; check the checksums of the backup's files. This needs no cluster.
+    #[arg(long)]
+    pub verify: bool,
     #[command(flatten)]
     pub server: ServerOption,
     /// The output format.
@@ -36,12 +39,15 @@ pub struct BackupArguments {
 pub struct RestoreArguments {
     /// The backup's directory.
     pub directory: PathBuf,
-    /// Only this topic; can be repeated.
+    /// Only this topic; can be repeated. NAME@ID selects one of the versions that the plan lists.
     #[arg(long = "topic", value_name = "NAME")]
     pub topics: Vec<String>,
     /// End each partition before its first later record. A time such as 2026-03-01T14:30:00Z, or milliseconds since 1970.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub until: Option<i64>,
+    /// Leave out the records of missing and damaged files.
+    #[arg(long)]
+    pub skip_damaged: bool,
     /// Restore. Without it nothing is changed.
     #[arg(long)]
     pub execute: bool,
@@ -54,6 +60,9 @@ pub struct RestoreArguments {
 
 pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
+    if arguments.verify {
+        return verify(arguments, &mut reporter);
+    }
     let report = ask(&arguments.server, async |runtime, given| {
         Ok(backup::backup(&runtime, &given, &arguments.directory, &arguments.topics, &mut reporter).await?)
     })?;
@@ -69,10 +78,33 @@ pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
     if arguments.format == OutputFormat::Json {
         reporter.json(&json!(report));
     }
-    for loss in &report.losses {
+    Ok(warn(&report.losses))
+}
+
+fn verify(arguments: &BackupArguments, reporter: &mut Reporter) -> Result<ExitCode, Failure> {
+    let verification = backup::verify(&arguments.directory, &arguments.topics, reporter)?;
+    if arguments.format == OutputFormat::Json {
+        reporter.json(&json!(verification));
+    }
+    if !verification.damaged.is_empty() {
+        return Err(Failure(format!(
+            "{}\nMove damaged files away. The next backup copies their records again if the cluster still has them.",
+            verification.damaged.join("\n")
+        )));
+    }
+    reporter.say(&format!(
+        "All checksums are correct: {} ({}).",
+        things(verification.files, "file"),
+        size(verification.bytes as f64)
+    ));
+    Ok(warn(&verification.losses))
+}
+
+fn warn(losses: &[String]) -> ExitCode {
+    for loss in losses {
         eprintln!("Warning: {loss}");
     }
-    Ok(if report.losses.is_empty() { ExitCode::SUCCESS } else { ExitCode::from(GAPS) })
+    if losses.is_empty() { ExitCode::SUCCESS } else { ExitCode::from(INCOMPLETE) }
 }
 
 pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
@@ -85,7 +117,12 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
     let plan = ask(&arguments.server, async |runtime, given| {
         let now_ms = runtime.wall_clock_ms();
         let shown = |plan: &RestorePlan, observer: &mut dyn Observer| show(plan, now_ms, observer);
-        Ok(backup::restore(&runtime, &given, &arguments.directory, &options, &mut reporter, shown).await?)
+        let root = &arguments.directory;
+        Ok(if arguments.skip_damaged {
+            backup::restore_undamaged(&runtime, &given, root, &options, &mut reporter, shown).await?
+        } else {
+            backup::restore(&runtime, &given, root, &options, &mut reporter, shown).await?
+        })
     })?;
     if let Some(count) = plan.restored_records {
         plan.omissions.iter().for_each(|omission| reporter.say(omission));
@@ -94,6 +131,8 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
             things(plan.topics.len() as u64, "topic"),
             records(count)
         ));
+    } else if arguments.skip_damaged {
+        reporter.say("Nothing was changed; add --execute to restore.");
     } else {
         reporter.say("All checksums are correct. Nothing was changed; add --execute to restore.");
     }

@@ -1,5 +1,6 @@
 //! The files of a backup.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{ErrorKind, Write as _};
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
 
-use super::manifest::{FORMAT, Manifest, RecordFile};
+use super::manifest::{FORMAT, Manifest, RecordFile, Topic};
 use crate::error::{Error, Result};
 
 const MANIFEST: &str = "manifest.json";
@@ -107,16 +108,38 @@ impl BackupDirectory {
             read => read.map_err(Error::of_file(&path))?,
         };
         let envelope: Envelope = serde_json::from_slice(&text).map_err(|error| damaged(&path, error))?;
-        if envelope.format != FORMAT {
+        if !(1..=FORMAT).contains(&envelope.format) {
             let (path, format) = (path.display(), envelope.format);
             return Err(Error::Refused(format!(
-                "{path} has backup format {format}; this release reads format {FORMAT}."
+                "{path} has backup format {format}; this release reads formats 1 to {FORMAT}."
             )));
         }
         if hex(Sha256::new_with_prefix(envelope.backup.get())) != envelope.sha256 {
             return Err(damaged(&path, "its checksum is wrong"));
         }
-        serde_json::from_str(envelope.backup.get()).map(Some).map_err(|error| damaged(&path, error))
+        let mut manifest: Manifest =
+            serde_json::from_str(envelope.backup.get()).map_err(|error| damaged(&path, error))?;
+        if envelope.format == 1 {
+            manifest.upgrade();
+        }
+        Ok(Some(manifest))
+    }
+
+    /// The files of these topics by their paths, each with its partition's directory.
+    pub(super) fn files<'a>(
+        &self,
+        topics: &'a [Topic],
+    ) -> Result<BTreeMap<PathBuf, (PathBuf, &'a RecordFile)>> {
+        let mut files = BTreeMap::new();
+        for topic in topics {
+            for (index, stored) in topic.partitions.iter().enumerate() {
+                let partition = self.of_partition(&topic.id, index)?;
+                files.extend(
+                    stored.all_files().map(|file| (file_path(&partition, file), (partition.clone(), file))),
+                );
+            }
+        }
+        Ok(files)
     }
 
     /// The directory of a partition's files. The id is parsed, so a manifest cannot name a place outside of the backup.
@@ -127,17 +150,26 @@ impl BackupDirectory {
     }
 }
 
-pub(super) fn file_path(partition: &Path, first_offset: i64) -> PathBuf {
-    partition.join(format!("{first_offset:020}.log"))
+pub(super) fn file_path(partition: &Path, file: &RecordFile) -> PathBuf {
+    partition.join(match file.generation {
+        0 => format!("{:020}.log", file.first_offset),
+        generation => format!("{:020}.{generation}.log", file.first_offset),
+    })
 }
 
-/// The bytes of a file, if they are those that the manifest describes.
-pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
-    let path = file_path(partition, file.first_offset);
+pub(super) fn check_length(partition: &Path, file: &RecordFile) -> Result<()> {
+    let path = file_path(partition, file);
     let length = fs::metadata(&path).map_err(Error::of_file(&path))?.len();
     if length != file.bytes {
         return Err(damaged(&path, format!("it has {length} bytes instead of {}", file.bytes)));
     }
+    Ok(())
+}
+
+/// The bytes of a file, if they are those that the manifest describes.
+pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
+    check_length(partition, file)?;
+    let path = file_path(partition, file);
     let bytes = fs::read(&path).map_err(Error::of_file(&path))?;
     if hex(Sha256::new_with_prefix(&bytes)) == file.sha256 {
         Ok(bytes)

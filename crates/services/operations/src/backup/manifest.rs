@@ -1,4 +1,4 @@
-//! What a backup holds. This is backup format 1.
+//! What a backup holds. This is backup format 2. Format 1 lacks the fields that have defaults.
 
 use std::collections::BTreeMap;
 
@@ -8,26 +8,70 @@ use headwater_client::admin::{
 };
 use serde::{Deserialize, Serialize};
 
-pub(super) const FORMAT: u32 = 1;
+use super::Losses;
+
+pub(super) const FORMAT: u32 = 2;
+
+pub(super) type Settings = BTreeMap<String, String>;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Manifest {
     pub cluster_id: String,
     /// When the run began, in milliseconds since 1970.
     pub time_ms: i64,
-    /// Oldest first. A name occurs twice if its topic was deleted and created again.
+    /// Oldest first. A name occurs twice if its topic was deleted and created again, or has several versions.
     pub topics: Vec<Topic>,
     pub acls: Vec<Acl>,
+    #[serde(default)]
+    pub quotas: Vec<Quota>,
+    /// By group id.
+    #[serde(default)]
+    pub group_settings: BTreeMap<String, Settings>,
+    /// What the last run could not copy or prove.
+    #[serde(default)]
+    pub failures: Losses,
+    /// Losses that are found only once. They are stored until a run ends and reports them.
+    #[serde(default)]
+    pub unreported: Losses,
+}
+
+impl Manifest {
+    /// Completes a manifest of format 1.
+    pub(super) fn upgrade(&mut self) {
+        for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
+            stored.end_offset = stored.next_offset.unwrap_or(0);
+            // Its runs did not look for expired tombstones.
+            let offset = stored.files.get(1).map_or(stored.end_offset, |_| stored.files[0].first_offset + 1);
+            stored.verified =
+                stored.next_offset.map(|_| Verified { offset, time_ms: 0, tombstone_lifetime_ms: None });
+        }
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Quota {
+    /// Names by entity type; `None` is the default entity.
+    pub entity: BTreeMap<String, Option<String>>,
+    pub values: BTreeMap<String, f64>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Topic {
     pub name: String,
     pub id: String,
+    /// It grows when copied records are replaced, as after a truncation.
+    #[serde(default)]
+    pub version: u32,
     pub replication_factor: usize,
     /// Those that are set on the topic itself.
-    pub settings: BTreeMap<String, String>,
-    /// The time of the first run that did not find it.
+    pub settings: Settings,
+    /// The brokers' values of the settings that decide which records the topic accepts and keeps.
+    #[serde(default)]
+    pub inherited_settings: Settings,
+    /// The time of the last run that found it.
+    #[serde(default)]
+    pub last_seen_ms: i64,
+    /// The time of the first run that did not find it, or that began its next version.
     pub missing_since_ms: Option<i64>,
     pub partitions: Vec<Partition>,
 }
@@ -36,17 +80,62 @@ pub(super) struct Topic {
 pub(super) struct Partition {
     /// Where the next run continues; `None` before the first.
     pub next_offset: Option<i64>,
+    /// The committed records before `next_offset`.
     pub files: Vec<RecordFile>,
+    /// The committed records from `next_offset`, where an open transaction begins, to `end_offset`. The next run replaces them.
+    #[serde(default)]
+    pub tail: Vec<RecordFile>,
+    /// The log start offset during the last run.
+    #[serde(default)]
+    pub start_offset: i64,
+    /// The high watermark in the last cut.
+    #[serde(default)]
+    pub end_offset: i64,
+    /// The end offset and the leader epoch of the last record.
+    pub last_record: Option<(i64, i32)>,
+    /// Of new files. It grows before an offset is copied again, so that no file is overwritten.
+    #[serde(default)]
+    pub generation: u32,
+    pub verified: Option<Verified>,
+    /// The partition must be copied again.
+    #[serde(default)]
+    pub may_lack_tombstones: bool,
+    /// In a repartition topic, the end of the last offsets that were purged before they were copied.
+    #[serde(default)]
+    pub purged_before: i64,
     /// Offsets, from and before, that retention deleted between two runs.
     pub gaps: Vec<(i64, i64)>,
     /// By group id.
     pub commits: BTreeMap<String, Commit>,
+    /// The start offsets of share groups.
+    #[serde(default)]
+    pub share_starts: BTreeMap<String, Commit>,
+}
+
+impl Partition {
+    pub(super) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
+        self.files.iter().chain(&self.tail)
+    }
+}
+
+/// How far a partition is checked for the effects of compaction.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Verified {
+    pub offset: i64,
+    /// No record from `offset` on could be compacted before this time.
+    pub time_ms: i64,
+    /// At that time.
+    pub tombstone_lifetime_ms: Option<i64>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct RecordFile {
     /// The offset of its first record, which is also its name.
     pub first_offset: i64,
+    #[serde(default)]
+    pub generation: u32,
+    /// Its records from this offset on are not part of the partition.
+    pub end_offset: Option<i64>,
     pub first_timestamp: i64,
     pub records: u64,
     pub bytes: u64,
@@ -61,7 +150,38 @@ pub(super) struct Commit {
 
 impl Topic {
     pub(super) fn files(&self) -> impl Iterator<Item = &RecordFile> {
-        self.partitions.iter().flat_map(|partition| &partition.files)
+        self.partitions.iter().flat_map(Partition::all_files)
+    }
+
+    pub(super) fn records(&self) -> u64 {
+        self.files().map(|file| file.records).sum()
+    }
+
+    /// The value of `--topic` that selects this entry.
+    pub(super) fn selector(&self) -> String {
+        match self.version {
+            0 => format!("{}@{}", self.name, self.id),
+            version => format!("{}@{}.{version}", self.name, self.id),
+        }
+    }
+
+    pub(super) fn setting(&self, name: &str) -> Option<&str> {
+        self.settings.get(name).or(self.inherited_settings.get(name)).map(String::as_str)
+    }
+
+    /// `delete.retention.ms` of a compacted topic.
+    pub(super) fn tombstone_lifetime_ms(&self) -> Option<i64> {
+        self.setting("cleanup.policy").filter(|policy| policy.contains("compact"))?;
+        self.setting("delete.retention.ms")?.parse().ok()
+    }
+
+    pub(super) fn gaps(&self) -> impl Iterator<Item = String> {
+        self.partitions.iter().enumerate().flat_map(move |(index, stored)| {
+            stored
+                .gaps
+                .iter()
+                .map(move |(from, end)| format!("{}-{index} lacks offsets {from} to {}.", self.name, end - 1))
+        })
     }
 }
 

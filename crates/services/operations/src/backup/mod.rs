@@ -8,19 +8,38 @@
 //!
 //! Files are never changed once a manifest names them, so an interrupted run leaves the previous backup whole.
 
+mod cluster_state;
 mod copy;
+mod cut;
 mod directory;
+mod groups;
 mod manifest;
+mod plan;
+mod reconcile;
 mod records;
+mod references;
 mod replay;
 mod restore;
 mod save;
+mod scan;
+mod settings;
+mod topics;
+mod verify;
 
-pub use restore::{RestoreOptions, RestorePlan, TopicRestore, restore};
+pub use plan::{RestoreOptions, RestorePlan, TopicRestore};
+pub use restore::{restore, restore_undamaged};
 pub use save::{BackupReport, backup};
+pub use verify::{Verification, verify};
 
 /// What no backup holds.
-pub const OMITTED: &str = "SCRAM credentials, delegation tokens, quotas, broker and group settings, the state of share groups, \
-                           and open or aborted transactions";
-/// Schema Registry's topic. It is read last, so that it has the schemas of all records in the backup.
+pub const OMITTED: &str =
+    "SCRAM credentials, delegation tokens, broker settings, and open or aborted transactions";
 const SCHEMAS_TOPIC: &str = "_schemas";
+/// The state of Connect and SQL, under their default names.
+const SERVICE_TOPICS: [&str; 3] =
+    ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];
+/// Its offsets mark the partitions that a restore is filling.
+const MARKER_GROUP: &str = "headwater-restore";
+
+/// Sentences about what a backup lacks.
+type Losses = std::collections::BTreeSet<String>;

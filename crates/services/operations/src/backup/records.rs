@@ -1,15 +1,15 @@
-//! Writes the records of one partition to files.
+//! Writes the records of one partition to files, and reads them.
 
 use std::fs::File;
 use std::io::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use headwater_base::Offset;
 use headwater_client::ConsumedRecord;
-use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, Header};
+use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, Header, Record, Scratch, batches};
 use sha2::{Digest as _, Sha256};
 
-use super::directory::{create_directories, file_path, hex, sync_directory};
+use super::directory::{create_directories, damaged, file_path, hex, read_checked, sync_directory};
 use super::manifest::RecordFile;
 use crate::error::{Error, Result};
 
@@ -17,10 +17,13 @@ use crate::error::{Error, Result};
 const BATCH_BYTES: usize = 512 * 1024;
 /// A file ends at this size. A restore reads one whole, and an interrupted backup repeats at most one a partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
+/// The most that a batch may decompress to: the largest request, and what the batch had before its last record.
+const MAX_BATCH_BYTES: usize = 128 * 1024 * 1024;
 const COMPRESSION: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
 
 pub(super) struct RecordWriter {
     directory: PathBuf,
+    generation: u32,
     /// With its base offset.
     batch: Option<(i64, BatchBuilder)>,
     file: Option<OpenFile>,
@@ -34,8 +37,8 @@ struct OpenFile {
 }
 
 impl RecordWriter {
-    pub(super) fn new(directory: PathBuf) -> Self {
-        Self { directory, batch: None, file: None }
+    pub(super) fn new(directory: PathBuf, generation: u32) -> Self {
+        Self { directory, generation, batch: None, file: None }
     }
 
     /// Returns the file that this record has completed, if any.
@@ -47,7 +50,7 @@ impl RecordWriter {
         }
         let file = match &mut self.file {
             Some(file) => file,
-            None => self.file.insert(OpenFile::create(&self.directory, record)?),
+            None => self.file.insert(OpenFile::create(&self.directory, self.generation, record)?),
         };
         let (base, batch) = self.batch.get_or_insert_with(|| {
             let options = BatchOptions {
@@ -90,15 +93,63 @@ impl RecordWriter {
 
 impl OpenFile {
     /// Replaces the file that an interrupted run may have left.
-    fn create(directory: &std::path::Path, first: &ConsumedRecord<'_>) -> Result<Self> {
+    fn create(directory: &Path, generation: u32, first: &ConsumedRecord<'_>) -> Result<Self> {
         create_directories(directory)?;
-        let path = file_path(directory, first.offset());
-        let file = File::create(&path).map_err(Error::of_file(&path))?;
         let entry = RecordFile {
             first_offset: first.offset(),
+            generation,
             first_timestamp: first.timestamp(),
             ..RecordFile::default()
         };
+        let path = file_path(directory, &entry);
+        let file = File::create(&path).map_err(Error::of_file(&path))?;
         Ok(Self { path, file, hash: Sha256::new(), entry })
     }
+}
+
+/// Reads a file whose checksum is correct.
+pub(super) struct RecordReader {
+    path: PathBuf,
+    bytes: Vec<u8>,
+    position: usize,
+    end_offset: i64,
+    scratch: Scratch,
+    decompressed: Vec<u8>,
+}
+
+impl RecordReader {
+    pub(super) fn open(directory: &Path, file: &RecordFile) -> Result<Self> {
+        Ok(Self {
+            path: file_path(directory, file),
+            bytes: read_checked(directory, file)?,
+            position: 0,
+            end_offset: file.end_offset.unwrap_or(i64::MAX),
+            scratch: Scratch::default(),
+            decompressed: Vec::new(),
+        })
+    }
+
+    pub(super) fn next_batch(&mut self) -> Result<Option<Vec<Record<'_>>>> {
+        let Some(batch) = batches(&self.bytes[self.position..]).next() else { return Ok(None) };
+        let batch = batch.map_err(|error| damaged(&self.path, error))?;
+        self.position += batch.bytes().len();
+        let records = batch
+            .records(&mut self.scratch, &mut self.decompressed, MAX_BATCH_BYTES)
+            .and_then(Iterator::collect);
+        let mut records: Vec<Record<'_>> = records.map_err(|error| damaged(&self.path, error))?;
+        records.retain(|record| record.offset.0 < self.end_offset);
+        Ok(Some(records))
+    }
+}
+
+pub(super) fn for_each_record(
+    directory: &Path,
+    file: &RecordFile,
+    mut visit: impl FnMut(&Record<'_>),
+) -> Result<()> {
+    let mut reader = RecordReader::open(directory, file)?;
+    while let Some(records) = reader.next_batch()? {
+        records.iter().for_each(&mut visit);
+    }
+    Ok(())
 }

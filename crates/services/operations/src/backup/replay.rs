@@ -3,27 +3,30 @@
 //! A restored partition has no gaps, so the nth record of the backup has the offset `base + n`. That tells a repeated run where to
 //! continue, and gives the new offset of a group: `base` plus the number of records before its old one.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use headwater_client::admin::CommittedOffset;
+use headwater_client::admin::{CommittedOffset, IsolationLevel};
 use headwater_client::config::Properties;
+use headwater_client::consumer::LogPosition;
 use headwater_client::producer::RecordRef;
 use headwater_client::{Consumer, Delivery, Producer, Runtime, TopicPartition};
-use headwater_records::{Record, Scratch, batches};
+use headwater_records::{Header, Record};
+use headwater_redrive::LEDGER_TOPIC;
 
 use super::copy::consumer;
-use super::directory::{BackupDirectory, damaged, file_path, read_checked};
-use super::manifest::{Partition, Topic};
+use super::directory::BackupDirectory;
+use super::groups::{Group, GroupOffsets};
+use super::manifest::{Commit, Partition, Topic};
+use super::records::RecordReader;
+use super::references::{ORIGIN_OFFSET, References};
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::inventory::partition;
 
 /// Batches of the backup that are sent and not yet acknowledged, of all partitions together.
 const BATCHES_IN_FLIGHT: usize = 32;
-/// The most that a batch may decompress to: the largest request, and what the batch had before its last record.
-const MAX_BATCH_BYTES: usize = 128 * 1024 * 1024;
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A partition of the cluster that is restored.
@@ -38,28 +41,31 @@ pub(super) struct Target {
 #[derive(Default)]
 pub(super) struct Replayed {
     pub records: u64,
-    /// By group id.
-    pub commits: BTreeMap<String, Vec<(TopicPartition, CommittedOffset)>>,
+    pub commits: BTreeMap<Group, GroupOffsets>,
+    /// The topics in which a record has another offset than in the original.
+    pub renumbered: BTreeSet<String>,
 }
 
 pub(super) struct Replayer<'a> {
     producer: Producer,
     consumer: Consumer,
     directory: &'a BackupDirectory,
+    pub references: References<'a>,
     until_ms: i64,
     /// With the offset that the last record of each must get.
     in_flight: VecDeque<(TopicPartition, i64, Delivery)>,
 }
 
 /// How far one partition has come.
-struct Cursor<'a> {
+struct Cursor {
     name: TopicPartition,
     target: Target,
     /// The new offset of the next record.
     next: i64,
+    is_renumbered: bool,
     /// Groups whose offsets are not translated yet, by descending old offset.
-    groups: Vec<(i64, &'a String)>,
-    translated: Vec<(i64, &'a String)>,
+    groups: Vec<(Group, CommittedOffset)>,
+    translated: Vec<(Group, CommittedOffset)>,
 }
 
 impl<'a> Replayer<'a> {
@@ -67,7 +73,8 @@ impl<'a> Replayer<'a> {
         runtime: &Runtime,
         client: &Properties,
         directory: &'a BackupDirectory,
-        until_ms: Option<i64>,
+        references: References<'a>,
+        until_ms: i64,
     ) -> Result<Self> {
         let defaults = [("compression.type", "lz4"), ("batch.size", "524288"), ("linger.ms", "5")];
         let fixed = [
@@ -79,33 +86,39 @@ impl<'a> Replayer<'a> {
         let owned = |(name, value): (&str, &str)| (name.to_owned(), value.to_owned());
         let mut properties: Properties = defaults.map(owned).into();
         properties.extend(client.clone().into_iter().chain(fixed.map(owned)));
-        let (producer, consumer) =
-            (Producer::from_properties(runtime, &properties)?, consumer(runtime, client)?);
         Ok(Self {
-            producer,
-            consumer,
+            producer: Producer::from_properties(runtime, &properties)?,
+            consumer: consumer(runtime, client, IsolationLevel::ReadCommitted)?,
             directory,
-            until_ms: until_ms.unwrap_or(i64::MAX),
+            references,
+            until_ms,
             in_flight: VecDeque::new(),
         })
     }
 
     pub(super) async fn replay(
         &mut self,
-        topics: &[&Topic],
+        topics: &[Topic],
         targets: &BTreeMap<TopicPartition, Target>,
         observer: &mut dyn Observer,
     ) -> Result<Replayed> {
-        let total = topics.iter().flat_map(|topic| topic.files()).map(|file| file.records).sum();
+        let total = topics.iter().map(Topic::records).sum();
         let mut replayed = Replayed::default();
         for topic in topics {
             for (index, stored) in topic.partitions.iter().enumerate() {
                 let name = partition(&topic.name, index as i32);
-                let mut groups: Vec<_> =
-                    stored.commits.iter().map(|(group, commit)| (commit.offset, group)).collect();
-                groups.sort_by(|a, b| b.cmp(a));
+                let mut groups =
+                    Vec::from_iter(stored.groups().map(|(group, commit)| (group, portable(commit, topic))));
+                groups.sort_by_key(|(_, commit)| std::cmp::Reverse(commit.offset));
                 let target = targets[&name];
-                let mut cursor = Cursor { name, target, next: target.base, groups, translated: Vec::new() };
+                let mut cursor = Cursor {
+                    name,
+                    target,
+                    next: target.base,
+                    is_renumbered: false,
+                    groups,
+                    translated: Vec::new(),
+                };
                 let before = replayed.records;
                 let mut progress = |count| observer.progress("records", before + count, total);
                 self.replay_partition(
@@ -115,38 +128,41 @@ impl<'a> Replayer<'a> {
                     &mut progress,
                 )
                 .await?;
-                if cursor.next < target.end {
+                // An interrupted run may have appended the translated entries to the ledger.
+                if cursor.next < target.end && topic.name != LEDGER_TOPIC {
                     return Err(foreign_records(&cursor.name));
                 }
                 cursor.pass(i64::MAX);
                 replayed.records += (cursor.next - target.base).cast_unsigned();
-                for (offset, group) in cursor.translated {
-                    let commit =
-                        CommittedOffset { metadata: stored.commits[group].metadata.clone(), ..offset.into() };
-                    replayed.commits.entry(group.clone()).or_default().push((cursor.name.clone(), commit));
+                replayed.renumbered.extend(cursor.is_renumbered.then(|| topic.name.clone()));
+                for (group, commit) in cursor.translated {
+                    replayed.commits.entry(group).or_default().insert(cursor.name.clone(), commit);
                 }
             }
         }
         self.await_deliveries(0).await?;
-        self.producer.close().await;
         Ok(replayed)
+    }
+
+    /// Sends records that are not in the backup, and closes the producer.
+    pub(super) async fn finish(self, records: Vec<headwater_client::Record>) -> Result<()> {
+        for record in records {
+            self.producer.send(record).await?;
+        }
+        self.producer.close().await;
+        Ok(())
     }
 
     async fn replay_partition(
         &mut self,
         directory: &std::path::Path,
         stored: &Partition,
-        cursor: &mut Cursor<'_>,
+        cursor: &mut Cursor,
         progress: &mut dyn FnMut(u64),
     ) -> Result<()> {
-        let (mut scratch, mut space) = (Scratch::default(), Vec::new());
-        for file in &stored.files {
-            let (bytes, path) = (read_checked(directory, file)?, file_path(directory, file.first_offset));
-            for batch in batches(&bytes) {
-                let batch = batch.map_err(|error| damaged(&path, error))?;
-                let records =
-                    batch.records(&mut scratch, &mut space, MAX_BATCH_BYTES).and_then(Iterator::collect);
-                let records: Vec<_> = records.map_err(|error| damaged(&path, error))?;
+        for file in stored.all_files() {
+            let mut reader = RecordReader::open(directory, file)?;
+            while let Some(records) = reader.next_batch()? {
                 let flow = self.send(&records, cursor).await?;
                 progress((cursor.next - cursor.target.base).cast_unsigned());
                 if flow.is_break() {
@@ -158,21 +174,25 @@ impl<'a> Replayer<'a> {
     }
 
     /// Sends those of the records that the partition lacks. Breaks at the chosen time.
-    async fn send(&mut self, records: &[Record<'_>], cursor: &mut Cursor<'_>) -> Result<ControlFlow<()>> {
+    async fn send(&mut self, records: &[Record<'_>], cursor: &mut Cursor) -> Result<ControlFlow<()>> {
         let count = records.iter().take_while(|record| record.timestamp <= self.until_ms).count();
         let mut missing = Vec::new();
         for record in &records[..count] {
             cursor.pass(record.offset.0);
+            cursor.is_renumbered |= cursor.next != record.offset.0;
             cursor.next += 1;
             if cursor.next == cursor.target.end {
                 self.check_last_record(cursor, record).await?;
             } else if cursor.next > cursor.target.end {
-                missing.push((record, Vec::from_iter(record.headers())));
+                missing.push((record, self.references.origin_offset(record)?));
             }
         }
         if !missing.is_empty() {
-            let (topic, partition) = (cursor.name.topic.as_str(), Some(cursor.name.partition.0));
-            let sent = missing.iter().map(|(record, headers)| {
+            let topic = cursor.name.topic.as_str();
+            let partition = Some(cursor.name.partition.0);
+            let headers =
+                Vec::from_iter(missing.iter().map(|(record, origin)| headers(record, origin.as_deref())));
+            let sent = missing.iter().zip(&headers).map(|((record, _), headers)| {
                 let timestamp = Some(record.timestamp);
                 RecordRef { topic, partition, key: record.key, value: record.value, headers, timestamp }
             });
@@ -184,7 +204,7 @@ impl<'a> Replayer<'a> {
     }
 
     /// An interrupted run is continued only if the partition ends with the record that it must end with.
-    async fn check_last_record(&self, cursor: &Cursor<'_>, expected: &Record<'_>) -> Result<()> {
+    async fn check_last_record(&self, cursor: &Cursor, expected: &Record<'_>) -> Result<()> {
         self.consumer.assign(vec![cursor.name.clone()]);
         self.consumer.seek(&cursor.name, cursor.target.end - 1)?;
         let batch = self.consumer.poll(READ_TIMEOUT).await?;
@@ -208,16 +228,37 @@ impl<'a> Replayer<'a> {
     }
 }
 
-impl Cursor<'_> {
+impl Cursor {
     /// The next record has this old offset, so groups that had committed at most that continue with it.
     fn pass(&mut self, old_offset: i64) {
-        while let Some((_, group)) = self.groups.pop_if(|(committed, _)| *committed <= old_offset) {
-            self.translated.push((self.next, group));
+        while let Some((group, commit)) = self.groups.pop_if(|(_, commit)| commit.offset <= old_offset) {
+            self.translated.push((group, CommittedOffset { offset: self.next, ..commit }));
         }
     }
 }
 
-fn foreign_records(name: &TopicPartition) -> Error {
+/// A commit without the old topic's id, for which a consumer would take the restored topic for a recreated one.
+fn portable(commit: &Commit, topic: &Topic) -> CommittedOffset {
+    let committed = CommittedOffset { metadata: commit.metadata.clone(), ..commit.offset.into() };
+    match LogPosition::from(&committed).topic_id {
+        id if id.is_zero() => committed,
+        id if id.to_string() == topic.id => commit.offset.into(),
+        // The offset belongs to an earlier topic with the same name.
+        _ => 0.into(),
+    }
+}
+
+fn headers<'a>(record: &Record<'a>, origin_offset: Option<&'a str>) -> Vec<Header<'a>> {
+    let mut headers = Vec::from_iter(record.headers());
+    if let Some(offset) = origin_offset
+        && let Some(header) = headers.iter_mut().rfind(|it| it.key == ORIGIN_OFFSET)
+    {
+        header.value = Some(offset.as_bytes());
+    }
+    headers
+}
+
+pub(super) fn foreign_records(name: &TopicPartition) -> Error {
     Error::Refused(format!(
         "{name} has records that are not from this restore. Stop its producers, delete the topic, and repeat this command."
     ))

@@ -1,72 +1,31 @@
-//! Restores topics, group offsets and ACLs from a backup.
+//! Restores topics, groups, quotas and ACLs from a backup.
 //!
 //! While a topic is filled it has settings under which the broker changes and refuses no record; it gets its own at the end. A consumer
 //! group of the restore marks its partitions with the offset at which they began. So a repeated run knows which topics are its own,
 //! and how many records each has. The group is deleted last.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use headwater_client::admin::{
-    AclBinding, AclResourceType, AlterConfig, AlterOperation, CommittedOffset, ConfigResource,
-    IsolationLevel, NewPartitions, NewTopic, OffsetSpec, PatternType, ResourceType,
+    CommittedOffset, IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription,
 };
 use headwater_client::config::Properties;
-use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
-use headwater_health::words::things;
-use serde::Serialize;
+use headwater_client::{Admin, ErrorCode, ErrorKind, Runtime, TopicPartition};
+use headwater_redrive::LEDGER_TOPIC;
 
-use super::directory::{BackupDirectory, read_checked};
+use super::directory::BackupDirectory;
+use super::groups::{Group, GroupOffsets};
 use super::manifest::{Manifest, Topic};
-use super::replay::{Replayer, Target};
+use super::plan::{RestoreOptions, RestorePlan, Selection};
+use super::references::References;
+use super::replay::{Replayer, Target, foreign_records};
+use super::settings::{self, WHILE_FILLED};
+use super::verify::damaged_files;
+use super::{MARKER_GROUP, SERVICE_TOPICS, cluster_state};
 use crate::Observer;
 use crate::error::{Error, Result, all};
-use crate::inventory::{TopicSettings, offsets, partition};
-
-const MARKER_GROUP: &str = "headwater-restore";
-const WHILE_FILLED: [(&str, &str); 7] = [
-    ("cleanup.policy", "delete"),
-    ("retention.ms", "-1"),
-    ("retention.bytes", "-1"),
-    ("max.message.bytes", "104857600"),
-    ("message.timestamp.type", "CreateTime"),
-    ("message.timestamp.before.max.ms", "9223372036854775807"),
-    ("message.timestamp.after.max.ms", "9223372036854775807"),
-];
-
-#[derive(Clone, Debug, Default)]
-pub struct RestoreOptions {
-    /// Empty for all.
-    pub topics: Vec<String>,
-    /// Each partition ends before its first record with a later timestamp.
-    pub until_ms: Option<i64>,
-    /// Without it the files are verified and the cluster is not changed.
-    pub execute: bool,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub struct RestorePlan {
-    /// When the last run of the backup began.
-    pub time_ms: i64,
-    pub topics: Vec<TopicRestore>,
-    pub acls: u64,
-    /// What will differ from the original.
-    pub notes: Vec<String>,
-    /// What the cluster did not accept.
-    pub omissions: Vec<String>,
-    /// The records in the restored topics; `None` unless the plan was carried out.
-    pub restored_records: Option<u64>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub struct TopicRestore {
-    pub name: String,
-    pub partitions: usize,
-    pub replication_factor: usize,
-    /// In the backup, whatever their time.
-    pub records: u64,
-    pub groups: usize,
-}
+use crate::inventory::{offsets, partition};
 
 /// `show` gets the plan before anything is changed.
 pub async fn restore(
@@ -77,167 +36,200 @@ pub async fn restore(
     observer: &mut dyn Observer,
     show: impl FnOnce(&RestorePlan, &mut dyn Observer),
 ) -> Result<RestorePlan> {
-    let directory = BackupDirectory::for_reading(root);
-    let manifest = directory.manifest()?;
-    let topics = select(&manifest, options)?;
-    let admin = Admin::from_properties(runtime, client)?;
-    let brokers = admin.describe_cluster(false).await?.brokers.len();
-    let marker = format!("{} {} {}", manifest.cluster_id, manifest.time_ms, options.until_ms.unwrap_or(-1));
-    let mut restore = Restore { admin: &admin, marker, omissions: Vec::new() };
-    let existing = restore.check_targets(&topics).await?;
-    let acls = acls_of(&manifest, &options.topics);
-    let mut plan = plan(&manifest, &topics, brokers, acls.len());
-    show(&plan, observer);
-    verify(&directory, &topics, observer)?;
-    if options.execute {
-        let targets = restore.prepare(&topics, &plan, &existing).await?;
-        let mut replayer = Replayer::new(runtime, client, &directory, options.until_ms)?;
-        let replayed = replayer.replay(&topics, &targets, observer).await?;
-        for topic in &topics {
-            restore.apply_settings(topic).await?;
-        }
-        restore.commit_offsets(replayed.commits).await?;
-        restore.remove_marks(&targets).await?;
-        // Last, because they may take the rights of this user away.
-        restore.create_acls(acls).await?;
-        (plan.omissions, plan.restored_records) = (restore.omissions, Some(replayed.records));
-    }
-    admin.close();
-    Ok(plan)
+    Restore::open(runtime, client, root, options)?.run(observer, show).await
 }
 
-/// Of each name the newest topic that had records at the chosen time. Topics that were deleted by then are restored only by name.
-fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
-    if let Some(name) = options.topics.iter().find(|name| manifest.topics.iter().all(|it| it.name != **name))
-    {
-        return Err(Error::Refused(format!("The backup has no topic {name}.")));
-    }
-    let until_ms = options.until_ms.unwrap_or(i64::MAX);
-    let mut chosen = BTreeMap::<&str, &Topic>::new();
-    for topic in
-        manifest.topics.iter().filter(|it| options.topics.is_empty() || options.topics.contains(&it.name))
-    {
-        let was_replaced = |old: &&Topic| {
-            old.missing_since_ms.is_some_and(|ms| ms <= until_ms)
-                || topic.files().any(|it| it.first_timestamp <= until_ms)
-        };
-        if chosen.get(topic.name.as_str()).is_none_or(was_replaced) {
-            chosen.insert(&topic.name, topic);
-        }
-    }
-    chosen.retain(|_, topic| {
-        !options.topics.is_empty() || topic.missing_since_ms.is_none_or(|ms| until_ms < ms)
-    });
-    Ok(chosen.into_values().collect())
-}
-
-/// All ACLs, or those that name one of the topics literally.
-fn acls_of(manifest: &Manifest, only: &[String]) -> Vec<AclBinding> {
-    let is_wanted = |acl: &AclBinding| {
-        let is_of_topic = (acl.pattern.resource_type, acl.pattern.pattern_type)
-            == (AclResourceType::Topic, PatternType::Literal);
-        only.is_empty() || (is_of_topic && only.contains(&acl.pattern.name))
-    };
-    manifest.acls.iter().cloned().map(AclBinding::from).filter(is_wanted).collect()
-}
-
-fn plan(manifest: &Manifest, topics: &[&Topic], brokers: usize, acls: usize) -> RestorePlan {
-    let mut notes = Vec::new();
-    let thinner = topics.iter().filter(|topic| topic.replication_factor > brokers).count() as u64;
-    if thinner > 0 {
-        let (topics, replicas) = (things(thinner, "topic"), things(brokers as u64, "replica"));
-        notes
-            .push(format!("The cluster has fewer brokers than the original: {topics} will have {replicas}."));
-    }
-    let mut rows = Vec::new();
-    for topic in topics {
-        for (index, stored) in topic.partitions.iter().enumerate() {
-            let gap = |(from, end): &(i64, i64)| {
-                format!("{}-{index} lacks offsets {from} to {}.", topic.name, end - 1)
-            };
-            notes.extend(stored.gaps.iter().map(gap));
-        }
-        let groups: std::collections::BTreeSet<_> =
-            topic.partitions.iter().flat_map(|it| it.commits.keys()).collect();
-        rows.push(TopicRestore {
-            name: topic.name.clone(),
-            partitions: topic.partitions.len(),
-            replication_factor: topic.replication_factor.min(brokers),
-            records: topic.files().map(|file| file.records).sum(),
-            groups: groups.len(),
-        });
-    }
-    RestorePlan {
-        time_ms: manifest.time_ms,
-        topics: rows,
-        acls: acls as u64,
-        notes,
-        omissions: Vec::new(),
-        restored_records: None,
-    }
-}
-
-/// Reads every file, so that a damaged backup is found before a topic is half restored.
-fn verify(directory: &BackupDirectory, topics: &[&Topic], observer: &mut dyn Observer) -> Result<()> {
-    let (mut done, total) = (0, topics.iter().flat_map(|topic| topic.files()).count() as u64);
-    for topic in topics {
-        for (index, stored) in topic.partitions.iter().enumerate() {
-            for file in &stored.files {
-                read_checked(&directory.of_partition(&topic.id, index)?, file)?;
-                done += 1;
-                observer.progress("files verified", done, total);
-            }
-        }
-    }
-    Ok(())
+/// As [`restore`], but it leaves out the records of missing and damaged files, and names them in the plan.
+pub async fn restore_undamaged(
+    runtime: &Runtime,
+    client: &Properties,
+    root: &Path,
+    options: &RestoreOptions,
+    observer: &mut dyn Observer,
+    show: impl FnOnce(&RestorePlan, &mut dyn Observer),
+) -> Result<RestorePlan> {
+    Restore { skips_damaged: true, ..Restore::open(runtime, client, root, options)? }
+        .run(observer, show)
+        .await
 }
 
 fn partitions_of(topic: &str, count: usize) -> impl Iterator<Item = TopicPartition> {
     (0..count as i32).map(move |index| partition(topic, index))
 }
 
-struct Restore<'a> {
-    admin: &'a Admin,
-    /// Names the backup and the point in time.
-    marker: String,
-    omissions: Vec<String>,
+fn not_empty(topic: &str) -> Error {
+    Error::Refused(format!(
+        "The topic {topic} is not empty. Nothing was changed. Name the topics to restore with --topic; they must be missing or empty."
+    ))
 }
 
-impl Restore<'_> {
-    /// Refuses topics with records that are not from this restore. Returns the partition counts of the topics that exist.
-    async fn check_targets(&self, topics: &[&Topic]) -> Result<BTreeMap<String, usize>> {
-        let mut names: Vec<_> = self.admin.list_topics(true).await?.into_iter().map(|it| it.name).collect();
-        names.retain(|name| topics.binary_search_by(|topic| topic.name.cmp(name)).is_ok());
-        let described = all(self.admin.describe_topics(&names).await?)?;
-        let existing: BTreeMap<_, _> =
-            described.into_iter().map(|(name, it)| (name, it.partitions.len())).collect();
-        let partitions: Vec<_> =
-            existing.iter().flat_map(|(name, count)| partitions_of(name, *count)).collect();
-        self.targets(&partitions).await?;
-        Ok(existing)
+type Targets = BTreeMap<TopicPartition, Target>;
+
+struct Restore<'a> {
+    runtime: &'a Runtime,
+    client: &'a Properties,
+    admin: Admin,
+    directory: BackupDirectory,
+    manifest: Manifest,
+    options: &'a RestoreOptions,
+    skips_damaged: bool,
+}
+
+impl<'a> Restore<'a> {
+    fn open(
+        runtime: &'a Runtime,
+        client: &'a Properties,
+        root: &Path,
+        options: &'a RestoreOptions,
+    ) -> Result<Self> {
+        let directory = BackupDirectory::for_reading(root);
+        let manifest = directory.manifest()?;
+        let admin = Admin::from_properties(runtime, client)?;
+        Ok(Self { runtime, client, admin, directory, manifest, options, skips_damaged: false })
     }
 
-    /// Where each partition began, and where it ends now.
-    async fn targets(&self, partitions: &[TopicPartition]) -> Result<BTreeMap<TopicPartition, Target>> {
-        if partitions.is_empty() {
-            return Ok(BTreeMap::new());
+    async fn run(
+        self,
+        observer: &mut dyn Observer,
+        show: impl FnOnce(&RestorePlan, &mut dyn Observer),
+    ) -> Result<RestorePlan> {
+        let mut selection = Selection::new(&self.manifest, self.options)?;
+        let brokers = self.admin.describe_cluster(false).await?.brokers.len();
+        let existing = self.check_targets(&mut selection).await?;
+        // A damaged backup must be found before a topic is half restored.
+        let damaged = damaged_files(&self.directory, &selection.topics, observer)?;
+        if !damaged.is_empty() && !self.skips_damaged {
+            let causes = Vec::from_iter(damaged.values().map(Error::to_string)).join("\n");
+            return Err(Error::Refused(format!(
+                "{causes}\nNothing was changed. --skip-damaged restores the other files."
+            )));
         }
-        let look_up = |spec| offsets(self.admin, partitions, spec, IsolationLevel::ReadUncommitted);
-        let (starts, ends) = (look_up(OffsetSpec::Earliest).await?, look_up(OffsetSpec::Latest).await?);
-        let mut targets = BTreeMap::new();
+        selection.remove_files(&self.directory, &damaged)?;
+        let mut plan = selection.plan(&self.manifest, brokers);
+        show(&plan, observer);
+        if self.options.execute {
+            let targets = self.prepare(&selection.topics, &plan, &existing).await?;
+            self.execute(&selection, &targets, &mut plan, observer).await?;
+        }
+        self.admin.close();
+        Ok(plan)
+    }
+
+    async fn execute(
+        &self,
+        selection: &Selection,
+        targets: &Targets,
+        plan: &mut RestorePlan,
+        observer: &mut dyn Observer,
+    ) -> Result<()> {
+        let Self { admin, directory, manifest, .. } = self;
+        let topics = &selection.topics;
+        let omissions = &mut plan.omissions;
+        let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
+        let references = References::new(directory, topics, targets, until_ms);
+        let mut replayer = Replayer::new(self.runtime, self.client, directory, references, until_ms)?;
+        let replayed = replayer.replay(topics, targets, observer).await?;
+        let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
+            omissions.push(format!("`redrive` may send dead letters again that it has sent before: {error}"));
+            Vec::new()
+        });
+        replayer.finish(ledger).await?;
+        omissions.extend(settings::restore(admin, topics).await?);
+        let groups =
+            selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
+        omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
+        omissions.extend(self.commit_offsets(replayed.commits).await?);
+        if !selection.is_partial {
+            omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
+        }
+        // ACLs can take away the permission to remove the marks. The marks must stay until the end, so that a run can be repeated.
+        omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
+        if let Err(error) = self.remove_marks(targets).await {
+            omissions.push(format!("Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was not deleted: {error}"));
+        }
+        omissions.extend(renumbering_note(&replayed.renumbered));
+        if topics.iter().any(|topic| SERVICE_TOPICS.contains(&topic.name.as_str())) {
+            omissions.push("Restart the nodes that run Connect and SQL, so that the restored connectors and queries start.".to_owned());
+        }
+        plan.restored_records = Some(replayed.records);
+        Ok(())
+    }
+
+    async fn ledger_records(&self, references: &mut References<'_>) -> Result<Vec<headwater_client::Record>> {
+        let records = references.ledger_records(&self.admin, &self.manifest).await?;
+        if !records.is_empty() {
+            // A producer would create a missing ledger without compaction.
+            all(self.admin.describe_topics(&[LEDGER_TOPIC.to_owned()]).await?)?;
+        }
+        Ok(records)
+    }
+
+    /// Returns the omissions of a cluster without share groups.
+    async fn commit_offsets(&self, commits: BTreeMap<Group, GroupOffsets>) -> Result<Vec<String>> {
+        let mut omissions = Vec::new();
+        for (group, offsets) in commits.into_iter().filter(|(group, _)| group.id != MARKER_GROUP) {
+            match group.set_offsets(&self.admin, offsets).await {
+                Err(Error::Client(error)) if group.is_share && is_unsupported(&error) => {
+                    omissions.push(format!("The share group {} was not restored: {error}", group.id))
+                }
+                Err(Error::Client(error)) => {
+                    return Err(Error::about(format!("the offsets of {}", group.id), &error));
+                }
+                outcome => outcome?,
+            }
+        }
+        Ok(omissions)
+    }
+
+    /// Leaves out the original topics that still exist, and refuses other topics with records. Returns the topics that exist.
+    async fn check_targets(&self, selection: &mut Selection) -> Result<BTreeMap<String, TopicDescription>> {
+        let mut names = Vec::from_iter(self.admin.list_topics(true).await?.into_iter().map(|it| it.name));
+        names.retain(|name| selection.topics.binary_search_by(|topic| topic.name.cmp(name)).is_ok());
+        let existing = BTreeMap::from_iter(all(self.admin.describe_topics(&names).await?)?);
+        let partitions =
+            Vec::from_iter(existing.iter().flat_map(|(name, it)| partitions_of(name, it.partitions.len())));
+        let targets = self.targets(&selection.topics, &partitions).await?;
+        let occupied =
+            BTreeSet::from_iter(partitions.iter().filter(|it| !targets.contains_key(it)).map(|it| &it.topic));
+        let Some(first) = occupied.first() else { return Ok(existing) };
+        if !selection.is_partial {
+            selection.remove_originals(|topic| {
+                existing.get(&topic.name).is_some_and(|it| it.id.to_string() == topic.id)
+            });
+        }
+        match selection.topics.iter().find(|topic| occupied.contains(&topic.name)) {
+            Some(topic) => Err(not_empty(&topic.name)),
+            None if selection.topics.is_empty() => Err(not_empty(first)),
+            None => Ok(existing),
+        }
+    }
+
+    /// The metadata of a partition's mark: the cluster, the topic and the point in time. A later run of the backup changes none of them.
+    fn mark(&self, topic: &str) -> String {
+        format!("{} {topic} {}", self.manifest.cluster_id, self.options.until_ms.unwrap_or(-1))
+    }
+
+    /// Where each partition began, and where it ends now. Partitions with records that are not from this restore are left out.
+    async fn targets(&self, topics: &[Topic], partitions: &[TopicPartition]) -> Result<Targets> {
+        let mut targets = Targets::new();
+        if partitions.is_empty() {
+            return Ok(targets);
+        }
+        let starts =
+            offsets(&self.admin, partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?;
+        let ends =
+            offsets(&self.admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+        let own = BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, self.mark(&topic.selector()))));
+        let of_format_1 = self.mark(&self.manifest.time_ms.to_string());
         for (name, mark) in all(self.admin.list_group_offsets(MARKER_GROUP, Some(partitions), false).await?)?
         {
-            let (start, end) = (starts[&name].offset, ends[&name].offset);
-            let base = match mark.filter(|mark| mark.metadata == self.marker) {
-                Some(mark) => mark.offset,
-                None if start == end => end,
-                None => {
-                    return Err(Error::Refused(format!(
-                        "The topic {} is not empty. Nothing was changed. Delete it, or name other topics with --topic.",
-                        name.topic
-                    )));
-                }
-            };
+            let end = ends[&name].offset;
+            let base =
+                match mark.filter(|mark| mark.metadata == own[&name.topic] || mark.metadata == of_format_1) {
+                    Some(mark) => mark.offset,
+                    None if starts[&name].offset == end => end,
+                    None => continue,
+                };
             targets.insert(name, Target { base, end });
         }
         Ok(targets)
@@ -246,100 +238,49 @@ impl Restore<'_> {
     /// Creates the topics, and marks their partitions.
     async fn prepare(
         &self,
-        topics: &[&Topic],
+        topics: &[Topic],
         plan: &RestorePlan,
-        existing: &BTreeMap<String, usize>,
-    ) -> Result<BTreeMap<TopicPartition, Target>> {
+        existing: &BTreeMap<String, TopicDescription>,
+    ) -> Result<Targets> {
         for row in &plan.topics {
             let count = row.partitions as i32;
             let Some(present) = existing.get(&row.name) else {
                 let configs =
                     WHILE_FILLED.map(|(name, value)| (name.to_owned(), Some(value.to_owned()))).into();
-                let (partitions, replication_factor) = (Some(count), Some(row.replication_factor as i16));
-                let topic = NewTopic { partitions, replication_factor, configs, ..NewTopic::new(&row.name) };
+                let replication_factor = Some(row.replication_factor as i16);
+                let topic = NewTopic {
+                    partitions: Some(count),
+                    replication_factor,
+                    configs,
+                    ..NewTopic::new(&row.name)
+                };
                 all(self.admin.create_topics(vec![topic], false).await?)?;
                 continue;
             };
-            if *present < row.partitions {
+            if present.partitions.len() < row.partitions {
                 let more = NewPartitions { topic: row.name.clone(), total: count, assignments: None };
                 all(self.admin.create_partitions(vec![more], false).await?)?;
             }
-            self.replace_settings(&row.name, WHILE_FILLED).await?;
+            settings::replace(&self.admin, &row.name, WHILE_FILLED).await?;
         }
         let partitions: Vec<_> =
             topics.iter().flat_map(|it| partitions_of(&it.name, it.partitions.len())).collect();
-        let targets = self.targets(&partitions).await?;
-        let mark = |base: i64| CommittedOffset { metadata: self.marker.clone(), ..base.into() };
-        let marks: Vec<_> = targets.iter().map(|(name, it)| (name.clone(), mark(it.base))).collect();
+        let targets = self.targets(topics, &partitions).await?;
+        let mut marks = Vec::new();
+        for topic in topics {
+            for name in partitions_of(&topic.name, topic.partitions.len()) {
+                let base = targets.get(&name).ok_or_else(|| foreign_records(&name))?.base;
+                marks.push((name, CommittedOffset { metadata: self.mark(&topic.selector()), ..base.into() }));
+            }
+        }
         for marks in marks.chunks(1_000) {
             all(self.admin.alter_group_offsets(MARKER_GROUP, marks.to_vec()).await?)?;
         }
         Ok(targets)
     }
 
-    /// A setting that the cluster does not know, such as one of Headwater's in Apache Kafka, is left out with a note.
-    async fn apply_settings(&mut self, topic: &Topic) -> Result<()> {
-        let resource = ConfigResource::new(ResourceType::Topic, &topic.name);
-        let saved = || topic.settings.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        if self.replace_settings(&topic.name, saved()).await.is_ok() {
-            return Ok(());
-        }
-        let mut accepted = Vec::new();
-        for (name, value) in saved() {
-            let trial = vec![(resource.clone(), vec![set(name, value)])];
-            match self.admin.incremental_alter_configs(trial, true).await.pop().map(|(_, outcome)| outcome) {
-                Some(Err(error)) if !error.retriable() => {
-                    self.omissions.push(format!("{}: {name}={value} was not restored: {error}", topic.name));
-                }
-                _ => accepted.push((name, value)),
-            }
-        }
-        self.replace_settings(&topic.name, accepted).await
-    }
-
-    /// Afterwards the topic has exactly these settings.
-    async fn replace_settings<'s>(
-        &self,
-        topic: &str,
-        settings: impl IntoIterator<Item = (&'s str, &'s str)>,
-    ) -> Result<()> {
-        let mut changes: Vec<_> = settings.into_iter().map(|(name, value)| set(name, value)).collect();
-        let present =
-            TopicSettings::of(self.admin, &[topic.to_owned()], None).await?.remove(topic).unwrap_or_default();
-        // A broker may not know yet of the settings that the topic has while it is filled.
-        for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned())) {
-            if changes.iter().all(|change| change.name != name) {
-                changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
-            }
-        }
-        let resource = ConfigResource::new(ResourceType::Topic, topic);
-        match self.admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {
-            Some((_, Err(error))) => Err(Error::about(format!("the settings of {topic}"), &error)),
-            _ => Ok(()),
-        }
-    }
-
-    async fn commit_offsets(
-        &self,
-        commits: BTreeMap<String, Vec<(TopicPartition, CommittedOffset)>>,
-    ) -> Result<()> {
-        for (group, offsets) in commits.into_iter().filter(|(group, _)| group != MARKER_GROUP) {
-            let outcomes = self.admin.alter_group_offsets(&group, offsets).await;
-            match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
-                Ok(()) => {}
-                Err(error) if error.is(ErrorCode::UnknownMemberId) => {
-                    return Err(Error::Refused(format!(
-                        "The group {group} has members, so its offsets cannot be set. Stop them, and repeat this command."
-                    )));
-                }
-                Err(error) => return Err(Error::about(format!("the offsets of {group}"), &error)),
-            }
-        }
-        Ok(())
-    }
-
     /// Another restore may have marks in the same group.
-    async fn remove_marks(&self, targets: &BTreeMap<TopicPartition, Target>) -> Result<()> {
+    async fn remove_marks(&self, targets: &Targets) -> Result<()> {
         if targets.is_empty() {
             return Ok(());
         }
@@ -350,67 +291,16 @@ impl Restore<'_> {
         all(self.admin.delete_group_offsets(MARKER_GROUP, &Vec::from_iter(targets.keys().cloned())).await?)
             .map(drop)
     }
-
-    async fn create_acls(&mut self, acls: Vec<AclBinding>) -> Result<()> {
-        if acls.is_empty() {
-            return Ok(());
-        }
-        let count = things(acls.len() as u64, "ACL");
-        let outcomes = self.admin.create_acls(acls).await;
-        match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
-            Err(error) if error.is(ErrorCode::SecurityDisabled) => {
-                self.omissions
-                    .push(format!("The cluster has no authorizer, so {count} could not be restored."));
-                Ok(())
-            }
-            outcome => outcome.map_err(|error| Error::about("the ACLs", &error)),
-        }
-    }
 }
 
-fn set(name: &str, value: &str) -> AlterConfig {
-    AlterConfig { name: name.to_owned(), operation: AlterOperation::Set, value: Some(value.to_owned()) }
+fn is_unsupported(error: &headwater_client::Error) -> bool {
+    error.kind() == ErrorKind::UnsupportedVersion || error.is(ErrorCode::UnsupportedVersion)
 }
 
-#[cfg(test)]
-mod tests {
-    use super::super::manifest::{Partition, RecordFile};
-    use super::*;
-
-    #[test]
-    fn the_time_chooses_among_topics_of_one_name_and_deleted_topics_need_their_name() {
-        let topic = |name: &str, id: &str, first_timestamp, missing_since_ms| {
-            let files = vec![RecordFile { first_timestamp, ..RecordFile::default() }];
-            let partitions = vec![Partition { files, ..Partition::default() }];
-            Topic {
-                name: name.to_owned(),
-                id: id.to_owned(),
-                missing_since_ms,
-                partitions,
-                ..Topic::default()
-            }
-        };
-        let topics = vec![
-            topic("a", "old", 10, Some(300)),
-            topic("b", "gone", 10, Some(300)),
-            topic("a", "new", 200, None),
-        ];
-        let manifest = Manifest { topics, ..Manifest::default() };
-        let ids = |names: &[&str], until_ms| {
-            let options = RestoreOptions {
-                topics: names.iter().map(|it| (*it).to_owned()).collect(),
-                until_ms,
-                execute: false,
-            };
-            select(&manifest, &options)
-                .expect("known topics")
-                .iter()
-                .map(|it| it.id.as_str())
-                .collect::<Vec<_>>()
-        };
-        assert_eq!(ids(&[], None), ["new"]);
-        assert_eq!(ids(&[], Some(250)), ["new", "gone"]);
-        assert_eq!(ids(&[], Some(150)), ["old", "gone"]);
-        assert_eq!(ids(&["b"], None), ["gone"]);
-    }
+fn renumbering_note(topics: &BTreeSet<String>) -> Option<String> {
+    let names =
+        Vec::from_iter(topics.iter().map(String::as_str).filter(|name| !name.starts_with("_headwater")));
+    (!names.is_empty()).then(|| format!(
+        "Records have new offsets in {}. Offsets that are stored elsewhere no longer match them: those of S3 sinks, of `claim_offset`, \
+         and in dead letters that were not restored.", names.join(", ")))
 }

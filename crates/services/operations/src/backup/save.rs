@@ -1,24 +1,28 @@
-//! One run of a backup: settings, ACLs and group offsets, then records, then schemas, then the manifest.
+//! One run of a backup. A round takes a cut and copies it; the manifest is written after the last round.
 //!
-//! Group offsets are read before the end offsets, so a restored group may read some records again but skips none.
+//! Compaction and purges can remove records that the cut needs before they are copied. The run then takes a later cut, for which
+//! little is left to copy.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
-use headwater_client::admin::{
-    AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, PatternType, TopicDescription,
-};
 use headwater_client::config::Properties;
-use headwater_client::{Admin, ErrorCode, Runtime};
+use headwater_client::{Admin, Runtime, TopicPartition, Uuid};
+use headwater_health::words::things;
 use serde::Serialize;
 
-use super::SCHEMAS_TOPIC;
-use super::copy::Copier;
-use super::directory::BackupDirectory;
-use super::manifest::{Acl, Commit, Manifest, Partition, Topic};
+use super::cut::{self, Cut};
+use super::directory::{BackupDirectory, check_length};
+use super::manifest::{Manifest, Partition, Topic};
+use super::scan::Scan;
+use super::topics::Listing;
+use super::{Losses, cluster_state};
 use crate::Observer;
-use crate::error::{Error, Result, all};
-use crate::inventory::TopicSettings;
+use crate::error::{Error, Result};
+
+const MAX_ROUNDS: usize = 5;
 
 /// What a run has done.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -31,9 +35,9 @@ pub struct BackupReport {
     /// Of the whole backup.
     pub records: u64,
     pub bytes: u64,
-    /// Topics that were deleted or created again.
+    /// Topics that were deleted, created again or copied again, and open transactions.
     pub notes: Vec<String>,
-    /// Records that the backup lacks although they were written.
+    /// What the backup lacks, or may lack.
     pub losses: Vec<String>,
 }
 
@@ -59,131 +63,174 @@ pub async fn backup(
         )));
     }
     manifest.time_ms = runtime.wall_clock_ms();
-    let mut report = BackupReport::default();
-    let current = update_topics(&admin, &mut manifest, only, &mut report.notes).await?;
-    manifest.acls = acls(&admin).await?;
-    report.groups = update_commits(&admin, &mut manifest, &current).await?;
-    (report.topics, report.acls) = (current.len() as u64, manifest.acls.len() as u64);
-    observer.say(&format!(
-        "Copying {} to {}.",
-        headwater_health::words::things(report.topics, "topic"),
-        root.display()
-    ));
-
-    let (schemas, others): (Vec<usize>, _) =
-        current.values().partition(|at| manifest.topics[**at].name == SCHEMAS_TOPIC);
-    let mut copier = Copier::new(runtime, client, &admin, &directory, &mut manifest, &mut report)?;
-    copier.copy(&others, observer).await?;
-    copier.copy(&schemas, observer).await?;
-    directory.commit(&manifest)?;
-    admin.close();
-    for file in manifest.topics.iter().flat_map(Topic::files) {
-        (report.records, report.bytes) = (report.records + file.records, report.bytes + file.bytes);
-    }
-    Ok(report)
-}
-
-/// Returns the places in the manifest of the topics to copy, by name.
-async fn update_topics(
-    admin: &Admin,
-    manifest: &mut Manifest,
-    only: &[String],
-    notes: &mut Vec<String>,
-) -> Result<BTreeMap<String, usize>> {
-    let is_wanted = |name: &String| only.is_empty() || only.contains(name);
-    // The topics of coordinators belong to their cluster: they name its producer ids, topic ids and offsets.
-    let listed = admin.list_topics(false).await?.into_iter().map(|topic| topic.name);
-    let names: Vec<_> = listed.filter(|name| is_wanted(name) && !name.starts_with("__headwater")).collect();
-    if let Some(name) =
-        only.iter().find(|name| !names.contains(name) && manifest.topics.iter().all(|it| it.name != **name))
-    {
-        return Err(Error::Refused(format!(
-            "There is no topic {name} that can be backed up. `headwater topics` lists them."
-        )));
-    }
-    let mut described = admin.describe_topics(&names).await?;
-    described.retain(|(_, it)| !it.as_ref().is_err_and(|error| error.is(ErrorCode::UnknownTopicOrPartition)));
-    let described: BTreeMap<String, TopicDescription> = all(described)?.into_iter().collect();
-    let settings = TopicSettings::of(admin, &names, None).await?;
-
-    let mut current = BTreeMap::new();
-    for (at, topic) in manifest.topics.iter_mut().enumerate().filter(|(_, it)| is_wanted(&it.name)) {
-        let found = described.get(&topic.name);
-        if found.is_some_and(|found| found.id.to_string() == topic.id) {
-            topic.missing_since_ms = None;
-            current.insert(topic.name.clone(), at);
-        } else if topic.missing_since_ms.is_none() {
-            topic.missing_since_ms = Some(manifest.time_ms);
-            let fate = if found.is_some() { "was deleted and created again" } else { "no longer exists" };
-            notes.push(format!("{} {fate}. The backup keeps its earlier records.", topic.name));
-        }
-    }
-    for (name, description) in described {
-        let at = *current.entry(name.clone()).or_insert_with(|| {
-            manifest.topics.push(Topic {
-                name: name.clone(),
-                id: description.id.to_string(),
-                ..Topic::default()
-            });
-            manifest.topics.len() - 1
-        });
-        let topic = &mut manifest.topics[at];
-        // During a reassignment a partition has its old and its new replicas.
-        topic.replication_factor =
-            description.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(1);
-        topic
-            .partitions
-            .resize_with(description.partitions.len().max(topic.partitions.len()), Partition::default);
-        if let Some(TopicSettings { values, overridden }) = settings.get(&name) {
-            let kept = overridden.iter().filter(|name| !name.ends_with(".replication.throttled.replicas"));
-            topic.settings = kept.map(|name| (name.clone(), values[name].clone())).collect();
-        }
-    }
-    Ok(current)
-}
-
-async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
-    let every = AclBindingFilter {
-        resource_type: AclResourceType::Any,
-        name: None,
-        pattern_type: PatternType::Any,
-        principal: None,
-        host: None,
-        operation: AclOperation::Any,
-        permission_type: AclPermissionType::Any,
+    let mut run = Run {
+        runtime,
+        client,
+        admin: &admin,
+        directory: &directory,
+        only,
+        manifest,
+        current: BTreeMap::new(),
+        partitions: BTreeMap::new(),
+        replaced: BTreeMap::new(),
+        failures: Losses::new(),
+        notes: BTreeSet::new(),
+        added_records: 0,
+        saved_at_ms: runtime.now().as_millis(),
     };
-    match admin.describe_acls(&every).await {
-        Ok(acls) => Ok(acls.into_iter().map(Acl::from).collect()),
-        Err(error) if error.is(ErrorCode::SecurityDisabled) => Ok(Vec::new()),
-        Err(error) => Err(Error::about("the ACLs", &error)),
+    let mut earlier_files = BTreeSet::new();
+    for round in 1..=MAX_ROUNDS {
+        earlier_files.extend(directory.files(&run.manifest.topics)?.into_keys());
+        run.failures.clear();
+        let listing = run.list_topics().await?;
+        run.update_topics(&listing).await?;
+        if round == 1 {
+            observer.say(&format!(
+                "Copying {} to {}.",
+                things(run.current.len() as u64, "topic"),
+                root.display()
+            ));
+        }
+        let doubts = run.round(&listing, observer).await?;
+        if doubts.is_empty() {
+            break;
+        }
+        run.failures.extend(doubts);
     }
+    let unread = cluster_state::save(&admin, &mut run.manifest).await;
+    // The owner of single topics need not have permissions on the cluster.
+    if only.is_empty() {
+        run.failures.extend(unread)
+    } else {
+        run.notes.extend(unread)
+    }
+    admin.close();
+    run.commit(earlier_files)
 }
 
-/// Returns how many groups have an offset in the current topics.
-async fn update_commits(
-    admin: &Admin,
-    manifest: &mut Manifest,
-    current: &BTreeMap<String, usize>,
-) -> Result<u64> {
-    for at in current.values() {
-        manifest.topics[*at].partitions.iter_mut().for_each(|partition| partition.commits.clear());
+pub(super) struct Run<'a> {
+    pub runtime: &'a Runtime,
+    pub client: &'a Properties,
+    pub admin: &'a Admin,
+    pub directory: &'a BackupDirectory,
+    /// The names of the topics to copy; empty for all.
+    pub only: &'a [String],
+    pub manifest: Manifest,
+    /// The indexes in the manifest of the topics to copy, by name.
+    pub current: BTreeMap<String, usize>,
+    /// Their partitions that have not failed in this round, with their topic ids.
+    pub partitions: BTreeMap<TopicPartition, Uuid>,
+    /// The selectors of the versions that this run has replaced, by topic name.
+    pub replaced: BTreeMap<String, String>,
+    /// Of this round.
+    pub failures: Losses,
+    pub notes: BTreeSet<String>,
+    /// Records that were written, less those of the tails that they replace.
+    pub added_records: i64,
+    /// When the progress was last saved, on the runtime's clock.
+    pub saved_at_ms: u64,
+}
+
+impl Run<'_> {
+    pub(super) fn topic(&self, name: &TopicPartition) -> &Topic {
+        &self.manifest.topics[self.current[&name.topic]]
     }
-    let mut groups = 0;
-    for group in admin.list_groups(&[], &[]).await? {
-        if group.group_type.eq_ignore_ascii_case("share") {
-            continue;
+
+    pub(super) fn stored(&mut self, name: &TopicPartition) -> &mut Partition {
+        &mut self.manifest.topics[self.current[&name.topic]].partitions[name.partition.0 as usize]
+    }
+
+    pub(super) fn directory_of(&self, name: &TopicPartition) -> Result<PathBuf> {
+        self.directory.of_partition(&self.topic(name).id, name.partition.0 as usize)
+    }
+
+    pub(super) fn scan<'a>(&'a self, name: &'a TopicPartition) -> Scan<'a> {
+        Scan { runtime: self.runtime, admin: self.admin, name, topic_id: self.partitions[name] }
+    }
+
+    /// Leaves a partition out of the rest of the round.
+    pub(super) fn fail(&mut self, name: &TopicPartition, cause: &dyn Display) {
+        self.partitions.remove(name);
+        self.failures.insert(format!("{name} was not copied: {cause}"));
+    }
+
+    /// Returns the reasons for another round.
+    async fn round(&mut self, listing: &Listing, observer: &mut dyn Observer) -> Result<Vec<String>> {
+        self.reconcile().await?;
+        let time_ms = self.runtime.wall_clock_ms();
+        let cut = cut::take(
+            self.runtime,
+            self.admin,
+            self.partitions.keys().cloned().collect(),
+            &mut self.failures,
+        )
+        .await;
+        self.partitions.retain(|name, _| cut.end_offsets.contains_key(name));
+        let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
+        self.store_group_offsets(&cut);
+        self.copy(&cut, observer).await?;
+        let mut doubts = self.check_compaction(time_ms).await;
+        doubts.extend(self.check_purges());
+        if !has_all_partitions {
+            doubts.push("Topics or partitions that were created during the run were not copied.".to_owned());
         }
-        let mut has_offset = false;
-        for (name, committed) in all(admin.list_group_offsets(&group.group_id, None, false).await?)? {
-            let topic = current.get(&name.topic).map(|at| &mut manifest.topics[*at]);
-            let partition = topic.and_then(|topic| topic.partitions.get_mut(name.partition.0 as usize));
-            if let Some((partition, committed)) = partition.zip(committed) {
-                let commit = Commit { offset: committed.offset, metadata: committed.metadata };
-                partition.commits.insert(group.group_id.clone(), commit);
-                has_offset = true;
+        Ok(doubts)
+    }
+
+    /// Groups and partitions that could not be read keep their earlier offsets.
+    fn store_group_offsets(&mut self, cut: &Cut) {
+        let unread = BTreeSet::from_iter(
+            cut.groups.iter().filter(|(_, offsets)| offsets.is_none()).map(|(group, _)| &group.id),
+        );
+        if cut.has_all_groups {
+            cut.end_offsets.keys().for_each(|name| self.stored(name).retain_groups(&unread));
+        }
+        for (group, offsets) in &cut.groups {
+            for (name, committed) in
+                offsets.iter().flatten().filter(|(name, _)| cut.end_offsets.contains_key(name))
+            {
+                self.stored(name).set_offset(group, committed);
             }
         }
-        groups += u64::from(has_offset);
     }
-    Ok(groups)
+
+    /// Writes the manifest, and deletes those of `earlier_files` that it no longer names.
+    fn commit(mut self, mut earlier_files: BTreeSet<PathBuf>) -> Result<BackupReport> {
+        let partitions = self.current.values().flat_map(|index| &self.manifest.topics[*index].partitions);
+        let groups = BTreeSet::from_iter(partitions.flat_map(Partition::groups).map(|(group, _)| group));
+        let mut report = BackupReport {
+            topics: self.current.len() as u64,
+            groups: groups.len() as u64,
+            acls: self.manifest.acls.len() as u64,
+            new_records: self.added_records.max(0).cast_unsigned(),
+            ..BackupReport::default()
+        };
+        for (path, (partition, file)) in self.directory.files(&self.manifest.topics)? {
+            earlier_files.remove(&path);
+            if let Err(error) = check_length(&partition, file) {
+                self.failures.insert(format!("A file cannot be copied again from the cluster: {error}"));
+                continue;
+            }
+            report.records += file.records;
+            report.bytes += file.bytes;
+        }
+        for name in std::mem::take(&mut self.partitions).keys() {
+            let stored = self.stored(name);
+            if let Some(offset) = stored.next_offset.filter(|_| !stored.tail.is_empty()) {
+                self.notes.insert(format!("{name} has an open transaction at offset {offset}. The committed records after it were copied."));
+            }
+        }
+        report.notes = self.notes.into_iter().collect();
+        report.losses =
+            std::mem::take(&mut self.manifest.unreported).union(&self.failures).cloned().collect();
+        self.manifest.failures = self.failures;
+        self.directory.commit(&self.manifest)?;
+        for path in earlier_files {
+            match std::fs::remove_file(&path) {
+                Err(error) if error.kind() == ErrorKind::NotFound => {}
+                outcome => outcome.map_err(Error::of_file(&path))?,
+            }
+        }
+        Ok(report)
+    }
 }

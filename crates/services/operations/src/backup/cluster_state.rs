@@ -1,0 +1,182 @@
+//! Saves and restores ACLs, quotas and group settings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_client::admin::{
+    AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, ConfigResource,
+    PatternType, QuotaEntity, QuotaEntityType, ResourceType,
+};
+use headwater_client::{Admin, ErrorCode, ErrorKind};
+use headwater_health::words::things;
+
+use super::manifest::{Acl, Manifest, Quota, Settings};
+use super::settings::set;
+use crate::error::{Error, Result};
+
+/// The controller refuses a request that needs more than 10,000 metadata records.
+const ENTRIES_PER_REQUEST: usize = 1_000;
+/// The `config_source` of a setting that is set on the group itself.
+const GROUP_SOURCE: i8 = 8;
+const ENTITY_TYPES: [(QuotaEntityType, &str); 3] =
+    [(QuotaEntityType::User, "user"), (QuotaEntityType::ClientId, "client-id"), (QuotaEntityType::Ip, "ip")];
+
+/// Returns a sentence for each part that could not be read. The manifest keeps that part of the previous run.
+pub(super) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
+    let outcomes = [
+        ("ACLs", acls(admin).await.map(|acls| manifest.acls = acls)),
+        ("quotas", quotas(admin).await.map(|quotas| manifest.quotas = quotas)),
+        (
+            "group settings",
+            all_group_settings(admin).await.map(|settings| manifest.group_settings = settings),
+        ),
+    ];
+    outcomes
+        .into_iter()
+        .filter_map(|(part, outcome)| Some(format!("The {part} were not copied: {}", outcome.err()?)))
+        .collect()
+}
+
+async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
+    let every = AclBindingFilter {
+        resource_type: AclResourceType::Any,
+        name: None,
+        pattern_type: PatternType::Any,
+        principal: None,
+        host: None,
+        operation: AclOperation::Any,
+        permission_type: AclPermissionType::Any,
+    };
+    match admin.describe_acls(&every).await {
+        Err(error) if error.is(ErrorCode::SecurityDisabled) => Ok(Vec::new()),
+        described => Ok(described?.into_iter().map(Acl::from).collect()),
+    }
+}
+
+async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {
+    let quotas = admin.describe_client_quota_entries(&[], false).await?.into_iter().map(|entry| Quota {
+        entity: entry.entity.into_iter().map(|part| (part.entity_type, part.entity_name)).collect(),
+        values: entry.values.into_iter().map(|it| (it.key, it.value)).collect(),
+    });
+    Ok(quotas.collect())
+}
+
+async fn all_group_settings(admin: &Admin) -> Result<BTreeMap<String, Settings>> {
+    let groups = match admin.list_config_resources(&[ResourceType::Group]).await {
+        Ok(listed) => Vec::from_iter(listed.into_iter().map(|(_, name)| name)),
+        // Before Kafka 4.1, settings can be found only through their groups, and classic groups have none.
+        Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
+            let listed = admin.list_groups(&[], &[]).await?.into_iter();
+            listed.filter(|it| it.group_type.eq_ignore_ascii_case("consumer")).map(|it| it.group_id).collect()
+        }
+        Err(error) => return Err(error.into()),
+    };
+    group_settings(admin, &groups).await
+}
+
+async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<String, Settings>> {
+    let mut found = BTreeMap::new();
+    for groups in groups.chunks(ENTRIES_PER_REQUEST) {
+        let resources =
+            groups.iter().map(|id| (ConfigResource::new(ResourceType::Group, id), None)).collect();
+        for (group, described) in admin.describe_configs(resources, false, false).await {
+            let entries = described.map_err(|error| Error::about(&group.name, &error))?;
+            let own = entries.into_iter().filter(|it| it.config_source == GROUP_SOURCE);
+            found.insert(group.name, Settings::from_iter(own.filter_map(|it| Some((it.name, it.value?)))));
+        }
+    }
+    found.retain(|_, settings| !settings.is_empty());
+    Ok(found)
+}
+
+/// Restores the settings of these groups, or of all. A group that has settings in the cluster keeps them. Returns the omissions.
+pub(super) async fn restore_group_settings(
+    admin: &Admin,
+    manifest: &Manifest,
+    only: Option<&BTreeSet<String>>,
+) -> Result<Vec<String>> {
+    let mut omissions = Vec::new();
+    for (group, saved) in
+        manifest.group_settings.iter().filter(|(id, _)| only.is_none_or(|only| only.contains(*id)))
+    {
+        let present =
+            group_settings(admin, std::slice::from_ref(group)).await?.remove(group).unwrap_or_default();
+        let alter = async |changes| {
+            let resource = ConfigResource::new(ResourceType::Group, group);
+            admin
+                .incremental_alter_configs(vec![(resource, changes)], false)
+                .await
+                .into_iter()
+                .try_for_each(|(_, outcome)| outcome)
+        };
+        let mut missing = Vec::new();
+        for (name, value) in saved {
+            match present.get(name) {
+                None => missing.push(set(name, value)),
+                Some(own) if own != value => {
+                    omissions.push(format!("Group {group} keeps {name}={own}; the backup has {value}."))
+                }
+                Some(_) => {}
+            }
+        }
+        if missing.is_empty() || alter(missing.clone()).await.is_ok() {
+            continue;
+        }
+        for change in missing {
+            match alter(vec![change.clone()]).await {
+                Err(error) if !error.retriable() => {
+                    omissions.push(format!("Group {group}: {} was not restored: {error}", change.name))
+                }
+                outcome => outcome?,
+            }
+        }
+    }
+    Ok(omissions)
+}
+
+/// Returns the omissions.
+pub(super) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Vec<String>> {
+    let change = |quota: &Quota| {
+        let parts =
+            ENTITY_TYPES.iter().filter_map(|(kind, name)| Some((*kind, quota.entity.get(*name)?.clone())));
+        (
+            QuotaEntity::from_iter(parts),
+            quota.values.iter().map(|(name, value)| (name.clone(), Some(*value))).collect(),
+        )
+    };
+    let mut omissions = Vec::new();
+    for quotas in quotas.chunks(ENTRIES_PER_REQUEST) {
+        for (entity, outcome) in admin.alter_client_quotas(quotas.iter().map(change).collect(), false).await {
+            match outcome {
+                Err(error) if !error.retriable() => {
+                    let names =
+                        Vec::from_iter(entity.values().map(|name| name.as_deref().unwrap_or("<default>")));
+                    omissions.push(format!("The quotas of {} were not restored: {error}", names.join("/")));
+                }
+                outcome => outcome?,
+            }
+        }
+    }
+    Ok(omissions)
+}
+
+/// Returns the omission of a cluster without an authorizer.
+pub(super) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<Option<String>> {
+    // The cluster's own ACLs can take away the permission to create more, so they are in the last request. Denials come before grants.
+    acls.sort_by_key(|it| {
+        (
+            it.pattern.resource_type == AclResourceType::Cluster,
+            it.entry.permission_type == AclPermissionType::Allow,
+        )
+    });
+    for chunk in acls.rchunks(ENTRIES_PER_REQUEST).rev() {
+        let outcomes = admin.create_acls(chunk.to_vec()).await;
+        match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
+            Err(error) if error.is(ErrorCode::SecurityDisabled) => {
+                let count = things(acls.len() as u64, "ACL");
+                return Ok(Some(format!("The cluster has no authorizer, so {count} could not be restored.")));
+            }
+            outcome => outcome.map_err(|error| Error::about("the ACLs", &error))?,
+        }
+    }
+    Ok(None)
+}

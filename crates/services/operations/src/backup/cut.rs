@@ -1,0 +1,278 @@
+//! Reads group offsets and end offsets at a moment at which no transaction is committing.
+//!
+//! A commit writes its markers to the partitions one by one. If every producer's coordinator reports the same transaction in the same
+//! state before and after the offsets are read, and none is preparing a commit, then no commit marker was written in between. Each
+//! committed transaction is then either before all end offsets, with its group offsets and its input, or after all of them.
+//!
+//! The interval must be short, so it contains only the groups and producers that were seen to change. The others are read before and
+//! after the whole search.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use headwater_client::admin::{IsolationLevel, OffsetSpec, TransactionFilter, TransactionState};
+use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
+
+use super::groups::{self, Group, GroupOffsets};
+use super::{Losses, SCHEMAS_TOPIC};
+
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY_INTERVAL: Duration = Duration::from_millis(1);
+/// A transactional producer that no visible coordinator knows is ignored after this long without a write.
+const IDLE_PRODUCER_MS: i64 = 60_000;
+const CONCURRENT_REQUESTS: usize = 64;
+
+#[derive(Default)]
+pub(super) struct Cut {
+    /// Last stable offsets from before the cut. Every earlier transaction is complete in it.
+    pub stable_offsets: BTreeMap<TopicPartition, i64>,
+    /// High watermarks. Partitions that cannot be read are missing.
+    pub end_offsets: BTreeMap<TopicPartition, i64>,
+    /// `None` for a group that cannot be read.
+    pub groups: BTreeMap<Group, Option<GroupOffsets>>,
+    /// False if the groups could not be listed.
+    pub has_all_groups: bool,
+}
+
+/// Identifies a transaction and its state. The start time distinguishes transactions with the same epoch.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Transaction {
+    producer: (i64, i16),
+    start_time_ms: Option<i64>,
+    state: TransactionState,
+}
+
+/// By transactional id.
+type Transactions = BTreeMap<String, Transaction>;
+
+fn is_committing(transactions: &Transactions) -> bool {
+    transactions.values().any(|it| it.state == TransactionState::PrepareCommit)
+}
+
+/// Adds the keys whose values differ to `active`. Returns whether it had all of them.
+fn note_changes<K: Ord + Clone, V: PartialEq>(
+    before: &BTreeMap<K, V>,
+    after: &BTreeMap<K, V>,
+    active: &mut BTreeSet<K>,
+) -> bool {
+    let known = active.len();
+    active.extend(before.keys().chain(after.keys()).filter(|key| before.get(key) != after.get(key)).cloned());
+    active.len() == known
+}
+
+/// If the cut is not proven to be consistent, `losses` says why.
+pub(super) async fn take(
+    runtime: &Runtime,
+    admin: &Admin,
+    partitions: Vec<TopicPartition>,
+    losses: &mut Losses,
+) -> Cut {
+    let mut search = Search {
+        runtime,
+        admin,
+        partitions,
+        losses,
+        unreadable_groups: BTreeSet::new(),
+        has_all_groups: true,
+        doubt: None,
+    };
+    let cut = search.run().await;
+    if let Some(doubt) = search.doubt {
+        losses.insert(format!("The backup may have only a part of some transactions: {doubt}"));
+    }
+    cut
+}
+
+struct Search<'a> {
+    runtime: &'a Runtime,
+    admin: &'a Admin,
+    /// Those that have not failed.
+    partitions: Vec<TopicPartition>,
+    losses: &'a mut Losses,
+    unreadable_groups: BTreeSet<Group>,
+    has_all_groups: bool,
+    /// Why the cut cannot be proven.
+    doubt: Option<String>,
+}
+
+impl Search<'_> {
+    async fn run(&mut self) -> Cut {
+        let stable_offsets = self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
+        let mut transactions = self.all_transactions().await;
+        let mut groups = self.all_groups().await;
+        let deadline = self.runtime.now() + SEARCH_TIMEOUT;
+        let mut active_ids = BTreeSet::new();
+        let mut active_groups = BTreeSet::new();
+        loop {
+            let committing =
+                transactions.iter().filter(|(_, it)| it.state == TransactionState::PrepareCommit);
+            active_ids.extend(committing.map(|(id, _)| id.clone()));
+            if self.runtime.now() > deadline {
+                let seconds = SEARCH_TIMEOUT.as_secs();
+                self.doubt.get_or_insert(format!("for {seconds} s there was no moment without a commit."));
+            }
+            let Some(mut cut) = self.attempt(&active_ids, &active_groups).await else {
+                self.runtime.sleep(RETRY_INTERVAL).await;
+                continue;
+            };
+            let later_transactions = self.all_transactions().await;
+            let knew_all_ids = note_changes(&transactions, &later_transactions, &mut active_ids);
+            if !active_ids.is_empty() && self.doubt.is_none() {
+                let mut later_groups = self.all_groups().await;
+                // Share groups commit nothing in transactions, so their earlier offsets are consistent with the cut.
+                later_groups.retain(|group, _| !group.is_share);
+                later_groups.extend(groups.clone().into_iter().filter(|(group, _)| group.is_share));
+                let knew_all_groups = note_changes(&groups, &later_groups, &mut active_groups);
+                if !(knew_all_ids && knew_all_groups) {
+                    transactions = later_transactions;
+                    groups = later_groups;
+                    continue;
+                }
+            }
+            groups.append(&mut cut.groups);
+            return Cut { stable_offsets, groups, has_all_groups: self.has_all_groups, ..cut };
+        }
+    }
+
+    /// `None` if one of the producers may have committed meanwhile.
+    async fn attempt(&mut self, ids: &BTreeSet<String>, groups: &BTreeSet<Group>) -> Option<Cut> {
+        let ids = Vec::from_iter(ids.iter().cloned());
+        let before = self.transactions(&ids).await;
+        if is_committing(&before) && self.doubt.is_none() {
+            return None;
+        }
+        let mut cut =
+            Cut { groups: self.groups(Vec::from_iter(groups.iter().cloned())).await, ..Cut::default() };
+        for stage in [Stage::Positions, Stage::Records, Stage::Schemas] {
+            let partitions =
+                self.partitions.iter().filter(|it| Stage::of(&it.topic) == stage).cloned().collect();
+            cut.end_offsets.append(&mut self.list_offsets(partitions, IsolationLevel::ReadUncommitted).await);
+        }
+        (self.transactions(&ids).await == before || self.doubt.is_some()).then_some(cut)
+    }
+
+    async fn list_offsets(
+        &mut self,
+        partitions: Vec<TopicPartition>,
+        isolation: IsolationLevel,
+    ) -> BTreeMap<TopicPartition, i64> {
+        let mut offsets = BTreeMap::new();
+        let mut failed = BTreeSet::new();
+        let requests = partitions.into_iter().map(|it| (it, OffsetSpec::Latest)).collect();
+        for (partition, listed) in self.admin.list_offsets_of_existing_topics(requests, isolation).await {
+            match listed {
+                Ok(listed) => offsets.extend([(partition, listed.offset)]),
+                Err(error) => {
+                    self.losses.insert(format!("{partition} was not copied: {error}"));
+                    failed.insert(partition);
+                }
+            }
+        }
+        self.partitions.retain(|it| !failed.contains(it));
+        offsets
+    }
+
+    async fn all_groups(&mut self) -> BTreeMap<Group, Option<GroupOffsets>> {
+        if self.has_all_groups {
+            match groups::list(self.admin).await {
+                Ok(listed) => return self.groups(listed).await,
+                Err(error) => self.losses.insert(format!("The offsets of groups were not copied: {error}")),
+            };
+        }
+        self.has_all_groups = false;
+        BTreeMap::new()
+    }
+
+    async fn groups(&mut self, mut groups: Vec<Group>) -> BTreeMap<Group, Option<GroupOffsets>> {
+        groups.retain(|group| !self.unreadable_groups.contains(group));
+        let mut found = BTreeMap::from_iter(self.unreadable_groups.iter().map(|group| (group.clone(), None)));
+        for groups in groups.chunks(CONCURRENT_REQUESTS) {
+            let results = join_all(groups.iter().map(|group| group.offsets(self.admin))).await;
+            for (group, offsets) in groups.iter().zip(results) {
+                if let Err(error) = &offsets {
+                    self.losses.insert(format!("The offsets of group {} were not copied: {error}", group.id));
+                    self.unreadable_groups.insert(group.clone());
+                }
+                found.insert(group.clone(), offsets.ok());
+            }
+        }
+        found
+    }
+
+    /// The transactions of the producers that have written to the partitions.
+    async fn all_transactions(&mut self) -> Transactions {
+        let mut last_writes = BTreeMap::new();
+        for (partition, described) in self.admin.describe_producers(&self.partitions).await {
+            match described {
+                Ok(producers) => {
+                    for it in producers
+                        .iter()
+                        .filter(|it| it.coordinator_epoch >= 0 || it.current_txn_start_offset >= 0)
+                    {
+                        let last_ms = last_writes.entry(it.producer_id).or_insert(it.last_timestamp);
+                        *last_ms = it.last_timestamp.max(*last_ms);
+                    }
+                }
+                // The copy of that partition fails too, and reports it.
+                Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {}
+                Err(error) => self.doubt = Some(format!("the producers of {partition} are unknown: {error}")),
+            }
+        }
+        if last_writes.is_empty() || self.doubt.is_some() {
+            return Transactions::new();
+        }
+        let mut listed =
+            self.admin.list_transactions(&TransactionFilter::default()).await.unwrap_or_else(|error| {
+                self.doubt = Some(format!("transactions cannot be listed: {error}"));
+                Vec::new()
+            });
+        listed.retain(|it| last_writes.remove(&it.producer_id).is_some());
+        let idle_before_ms = self.runtime.wall_clock_ms() - IDLE_PRODUCER_MS;
+        if let Some((id, _)) = last_writes.iter().find(|(_, last_ms)| **last_ms > idle_before_ms) {
+            self.doubt.get_or_insert(format!(
+                "no coordinator lists producer {id}. The user needs DESCRIBE on all transactional ids."
+            ));
+        }
+        self.transactions(&Vec::from_iter(listed.into_iter().map(|it| it.transactional_id))).await
+    }
+
+    async fn transactions(&mut self, ids: &[String]) -> Transactions {
+        let mut found = Transactions::new();
+        for ids in ids.chunks(CONCURRENT_REQUESTS) {
+            for (id, described) in self.admin.describe_transactions(ids).await {
+                match described {
+                    Ok(it) => {
+                        let producer = (it.producer_id, it.producer_epoch);
+                        found.insert(
+                            id,
+                            Transaction { producer, start_time_ms: it.start_time_ms, state: it.state },
+                        );
+                    }
+                    Err(error) if error.is(ErrorCode::TransactionalIdNotFound) => {}
+                    Err(error) => self.doubt = Some(format!("the state of {id} is unknown: {error}")),
+                }
+            }
+        }
+        found
+    }
+}
+
+/// The order in which end offsets are read. Without transactions, a position is written after its records, and a schema before them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Positions,
+    Records,
+    Schemas,
+}
+
+impl Stage {
+    /// The offsets topic of a Connect cluster can only be recognized by its name.
+    fn of(topic: &str) -> Self {
+        match topic {
+            SCHEMAS_TOPIC => Self::Schemas,
+            _ if topic.contains("offset") => Self::Positions,
+            _ => Self::Records,
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! The offsets of consumer, streams and share groups.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_client::admin::CommittedOffset;
+use headwater_client::{Admin, ErrorCode, TopicPartition};
+
+use super::MARKER_GROUP;
+use super::manifest::{Commit, Partition};
+use crate::error::{Error, Result};
+
+pub(super) type GroupOffsets = BTreeMap<TopicPartition, CommittedOffset>;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Group {
+    pub id: String,
+    pub is_share: bool,
+}
+
+pub(super) async fn list(admin: &Admin) -> Result<Vec<Group>> {
+    let listed = admin.list_groups(&[], &[]).await?.into_iter().filter(|it| it.group_id != MARKER_GROUP);
+    Ok(listed
+        .map(|it| Group { is_share: it.group_type.eq_ignore_ascii_case("share"), id: it.group_id })
+        .collect())
+}
+
+impl Group {
+    /// The committed offsets, or a share group's start offsets. Offsets in open transactions are left out.
+    pub(super) async fn offsets(&self, admin: &Admin) -> Result<GroupOffsets> {
+        let mut offsets = GroupOffsets::new();
+        if self.is_share {
+            for (partition, listed) in admin.list_share_group_offsets(&self.id, None).await? {
+                offsets.extend(listed?.map(|it| (partition, it.start_offset.into())));
+            }
+        } else {
+            for (partition, listed) in admin.list_group_offsets(&self.id, None, false).await? {
+                offsets.extend(listed?.map(|it| (partition, it)));
+            }
+        }
+        Ok(offsets)
+    }
+
+    pub(super) async fn set_offsets(&self, admin: &Admin, offsets: GroupOffsets) -> Result<()> {
+        let id = &self.id;
+        let outcomes = if self.is_share {
+            admin
+                .alter_share_group_offsets(
+                    id,
+                    offsets.into_iter().map(|(name, it)| (name, it.offset)).collect(),
+                )
+                .await
+        } else {
+            admin.alter_group_offsets(id, offsets.into_iter().collect()).await
+        };
+        match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
+            Err(error) if error.is(ErrorCode::UnknownMemberId) || error.is(ErrorCode::NonEmptyGroup) => {
+                Err(Error::Refused(format!(
+                    "The group {id} has members, so its offsets cannot be set. Stop them, and repeat this command."
+                )))
+            }
+            outcome => Ok(outcome?),
+        }
+    }
+}
+
+impl Partition {
+    pub(super) fn groups(&self) -> impl Iterator<Item = (Group, &Commit)> {
+        let kinds = [(false, &self.commits), (true, &self.share_starts)].into_iter();
+        kinds.flat_map(|(is_share, commits)| {
+            commits.iter().map(move |(id, commit)| (Group { id: id.clone(), is_share }, commit))
+        })
+    }
+
+    pub(super) fn set_offset(&mut self, group: &Group, committed: &CommittedOffset) {
+        let commits = if group.is_share { &mut self.share_starts } else { &mut self.commits };
+        commits.insert(
+            group.id.clone(),
+            Commit { offset: committed.offset, metadata: committed.metadata.clone() },
+        );
+    }
+
+    pub(super) fn retain_groups(&mut self, ids: &BTreeSet<&String>) {
+        self.commits.retain(|id, _| ids.contains(id));
+        self.share_starts.retain(|id, _| ids.contains(id));
+    }
+}

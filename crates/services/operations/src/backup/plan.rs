@@ -1,0 +1,254 @@
+//! Selects the topics of a restore, and describes all that it leaves out.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use headwater_client::admin::{AclBinding, AclResourceType, PatternType};
+use headwater_health::words::things;
+use serde::Serialize;
+
+use super::directory::{BackupDirectory, file_path};
+use super::manifest::{Manifest, Partition, Topic};
+use crate::error::{Error, Result};
+
+#[derive(Clone, Debug, Default)]
+pub struct RestoreOptions {
+    /// Names, or `NAME@ID` for one of several topics with that name. Empty for all.
+    pub topics: Vec<String>,
+    /// Each partition ends before its first record with a later timestamp.
+    pub until_ms: Option<i64>,
+    /// Without it the files are verified and the cluster is not changed.
+    pub execute: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct RestorePlan {
+    /// When the last run of the backup began.
+    pub time_ms: i64,
+    pub topics: Vec<TopicRestore>,
+    pub acls: u64,
+    /// What will differ from the original.
+    pub notes: Vec<String>,
+    /// What the cluster did not accept, and what remains to be done.
+    pub omissions: Vec<String>,
+    /// The records in the restored topics; `None` unless the plan was carried out.
+    pub restored_records: Option<u64>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct TopicRestore {
+    pub name: String,
+    pub partitions: usize,
+    pub replication_factor: usize,
+    /// In the backup, whatever their time.
+    pub records: u64,
+    pub groups: usize,
+}
+
+pub(super) struct Selection {
+    /// Sorted by name.
+    pub topics: Vec<Topic>,
+    /// Only the ACLs and group settings that belong to these topics are restored, and no quotas.
+    pub is_partial: bool,
+    notes: Vec<String>,
+}
+
+impl Selection {
+    pub(super) fn new(manifest: &Manifest, options: &RestoreOptions) -> Result<Self> {
+        let topics = select(manifest, options)?;
+        let is_partial = !options.topics.is_empty();
+        let selected = BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, topic.selector())));
+        let mut notes = Vec::new();
+        for topic in &manifest.topics {
+            let kind = match selected.get(&topic.name) {
+                Some(selector) if *selector != topic.selector() => "another version of",
+                None if !is_partial => "the deleted topic",
+                _ => continue,
+            };
+            notes.push(format!(
+                "Not restored: {kind} {} with {}. Select it with --topic {}",
+                topic.name,
+                things(topic.records(), "record"),
+                topic.selector()
+            ));
+        }
+        if topics.is_empty() && !notes.is_empty() {
+            return Err(Error::Refused(format!("The backup has only deleted topics.\n{}", notes.join("\n"))));
+        }
+        Ok(Self { topics: topics.into_iter().cloned().collect(), is_partial, notes })
+    }
+
+    pub(super) fn remove_originals(&mut self, exists: impl Fn(&Topic) -> bool) {
+        let names = Vec::from_iter(self.topics.extract_if(.., |topic| exists(topic)).map(|topic| topic.name));
+        self.notes.push(format!("Not restored, because the cluster still has them: {}.", names.join(", ")));
+        self.is_partial = true;
+    }
+
+    pub(super) fn remove_files(
+        &mut self,
+        directory: &BackupDirectory,
+        damaged: &BTreeMap<PathBuf, Error>,
+    ) -> Result<()> {
+        for Topic { name, id, partitions, .. } in &mut self.topics {
+            for (index, stored) in partitions.iter_mut().enumerate() {
+                let partition = directory.of_partition(id, index)?;
+                stored.files.append(&mut stored.tail);
+                stored.files.retain(|file| {
+                    let Some(error) = damaged.get(&file_path(&partition, file)) else { return true };
+                    self.notes.push(format!(
+                        "{name}-{index} lacks {} from offset {} on: {error}",
+                        things(file.records, "record"),
+                        file.first_offset
+                    ));
+                    false
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// All ACLs, or those that name one of the topics literally.
+    pub(super) fn acls(&self, manifest: &Manifest) -> Vec<AclBinding> {
+        let is_of_topic = |AclBinding { pattern, .. }: &AclBinding| {
+            (pattern.resource_type, pattern.pattern_type) == (AclResourceType::Topic, PatternType::Literal)
+                && self.topics.binary_search_by(|topic| topic.name.cmp(&pattern.name)).is_ok()
+        };
+        manifest
+            .acls
+            .iter()
+            .cloned()
+            .map(AclBinding::from)
+            .filter(|acl| !self.is_partial || is_of_topic(acl))
+            .collect()
+    }
+
+    pub(super) fn plan(&self, manifest: &Manifest, brokers: usize) -> RestorePlan {
+        let mut notes = self.notes.clone();
+        let thinner = self.topics.iter().filter(|topic| topic.replication_factor > brokers).count() as u64;
+        if thinner > 0 {
+            notes.push(format!(
+                "The cluster has fewer brokers than the original: {} will have {}.",
+                things(thinner, "topic"),
+                things(brokers as u64, "replica")
+            ));
+        }
+        notes.extend(self.topics.iter().flat_map(Topic::gaps));
+        notes.extend(self.topics.iter().filter_map(retention_note));
+        notes.extend(
+            manifest.failures.iter().map(|failure| format!("The last run of the backup reported: {failure}")),
+        );
+        let row = |topic: &Topic| TopicRestore {
+            name: topic.name.clone(),
+            partitions: topic.partitions.len(),
+            replication_factor: topic.replication_factor.min(brokers),
+            records: topic.records(),
+            groups: BTreeSet::from_iter(
+                topic.partitions.iter().flat_map(Partition::groups).map(|(group, _)| group),
+            )
+            .len(),
+        };
+        RestorePlan {
+            time_ms: manifest.time_ms,
+            topics: self.topics.iter().map(row).collect(),
+            acls: self.acls(manifest).len() as u64,
+            notes,
+            omissions: Vec::new(),
+            restored_records: None,
+        }
+    }
+}
+
+fn retention_note(topic: &Topic) -> Option<String> {
+    let name = &topic.name;
+    if topic.setting("cleanup.policy") == Some("compact") {
+        return None;
+    }
+    if topic.setting("retention.ms").is_none() {
+        return Some(format!(
+            "The backup does not have the retention time of {name}, so this cluster's default applies."
+        ));
+    }
+    let bytes = topic.setting("retention.bytes").filter(|bytes| !bytes.starts_with('-'))?;
+    Some(format!(
+        "{name} has retention.bytes={bytes}. Its records are compressed anew, so fewer of them may fit."
+    ))
+}
+
+/// Of each name the topic that existed at the chosen time. Topics that were deleted by then are restored only by name.
+fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
+    let until_ms = options.until_ms.unwrap_or(i64::MAX);
+    let mut chosen = BTreeMap::<&str, &Topic>::new();
+    for topic in &manifest.topics {
+        if chosen.get(topic.name.as_str()).is_none_or(|old| was_replaced(old, topic, until_ms)) {
+            chosen.insert(&topic.name, topic);
+        }
+    }
+    if options.topics.is_empty() {
+        return Ok(chosen
+            .into_values()
+            .filter(|topic| topic.missing_since_ms.is_none_or(|ms| until_ms < ms))
+            .collect());
+    }
+    let mut named = BTreeMap::new();
+    for name in &options.topics {
+        let topic = chosen
+            .get(name.as_str())
+            .copied()
+            .or_else(|| manifest.topics.iter().find(|it| it.selector() == *name));
+        let topic = topic.ok_or_else(|| Error::Refused(format!("The backup has no topic {name}.")))?;
+        if named.insert(&topic.name, topic).is_some_and(|other| other.selector() != topic.selector()) {
+            return Err(Error::Refused(format!("Only one version of {} can be restored.", topic.name)));
+        }
+    }
+    Ok(named.into_values().collect())
+}
+
+fn was_replaced(old: &Topic, new: &Topic, until_ms: i64) -> bool {
+    let first_ms = |topic: &Topic| topic.files().map(|file| file.first_timestamp).min();
+    // The records of a restored topic are older than the topic, so they do not tell when it was created.
+    let created_ms = first_ms(new).filter(|ms| *ms >= old.last_seen_ms && Some(*ms) > first_ms(old));
+    old.missing_since_ms.into_iter().chain(created_ms).any(|ms| ms <= until_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::manifest::RecordFile;
+    use super::*;
+
+    #[test]
+    fn the_time_chooses_among_topics_of_one_name_and_deleted_topics_need_their_name() {
+        let topic = |name: &str, id: &str, first_timestamp, missing_since_ms| {
+            let files = vec![RecordFile { first_timestamp, ..RecordFile::default() }];
+            let partitions = vec![Partition { files, ..Partition::default() }];
+            Topic {
+                name: name.to_owned(),
+                id: id.to_owned(),
+                missing_since_ms,
+                partitions,
+                ..Topic::default()
+            }
+        };
+        let topics = vec![
+            topic("a", "old", 10, Some(300)),
+            topic("b", "gone", 10, Some(300)),
+            topic("a", "new", 200, None),
+        ];
+        let manifest = Manifest { topics, ..Manifest::default() };
+        let ids = |names: &[&str], until_ms| {
+            let options = RestoreOptions {
+                topics: names.iter().map(|it| (*it).to_owned()).collect(),
+                until_ms,
+                execute: false,
+            };
+            select(&manifest, &options)
+                .expect("known topics")
+                .iter()
+                .map(|it| it.id.as_str())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(ids(&[], None), ["new"]);
+        assert_eq!(ids(&[], Some(250)), ["new", "gone"]);
+        assert_eq!(ids(&[], Some(150)), ["old", "gone"]);
+        assert_eq!(ids(&["b"], None), ["gone"]);
+    }
+}

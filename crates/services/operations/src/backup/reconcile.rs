@@ -1,0 +1,214 @@
+//! Finds where a backup no longer matches its topics: missing files, truncated logs, and records that compaction or retention removed.
+
+use std::collections::BTreeMap;
+
+use headwater_client::TopicPartition;
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::consumer::{DiscontinuityKind, LogPosition, PositionCheck};
+
+use super::copy::consumer;
+use super::directory::check_length;
+use super::manifest::{Partition, Topic, Verified};
+use super::records::for_each_record;
+use super::save::Run;
+use crate::error::Result;
+
+impl Run<'_> {
+    /// Removes from the current topics what must be copied again.
+    pub(super) async fn reconcile(&mut self) -> Result<()> {
+        for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
+            let directory = self.directory_of(&name)?;
+            let stored = self.stored(&name);
+            stored.start_offset = start;
+            let is_replaceable = |offset| offset >= start;
+            let damaged = stored
+                .files
+                .iter()
+                .find(|file| is_replaceable(file.first_offset) && check_length(&directory, file).is_err());
+            if let Some(offset) = damaged.map(|file| file.first_offset) {
+                self.truncate(&name, offset)?;
+                self.notes.insert(format!(
+                    "{name} was copied again from offset {offset}, because a file was missing or incomplete."
+                ));
+            }
+            if self.stored(&name).may_lack_tombstones {
+                self.keep_version(&name.topic);
+                let stored = self.stored(&name);
+                *stored = Partition {
+                    files: Vec::new(),
+                    gaps: Vec::new(),
+                    tail: Vec::new(),
+                    next_offset: None,
+                    verified: None,
+                    may_lack_tombstones: false,
+                    ..stored.clone()
+                };
+                self.truncate(&name, start)?;
+                self.notes.insert(format!(
+                    "{name} was copied again, because tombstones may have expired since the previous run."
+                ));
+            }
+        }
+        self.follow_truncations().await
+    }
+
+    async fn follow_truncations(&mut self) -> Result<()> {
+        let mut positions = Vec::new();
+        for (name, topic_id) in self.partitions.clone() {
+            let stored = self.stored(&name);
+            // The last record may be in the tail.
+            let last = stored.last_record.or(stored.next_offset.map(|offset| (offset, -1)));
+            positions.extend(
+                last.map(|(offset, leader_epoch)| (name, LogPosition { topic_id, offset, leader_epoch })),
+            );
+        }
+        if positions.is_empty() {
+            return Ok(());
+        }
+        let consumer = consumer(self.runtime, self.client, IsolationLevel::ReadCommitted)?;
+        for (name, check) in consumer.check_positions(positions).await {
+            match check {
+                Ok(PositionCheck::Invalid(it))
+                    if matches!(it.kind, DiscontinuityKind::Truncated | DiscontinuityKind::BeyondEnd) =>
+                {
+                    let earlier = self.keep_version(&name.topic);
+                    self.truncate(&name, it.resume_at.offset)?;
+                    self.manifest.unreported.insert(format!(
+                        "{it}: the cluster has lost records. The backup follows the cluster, and keeps them in {earlier}."
+                    ));
+                }
+                Ok(_) => {}
+                Err(error) => self.fail(&name, &error),
+            }
+        }
+        Ok(consumer.close().await?)
+    }
+
+    /// Continues with a new version of a topic, once in a run. The versions share their files. Returns the earlier one's selector.
+    fn keep_version(&mut self, name: &str) -> String {
+        let topics = &mut self.manifest.topics;
+        let replace = || {
+            let earlier = &mut topics[self.current[name]];
+            let later = Topic { version: earlier.version + 1, ..earlier.clone() };
+            earlier.missing_since_ms = Some(self.manifest.time_ms);
+            let selector = earlier.selector();
+            self.current.insert(name.to_owned(), topics.len());
+            topics.push(later);
+            selector
+        };
+        self.replaced.entry(name.to_owned()).or_insert_with(replace).clone()
+    }
+
+    /// Removes the tail, and the records from `offset` on.
+    fn truncate(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
+        self.keep_deleted_tail(
+            name,
+            offset.min(self.topic(name).partitions[name.partition.0 as usize].start_offset),
+        )?;
+        self.end_files_at(name, offset)?;
+        let stored = self.stored(name);
+        stored.gaps.retain(|(from, _)| *from < offset);
+        stored.next_offset = stored.next_offset.map(|next| next.min(offset));
+        stored.last_record = None;
+        // The age of the tombstones that are read again is unknown.
+        stored.verified = stored
+            .verified
+            .map(|it| if offset < it.offset { Verified { offset, time_ms: 0, ..it } } else { it });
+        Ok(())
+    }
+
+    /// Empties the tail. Its records before `offset`, which the cluster has deleted, become final.
+    pub(super) fn keep_deleted_tail(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
+        let stored = self.stored(name);
+        let tail = std::mem::take(&mut stored.tail);
+        if tail.first().is_some_and(|file| file.first_offset < offset) {
+            stored.files.extend(tail);
+            self.end_files_at(name, offset)?;
+        }
+        Ok(())
+    }
+
+    fn end_files_at(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
+        let directory = self.directory_of(name)?;
+        let stored = self.stored(name);
+        stored.generation += 1;
+        stored.files.retain(|file| file.first_offset < offset);
+        if let Some(last) = stored.files.last_mut() {
+            last.end_offset = Some(last.end_offset.map_or(offset, |end| end.min(offset)));
+            let mut records = 0;
+            match for_each_record(&directory, last, |_| records += 1) {
+                Ok(()) => last.records = records,
+                Err(error) => self.manifest.unreported.extend([error.to_string()]),
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that compaction has removed nothing that the cut of `time_ms` needs. Returns a sentence for each partition where it may have.
+    pub(super) async fn check_compaction(&mut self, time_ms: i64) -> Vec<String> {
+        let mut doubts = Vec::new();
+        for (name, end_now) in self.list_offsets(OffsetSpec::Latest).await {
+            let tombstone_lifetime_ms = self.topic(&name).tombstone_lifetime_ms();
+            let now_ms = self.runtime.wall_clock_ms();
+            let stored = self.stored(&name);
+            let verified = Verified {
+                offset: stored.next_offset.unwrap_or(stored.start_offset),
+                time_ms,
+                tombstone_lifetime_ms,
+            };
+            let previous = stored.verified.unwrap_or(Verified { offset: stored.start_offset, ..verified });
+            let has_earlier_records =
+                stored.files.first().is_some_and(|file| file.first_offset < previous.offset);
+            let lifetime_ms = previous.tombstone_lifetime_ms.into_iter().chain(tombstone_lifetime_ms).min();
+            let may_have_expired =
+                has_earlier_records && lifetime_ms.is_some_and(|ms| now_ms - previous.time_ms >= ms);
+            // Only a record after the cut can replace one that the cut needs.
+            let may_be_replaced = lifetime_ms.is_some() && end_now > stored.end_offset;
+            let copied = previous.offset.max(stored.start_offset)..stored.end_offset;
+            if may_have_expired || may_be_replaced {
+                match self.scan(&name).is_contiguous(copied).await {
+                    Ok(true) => {}
+                    Ok(false) => {
+                        self.stored(&name).may_lack_tombstones = may_have_expired;
+                        doubts.push(format!("{name} was compacted while it was copied, so some keys may have older values or be missing."));
+                    }
+                    Err(error) => {
+                        doubts.push(format!("{name} may have been compacted while it was copied: {error}"));
+                        continue;
+                    }
+                }
+            }
+            self.stored(&name).verified = Some(verified);
+        }
+        doubts
+    }
+
+    /// Kafka Streams purges the records of a repartition topic that it has processed. The cut needs only those after its group's offset.
+    pub(super) fn check_purges(&self) -> Vec<String> {
+        let is_needed = |name: &&TopicPartition| {
+            let stored = &self.topic(name).partitions[name.partition.0 as usize];
+            let mut readers = stored.commits.iter().filter(|(group, _)| name.topic.starts_with(*group));
+            readers.any(|(_, commit)| commit.offset < stored.purged_before)
+        };
+        self.partitions
+            .keys()
+            .filter(is_needed)
+            .map(|name| format!("{name} was purged while it was copied."))
+            .collect()
+    }
+
+    /// Partitions that fail are reported and left out of the round.
+    pub(super) async fn list_offsets(&mut self, spec: OffsetSpec) -> BTreeMap<TopicPartition, i64> {
+        let requests = self.partitions.keys().map(|name| (name.clone(), spec)).collect();
+        let mut offsets = BTreeMap::new();
+        for (name, listed) in
+            self.admin.list_offsets_of_existing_topics(requests, IsolationLevel::ReadUncommitted).await
+        {
+            match listed {
+                Ok(listed) => offsets.extend([(name, listed.offset)]),
+                Err(error) => self.fail(&name, &error),
+            }
+        }
+        offsets
+    }
+}

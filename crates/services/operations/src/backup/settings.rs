@@ -1,0 +1,101 @@
+//! Saves and restores the settings of topics.
+
+use headwater_client::Admin;
+use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType};
+
+use super::manifest::{Settings, Topic};
+use crate::error::{Error, Result};
+use crate::inventory::TopicSettings;
+
+/// Under these settings a broker changes, refuses and deletes no record.
+pub(super) const WHILE_FILLED: [(&str, &str); 7] = [
+    ("cleanup.policy", "delete"),
+    ("retention.ms", "-1"),
+    ("retention.bytes", "-1"),
+    ("max.message.bytes", "104857600"),
+    ("message.timestamp.type", "CreateTime"),
+    ("message.timestamp.before.max.ms", "9223372036854775807"),
+    ("message.timestamp.after.max.ms", "9223372036854775807"),
+];
+
+/// Besides [`WHILE_FILLED`], the settings that are saved even if their values come from the brokers.
+const INHERITED: [&str; 4] =
+    ["delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "compression.type"];
+
+pub(super) fn save(TopicSettings { values, overridden }: &TopicSettings, topic: &mut Topic) {
+    (topic.settings, topic.inherited_settings) =
+        values.clone().into_iter().partition(|(name, _)| overridden.contains(name));
+    topic.settings.retain(|name, _| !name.ends_with(".replication.throttled.replicas"));
+    topic.inherited_settings.retain(|name, _| {
+        INHERITED.contains(&name.as_str()) || WHILE_FILLED.iter().any(|(it, _)| it == name)
+    });
+}
+
+/// Gives topics their own settings, and the inherited ones for which this cluster has other defaults. Returns the omissions.
+pub(super) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<String>> {
+    let defaults = defaults(admin).await?;
+    let mut omissions = Vec::new();
+    for topic in topics {
+        let inherited =
+            topic.inherited_settings.iter().filter(|(name, value)| defaults.get(*name) != Some(value));
+        let saved =
+            topic.settings.iter().chain(inherited).map(|(name, value)| (name.as_str(), value.as_str()));
+        if replace(admin, &topic.name, saved.clone()).await.is_ok() {
+            continue;
+        }
+        // Apache Kafka does not know Headwater's own settings.
+        let mut accepted = Vec::new();
+        for (name, value) in saved {
+            let trial = vec![(ConfigResource::new(ResourceType::Topic, &topic.name), vec![set(name, value)])];
+            match admin.incremental_alter_configs(trial, true).await.pop().map(|(_, outcome)| outcome) {
+                Some(Err(error)) if !error.retriable() => {
+                    omissions.push(format!("{}: {name}={value} was not restored: {error}", topic.name))
+                }
+                _ => accepted.push((name, value)),
+            }
+        }
+        replace(admin, &topic.name, accepted).await?;
+    }
+    Ok(omissions)
+}
+
+/// The settings that a new topic would have; none if the user may not create that topic.
+async fn defaults(admin: &Admin) -> Result<Settings> {
+    let topic = NewTopic {
+        partitions: Some(1),
+        replication_factor: Some(1),
+        ..NewTopic::new("headwater-restore-defaults")
+    };
+    let validated = admin
+        .create_topics(vec![topic], true)
+        .await?
+        .into_iter()
+        .filter_map(|(_, outcome)| outcome.ok()?.configs);
+    Ok(validated.flatten().filter_map(|it| Some((it.name, it.value?))).collect())
+}
+
+/// Afterwards the topic has exactly these settings.
+pub(super) async fn replace<'s>(
+    admin: &Admin,
+    topic: &str,
+    settings: impl IntoIterator<Item = (&'s str, &'s str)>,
+) -> Result<()> {
+    let mut changes: Vec<_> = settings.into_iter().map(|(name, value)| set(name, value)).collect();
+    let present =
+        TopicSettings::of(admin, &[topic.to_owned()], None).await?.remove(topic).unwrap_or_default();
+    // A broker may not know yet of the settings that the topic has while it is filled.
+    for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned())) {
+        if changes.iter().all(|change| change.name != name) {
+            changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
+        }
+    }
+    let resource = ConfigResource::new(ResourceType::Topic, topic);
+    match admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {
+        Some((_, Err(error))) => Err(Error::about(format!("the settings of {topic}"), &error)),
+        _ => Ok(()),
+    }
+}
+
+pub(super) fn set(name: &str, value: &str) -> AlterConfig {
+    AlterConfig { name: name.to_owned(), operation: AlterOperation::Set, value: Some(value.to_owned()) }
+}

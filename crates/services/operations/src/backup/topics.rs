@@ -1,0 +1,144 @@
+//! Brings a manifest's topics and their settings up to date.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_client::admin::TopicDescription;
+use headwater_client::{Admin, ErrorCode};
+use headwater_redrive::LEDGER_TOPIC;
+
+use super::manifest::{Partition, Topic};
+use super::save::Run;
+use super::{MARKER_GROUP, SCHEMAS_TOPIC, SERVICE_TOPICS, settings};
+use crate::error::{Error, Result};
+use crate::inventory::{TopicSettings, partition};
+
+/// The topics that a run copies.
+#[derive(Default)]
+pub(super) struct Listing {
+    topics: BTreeMap<String, TopicDescription>,
+    /// Topics that may exist and cannot be copied, with the causes.
+    skipped: BTreeMap<String, String>,
+}
+
+impl Listing {
+    pub(super) fn has_same_partitions(&self, other: &Self) -> bool {
+        let shape = |topic: &TopicDescription| (topic.id, topic.partitions.len());
+        self.topics.values().map(shape).eq(other.topics.values().map(shape))
+    }
+}
+
+/// The topics that a restore is filling. They have only a part of their records, and not their own settings.
+async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
+    // A request for a group that does not exist would create the offsets topic. The cut reports a failure of the listing.
+    if admin.list_groups(&[], &[]).await.unwrap_or_default().iter().all(|it| it.group_id != MARKER_GROUP) {
+        return Ok(BTreeSet::new());
+    }
+    Ok(admin
+        .list_group_offsets(MARKER_GROUP, None, false)
+        .await?
+        .into_iter()
+        .map(|(name, _)| name.topic)
+        .collect())
+}
+
+impl Run<'_> {
+    fn is_wanted(&self, name: &String) -> bool {
+        // The topics of coordinators belong to their cluster: they name its producer ids, topic ids and offsets.
+        (self.only.is_empty() || self.only.contains(name)) && !name.starts_with("__headwater")
+    }
+
+    pub(super) async fn list_topics(&self) -> Result<Listing> {
+        let mut names =
+            BTreeSet::from_iter(self.admin.list_topics(false).await?.into_iter().map(|topic| topic.name));
+        let is_known =
+            |name: &String| names.contains(name) || self.manifest.topics.iter().any(|it| it.name == *name);
+        if let Some(name) = self.only.iter().find(|name| !(is_known(name) && self.is_wanted(name))) {
+            return Err(Error::Refused(format!(
+                "There is no topic {name} that can be backed up. `headwater topics` lists them."
+            )));
+        }
+        // A listing omits the topics that the user may not describe. A request by name tells them from deleted ones.
+        names.extend(
+            self.manifest.topics.iter().filter(|it| it.missing_since_ms.is_none()).map(|it| it.name.clone()),
+        );
+        names.extend(SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned));
+        names.retain(|name| self.is_wanted(name));
+        let restoring = being_restored(self.admin).await?;
+        let mut listing = Listing::default();
+        for (name, described) in self.admin.describe_topics(&Vec::from_iter(names)).await? {
+            match described {
+                Ok(_) if restoring.contains(&name) => {
+                    listing.skipped.extend([(name, "its restore has not ended.".to_owned())])
+                }
+                Ok(topic) => listing.topics.extend([(name, topic)]),
+                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
+                Err(error) => listing.skipped.extend([(name, error.to_string())]),
+            }
+        }
+        Ok(listing)
+    }
+
+    /// Sets `current` and `partitions`.
+    pub(super) async fn update_topics(&mut self, listing: &Listing) -> Result<()> {
+        self.failures.extend(
+            listing.skipped.iter().map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
+        );
+        self.find_current(listing);
+        let names = Vec::from_iter(listing.topics.keys().cloned());
+        let settings = TopicSettings::of_readable(self.admin, &names, None).await?;
+        self.partitions.clear();
+        for (name, description) in &listing.topics {
+            let topics = &mut self.manifest.topics;
+            let index = *self.current.entry(name.clone()).or_insert_with(|| {
+                topics.push(Topic { name: name.clone(), id: description.id.to_string(), ..Topic::default() });
+                topics.len() - 1
+            });
+            let topic = &mut topics[index];
+            topic.last_seen_ms = self.manifest.time_ms;
+            // During a reassignment a partition has its old and its new replicas.
+            topic.replication_factor =
+                description.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(1);
+            topic
+                .partitions
+                .resize_with(description.partitions.len().max(topic.partitions.len()), Partition::default);
+            match settings.get(name) {
+                Some(settings) => settings::save(settings, topic),
+                None => self.failures.extend([format!(
+                    "The settings of {name} were not copied: the user needs DESCRIBE_CONFIGS."
+                )]),
+            }
+            for it in &description.partitions {
+                let name = partition(name, it.index);
+                match it.leader {
+                    Some(_) => self.partitions.extend([(name, description.id)]),
+                    None => self.failures.extend([format!("{name} was not copied: it is offline.")]),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Finds the listed topics in the manifest, and marks the others as deleted.
+    fn find_current(&mut self, listing: &Listing) {
+        self.current.clear();
+        // The last entry with an id is its current version.
+        for index in (0..self.manifest.topics.len()).rev() {
+            let name = self.manifest.topics[index].name.clone();
+            if !self.is_wanted(&name) || listing.skipped.contains_key(&name) {
+                continue;
+            }
+            let topic = &mut self.manifest.topics[index];
+            let found = listing.topics.get(&name);
+            if found.is_some_and(|found| found.id.to_string() == topic.id)
+                && !self.current.contains_key(&name)
+            {
+                topic.missing_since_ms = None;
+                self.current.insert(name, index);
+            } else if topic.missing_since_ms.is_none() {
+                topic.missing_since_ms = Some(self.manifest.time_ms);
+                let fate = if found.is_some() { "was deleted and created again" } else { "no longer exists" };
+                self.notes.insert(format!("{name} {fate}. The backup keeps its earlier records."));
+            }
+        }
+    }
+}

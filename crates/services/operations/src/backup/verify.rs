@@ -1,0 +1,59 @@
+//! Checks the files of a backup without a cluster.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+
+use super::directory::{BackupDirectory, read_checked};
+use super::manifest::Topic;
+use crate::Observer;
+use crate::error::{Error, Result};
+
+/// The result of [`verify`].
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Verification {
+    pub files: u64,
+    pub bytes: u64,
+    /// A sentence for each file that is missing or has a wrong checksum.
+    pub damaged: Vec<String>,
+    /// What the last run could not copy, and the gaps of all runs.
+    pub losses: Vec<String>,
+}
+
+/// Reads every file of the named topics, or of all, including those of deleted topics.
+pub fn verify(root: &Path, only: &[String], observer: &mut dyn Observer) -> Result<Verification> {
+    let directory = BackupDirectory::for_reading(root);
+    let mut manifest = directory.manifest()?;
+    if let Some(name) = only.iter().find(|name| manifest.topics.iter().all(|it| it.name != **name)) {
+        return Err(Error::Refused(format!("The backup has no topic {name}.")));
+    }
+    manifest.topics.retain(|topic| only.is_empty() || only.contains(&topic.name));
+    manifest.failures.extend(manifest.topics.iter().flat_map(Topic::gaps));
+    let files = directory.files(&manifest.topics)?;
+    Ok(Verification {
+        files: files.len() as u64,
+        bytes: files.values().map(|(_, file)| file.bytes).sum(),
+        damaged: damaged_files(&directory, &manifest.topics, observer)?
+            .values()
+            .map(Error::to_string)
+            .collect(),
+        losses: manifest.failures.into_iter().collect(),
+    })
+}
+
+pub(super) fn damaged_files(
+    directory: &BackupDirectory,
+    topics: &[Topic],
+    observer: &mut dyn Observer,
+) -> Result<BTreeMap<PathBuf, Error>> {
+    let files = directory.files(topics)?;
+    let total = files.len() as u64;
+    let mut damaged = BTreeMap::new();
+    for (done, (path, (partition, file))) in (1..).zip(files) {
+        damaged.extend(read_checked(&partition, file).err().map(|error| (path, error)));
+        observer.progress("files verified", done, total);
+    }
+    Ok(damaged)
+}
