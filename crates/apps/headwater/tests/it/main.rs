@@ -11,6 +11,7 @@ mod client;
 mod cluster;
 mod configuration;
 mod controller_port;
+mod copies;
 mod cordons;
 #[cfg(feature = "services")]
 mod demo;

@@ -148,3 +148,24 @@ fn the_services_continue_from_the_backup_of_a_release() {
         assert_eq!(schemas, expected.split_once("\n4 5 6 7\n").unwrap().1);
     });
 }
+
+#[test]
+fn the_backup_of_a_release_is_continued() {
+    in_namespace("released_platform::the_backup_of_a_release_is_continued", || {
+        let platform = Platform::unpack();
+        platform.start("off");
+        platform.redrive_new_dead_letters();
+        let contents =
+            || ["sales", "jobs"].map(|topic| sorted(&platform.run(&format!("consume {topic}"))).join("\n"));
+        let original = contents();
+        platform.run("backup backup");
+        platform.run("stop --all");
+        std::fs::remove_dir_all(platform.0.path("platform/node")).unwrap();
+        platform.start("off");
+        platform.run("restore backup --execute");
+        platform.run("redrive jobs-dlt --execute");
+        let restored = contents();
+        platform.run("stop --all");
+        assert_eq!(restored, original);
+    });
+}

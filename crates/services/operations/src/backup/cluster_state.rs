@@ -88,7 +88,7 @@ async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<Str
     Ok(found)
 }
 
-/// Restores the settings of these groups, or of all. A group that has settings in the cluster keeps them. Returns the omissions.
+/// Restores the settings of these groups, or of all. A value that a group has in the cluster is kept. Returns the omissions.
 pub(super) async fn restore_group_settings(
     admin: &Admin,
     manifest: &Manifest,

@@ -73,6 +73,7 @@ pub(super) async fn take(
         admin,
         partitions,
         losses,
+        stable_offsets: BTreeMap::new(),
         unreadable_groups: BTreeSet::new(),
         has_all_groups: true,
         doubt: None,
@@ -89,6 +90,7 @@ struct Search<'a> {
     admin: &'a Admin,
     /// Those that have not failed.
     partitions: Vec<TopicPartition>,
+    stable_offsets: BTreeMap<TopicPartition, i64>,
     losses: &'a mut Losses,
     unreadable_groups: BTreeSet<Group>,
     has_all_groups: bool,
@@ -98,7 +100,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     async fn run(&mut self) -> Cut {
-        let stable_offsets = self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
+        self.stable_offsets = self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
         let mut transactions = self.all_transactions().await;
         let mut groups = self.all_groups().await;
         let deadline = self.runtime.now() + SEARCH_TIMEOUT;
@@ -131,6 +133,7 @@ impl Search<'_> {
                 }
             }
             groups.append(&mut cut.groups);
+            let stable_offsets = std::mem::take(&mut self.stable_offsets);
             return Cut { stable_offsets, groups, has_all_groups: self.has_all_groups, ..cut };
         }
     }
@@ -188,7 +191,8 @@ impl Search<'_> {
         groups.retain(|group| !self.unreadable_groups.contains(group));
         let mut found = BTreeMap::from_iter(self.unreadable_groups.iter().map(|group| (group.clone(), None)));
         for groups in groups.chunks(CONCURRENT_REQUESTS) {
-            let results = join_all(groups.iter().map(|group| group.offsets(self.admin))).await;
+            let results =
+                join_all(groups.iter().map(|group| group.offsets(self.admin, &self.stable_offsets))).await;
             for (group, offsets) in groups.iter().zip(results) {
                 if let Err(error) = &offsets {
                     self.losses.insert(format!("The offsets of group {} were not copied: {error}", group.id));

@@ -26,11 +26,22 @@ pub(super) async fn list(admin: &Admin) -> Result<Vec<Group>> {
 
 impl Group {
     /// The committed offsets, or a share group's start offsets. Offsets in open transactions are left out.
-    pub(super) async fn offsets(&self, admin: &Admin) -> Result<GroupOffsets> {
+    /// `earlier_ends` are end offsets from before this call.
+    pub(super) async fn offsets(
+        &self,
+        admin: &Admin,
+        earlier_ends: &BTreeMap<TopicPartition, i64>,
+    ) -> Result<GroupOffsets> {
         let mut offsets = GroupOffsets::new();
         if self.is_share {
             for (partition, listed) in admin.list_share_group_offsets(&self.id, None).await? {
-                offsets.extend(listed?.map(|it| (partition, it.start_offset.into())));
+                let Some(listed) = listed? else { continue };
+                // The reported start offset can be before the records that were acknowledged last.
+                let finished = earlier_ends.get(&partition).filter(|_| listed.lag == Some(0));
+                offsets.insert(
+                    partition,
+                    finished.map_or(listed.start_offset, |end| listed.start_offset.max(*end)).into(),
+                );
             }
         } else {
             for (partition, listed) in admin.list_group_offsets(&self.id, None, false).await? {

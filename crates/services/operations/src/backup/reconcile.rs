@@ -17,14 +17,18 @@ impl Run<'_> {
     /// Removes from the current topics what must be copied again.
     pub(super) async fn reconcile(&mut self) -> Result<()> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
+            self.stored(&name).start_offset = start;
+        }
+        // First, because a repair forgets the last record's leader epoch.
+        self.follow_truncations().await?;
+        for name in Vec::from_iter(self.partitions.keys().cloned()) {
             let directory = self.directory_of(&name)?;
             let stored = self.stored(&name);
-            stored.start_offset = start;
-            let is_replaceable = |offset| offset >= start;
+            let start = stored.start_offset;
             let damaged = stored
                 .files
                 .iter()
-                .find(|file| is_replaceable(file.first_offset) && check_length(&directory, file).is_err());
+                .find(|file| file.first_offset >= start && check_length(&directory, file).is_err());
             if let Some(offset) = damaged.map(|file| file.first_offset) {
                 self.truncate(&name, offset)?;
                 self.notes.insert(format!(
@@ -49,7 +53,7 @@ impl Run<'_> {
                 ));
             }
         }
-        self.follow_truncations().await
+        Ok(())
     }
 
     async fn follow_truncations(&mut self) -> Result<()> {

@@ -237,7 +237,7 @@ impl Cursor {
     }
 }
 
-/// A commit without the old topic's id, for which a consumer would take the restored topic for a recreated one.
+/// A commit without the old topic's id, with which a consumer would take the restored topic for a recreated one.
 fn portable(commit: &Commit, topic: &Topic) -> CommittedOffset {
     let committed = CommittedOffset { metadata: commit.metadata.clone(), ..commit.offset.into() };
     match LogPosition::from(&committed).topic_id {

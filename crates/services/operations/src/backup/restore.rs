@@ -142,7 +142,7 @@ impl<'a> Restore<'a> {
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
-        // ACLs can take away the permission to remove the marks. The marks must stay until the end, so that a run can be repeated.
+        // The marks stay until the end, so that a run can be repeated. By then the ACLs may deny this user their removal.
         omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
         if let Err(error) = self.remove_marks(targets).await {
             omissions.push(format!("Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was not deleted: {error}"));

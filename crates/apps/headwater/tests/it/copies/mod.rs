@@ -1,0 +1,179 @@
+//! `mirror`, `backup` and `restore` between two nodes.
+
+mod backup;
+#[cfg(feature = "services")]
+mod mirror;
+mod restore;
+
+use std::ops::Range;
+use std::time::Duration;
+
+use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
+use headwater_client::config::{Properties, properties};
+use headwater_client::consumer::LogPosition;
+use headwater_client::producer::TransactionalProducer;
+use headwater_client::{Admin, Consumer, PartitionIndex, Producer, Record, Result, Runtime, TopicPartition};
+
+use crate::membership::User;
+
+const AUTHORIZER: &str = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+/// Tests use only the first partition of each topic.
+fn partition(topic: &str) -> TopicPartition {
+    TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) }
+}
+
+fn numbers(range: Range<i64>) -> Vec<String> {
+    range.map(|number| number.to_string()).collect()
+}
+
+/// Runs a command that must exit with this code, and returns its output.
+#[track_caller]
+fn exits(user: &User, code: i32, words: &str) -> String {
+    let output = user.spawn(words).wait_with_output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{words}: {text}");
+    text
+}
+
+#[derive(Clone, Copy)]
+struct Node<'a> {
+    user: &'a User,
+    port: u16,
+}
+
+impl<'a> Node<'a> {
+    fn start(user: &'a User, port: u16, settings: &[&str]) -> Self {
+        let small = ["offsets.topic", "transaction.state.log", "share.coordinator.state.topic"]
+            .map(|topic| format!(" --override {topic}.num.partitions=1"));
+        let overrides =
+            small.concat() + &String::from_iter(settings.iter().flat_map(|it| [" --override ", it]));
+        user.ok(&format!("start --data {port} --listen HOST:{port} --background --services off{overrides}"));
+        Self { user, port }
+    }
+
+    /// A source at port 9092 with these settings, and a target at port 9093.
+    fn pair(user: &'a User, settings: &[&str]) -> (Self, Self) {
+        (Self::start(user, 9092, settings), Self::start(user, 9093, &[]))
+    }
+
+    #[track_caller]
+    fn exits(self, code: i32, words: &str) -> String {
+        exits(self.user, code, &format!("{words} --bootstrap-server HOST:{}", self.port))
+    }
+
+    #[track_caller]
+    fn ok(self, words: &str) -> String {
+        self.exits(0, words)
+    }
+
+    fn properties(self, more: &[(&str, &str)]) -> Properties {
+        let mut all =
+            properties([("bootstrap.servers", format!("{}:{}", self.user.host, self.port).as_str())]);
+        all.extend(more.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+        all
+    }
+
+    fn client<T>(self, work: impl AsyncFnOnce(&Runtime, Admin) -> Result<T>) -> T {
+        headwater_client::run(async |runtime| {
+            work(&runtime, Admin::from_properties(&runtime, &self.properties(&[]))?).await
+        })
+        .unwrap()
+    }
+
+    async fn transactional(self, runtime: &Runtime, id: &str) -> Result<TransactionalProducer> {
+        let settings = [
+            ("transactional.id", id),
+            ("transaction.timeout.ms", "600000"),
+            ("linger.ms", "0"),
+            ("retry.backoff.ms", "5"),
+        ];
+        TransactionalProducer::from_properties(runtime, &self.properties(&settings)).await
+    }
+
+    fn create(self, topic: &str, settings: &[&str]) {
+        let settings = String::from_iter(settings.iter().flat_map(|it| [" --config ", it]));
+        self.ok(&format!("kafka-topics --create --topic {topic} --partitions 1{settings}"));
+    }
+
+    fn send(self, codec: &str, records: impl IntoIterator<Item = Record>) {
+        self.client(async |runtime, _| {
+            let settings = [("compression.type", codec), ("max.request.size", "10000000")];
+            let producer = Producer::from_properties(runtime, &self.properties(&settings))?;
+            let mut deliveries = Vec::new();
+            for record in records {
+                deliveries.push(producer.enqueue(record.with_partition(0)).await?);
+            }
+            for delivery in deliveries {
+                delivery.await?;
+            }
+            Ok(())
+        });
+    }
+
+    fn fill(self, topic: &str, range: Range<i64>) {
+        self.send("none", numbers(range).into_iter().map(|value| Record::new(topic, value)));
+    }
+
+    fn delete_before(self, topic: &str, offset: i64) {
+        self.client(async |_, admin| {
+            admin.delete_records(vec![(partition(topic), offset)]).await.remove(0).1
+        });
+    }
+
+    /// Commits as a service does, with the topic id.
+    fn commit(self, group: &str, topic: &str, offset: i64) {
+        self.client(async |_, admin| {
+            let topic_id = admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1?.id;
+            let position = LogPosition { topic_id, offset, leader_epoch: 0 };
+            admin.alter_group_offsets(group, vec![(partition(topic), position.into())]).await?.remove(0).1
+        });
+    }
+
+    fn committed(self, group: &str, topic: &str) -> CommittedOffset {
+        self.client(async |_, admin| {
+            admin.list_group_offsets(group, Some(&[partition(topic)]), false).await?.remove(0).1
+        })
+        .unwrap()
+    }
+
+    fn values(self, topic: &str) -> Vec<String> {
+        self.values_from(topic, 0)
+    }
+
+    /// The committed values; that of a tombstone is `null`.
+    fn values_from(self, topic: &str, offset: i64) -> Vec<String> {
+        self.client(async |runtime, admin| {
+            let name = partition(topic);
+            let end = admin
+                .list_offsets(vec![(name.clone(), OffsetSpec::Latest)], IsolationLevel::ReadUncommitted)
+                .await
+                .remove(0)
+                .1?;
+            let settings = [("isolation.level", "read_committed"), ("auto.offset.reset", "earliest")];
+            let consumer = Consumer::from_properties(runtime, &self.properties(&settings))?;
+            consumer.assign(vec![name.clone()]);
+            consumer.seek(&name, offset)?;
+            let mut values = Vec::new();
+            while consumer.position(&name).await? < end.offset {
+                let batch = consumer.poll(Duration::from_millis(100)).await?;
+                values.extend(
+                    batch
+                        .records()
+                        .map(|it| String::from_utf8_lossy(it.value().unwrap_or(b"null")).into_owned()),
+                );
+            }
+            Ok(values)
+        })
+    }
+
+    /// Restarts the node without the last batch of a partition, as after an unclean election.
+    fn lose_last_batch(self, topic: &str) {
+        self.user.ok(&format!("stop {}", self.port));
+        let path = self.user.folder.path().join(format!("{}/{topic}-0/{:020}.log", self.port, 0));
+        let bytes = std::fs::read(&path).unwrap();
+        let last = headwater_records::batches(&bytes).last().unwrap().unwrap();
+        std::fs::write(&path, &bytes[..bytes.len() - last.bytes().len()]).unwrap();
+        Self::start(self.user, self.port, &[]);
+    }
+}

@@ -1,0 +1,146 @@
+//! A restore selects the right topic, and the platform continues with it.
+
+use headwater_client::Record;
+use headwater_client::admin::{
+    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
+    ResourcePattern,
+};
+use headwater_testkit::eventually;
+
+use super::{AUTHORIZER, Node, numbers};
+use crate::membership::{User, says};
+
+#[test]
+fn a_deleted_topic_is_restored_beside_others_and_stays_reachable() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &["log.retention.ms=-1"]);
+    node.send(
+        "none",
+        (0..10).map(|number| Record::new("orders", number.to_string()).with_timestamp(1_000 + number)),
+    );
+    node.fill("healthy", 0..1);
+    node.ok("backup saved");
+    node.ok("topics delete orders");
+    says(&node.ok("restore saved --until 1002 --execute"), &["the cluster still has them: healthy."]);
+    assert_eq!(node.values("orders"), numbers(0..3));
+    node.ok("backup saved");
+    node.ok("topics delete orders");
+    says(&node.ok("restore saved --topic orders"), &["another version of orders with 10 records"]);
+    node.ok("restore saved --topic orders --until 1007 --execute");
+    assert_eq!(node.values("orders"), numbers(0..8));
+}
+
+#[test]
+fn inherited_retention_quotas_and_many_acls_are_restored() {
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &[AUTHORIZER, "super.users=User:ANONYMOUS", "log.retention.ms=-1"]);
+    let target = Node::start(&user, 9093, &[AUTHORIZER, "super.users=User:ANONYMOUS"]);
+    source.fill("orders", 0..10);
+    source.commit("billing", "orders", 4);
+    source.ok("kafka-configs --alter --user ann --client-defaults --add-config producer_byte_rate=1234");
+    let acls = Vec::from_iter(numbers(0..10_001).into_iter().map(|name| AclBinding {
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name,
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: "User:ann".to_owned(),
+            host: "*".to_owned(),
+            operation: AclOperation::Read,
+            permission_type: AclPermissionType::Allow,
+        },
+    }));
+    for acls in acls.chunks(2_000) {
+        source.client(async |_, admin| admin.create_acls(acls.to_vec()).await);
+    }
+    user.until("backup saved -b HOST:9092", "10001 ACLs");
+    target.ok("restore saved --execute");
+    user.until("backup again -b HOST:9093", "10001 ACLs");
+    let settings = target.ok("kafka-configs --describe --topic orders");
+    assert!(settings.contains("retention.ms=-1") && !settings.contains("cleanup.policy"), "{settings}");
+    says(&target.ok("kafka-configs --describe --user ann --client-defaults"), &["producer_byte_rate=1234"]);
+    assert_eq!(target.committed("billing", "orders"), 4.into());
+}
+
+#[test]
+fn a_queue_keeps_its_backlog_and_redrive_sends_the_right_job() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
+    source.create("dlq.jobs", &["errors.deadletterqueue.group.enable=true"]);
+    source.fill("dlq.jobs", 0..3);
+    source.delete_before("dlq.jobs", 3);
+    source.ok("kafka-configs --alter --group workers --add-config errors.deadletterqueue.topic.name=dlq.jobs,share.auto.offset.reset=earliest");
+    source.fill("jobs", 0..12);
+    source.delete_before("jobs", 10);
+    source.ok(&format!("{work} 2 --reject"));
+    eventually(|| source.values("dlq.jobs").len(), 2);
+    source.ok("kafka-configs --alter --group workers --delete-config share.auto.offset.reset");
+    source.fill("jobs", 12..30);
+    source.ok("redrive dlq.jobs -n 1 --execute");
+    source.ok("backup saved");
+
+    let output = target.ok("restore saved --execute");
+    target.ok("redrive dlq.jobs --execute");
+    assert_eq!(target.values("jobs"), [numbers(10..30), numbers(10..12)].concat());
+    says(&output, &["Records have new offsets in dlq.jobs, jobs."]);
+    says(&target.ok("kafka-configs --describe --group workers"), &["topic.name=dlq.jobs"]);
+    // The two jobs that were acknowledged last may be delivered again.
+    assert!(target.ok(&format!("{work} 3")).lines().any(|job| job == "12"));
+}
+
+#[test]
+fn an_interrupted_restore_continues_after_another_backup() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+    node.fill("orders", 0..10);
+    node.commit("billing", "orders", 4);
+    node.ok("backup saved");
+    node.ok("topics delete orders");
+    node.ok("kafka-acls --add --allow-principal User:* --operation Describe --group billing");
+    user.until("kafka-acls --list --bootstrap-server HOST:9092", "billing");
+    says(&node.exits(1, "restore saved --execute"), &["the offsets of billing"]);
+    node.ok("kafka-acls --add --allow-principal User:* --group billing");
+    says(&node.exits(3, "backup saved"), &["its restore has not ended"]);
+    node.ok("restore saved --execute");
+    assert_eq!(node.values("orders"), numbers(0..10));
+    assert_eq!(node.committed("billing", "orders").offset, 4);
+}
+
+#[test]
+fn a_share_group_without_a_backlog_repeats_nothing() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
+    source.ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
+    source.fill("jobs", 0..5);
+    source.ok(&format!("{work} 5"));
+    let lag = || {
+        source
+            .client(async |_, admin| admin.list_share_group_offsets("workers", None).await?.remove(0).1)?
+            .lag
+    };
+    eventually(lag, Some(0));
+    source.ok("backup saved");
+    target.ok("restore saved --execute");
+    target.fill("jobs", 5..6);
+    assert_eq!(target.ok(&format!("{work} 1")).lines().next(), Some("5"));
+}
+
+#[test]
+fn a_backup_of_format_2_is_restored() {
+    let user = User::with_own_address();
+    let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/94211a6/backup");
+    std::os::unix::fs::symlink(fixture, user.folder.path().join("saved")).unwrap();
+    let node = Node::start(&user, 9092, &[]);
+    node.ok("restore saved --execute");
+    assert_eq!(node.values("jobs"), numbers(0..8));
+    assert_eq!(node.committed("billing", "jobs").offset, 7);
+    says(&node.ok("kafka-configs --describe --topic jobs"), &["retention.ms=-1"]);
+    says(&node.ok("kafka-configs --describe --group workers"), &["share.delivery.count.limit=3"]);
+    says(&node.ok("kafka-configs --describe --user ann"), &["producer_byte_rate=1234"]);
+    let start =
+        node.client(async |_, admin| admin.list_share_group_offsets("workers", None).await?.remove(0).1);
+    assert_eq!(start.unwrap().start_offset, 2);
+}
