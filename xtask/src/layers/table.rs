@@ -153,12 +153,6 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &[] },
-    // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
-    Row {
-        folder: "crates/services/operations",
-        ours: &["base", "protocol", "records", "tls", "client", "health", "redrive"],
-        others: &["futures-util", "serde", "serde_json", "sha2"],
-    },
     Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {
         folder: "crates/services/failure-store",
@@ -218,6 +212,12 @@ pub(super) const LAYERS: &[Row] = &[
         folder: "crates/services/redrive",
         ours: &["macros", "filter", "client", "serdes"],
         others: &["serde", "serde_json"],
+    },
+    // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
+    Row {
+        folder: "crates/services/operations",
+        ours: &["base", "protocol", "records", "tls", "client", "health", "redrive"],
+        others: &["base64", "futures-util", "serde", "serde_json", "sha2"],
     },
     Row {
         folder: "crates/services/demo",

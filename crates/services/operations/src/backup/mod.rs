@@ -9,6 +9,7 @@
 //! Files are never changed once a manifest names them, so an interrupted run leaves the previous backup whole.
 
 mod cluster_state;
+mod commit_metadata;
 mod copy;
 mod cut;
 mod directory;

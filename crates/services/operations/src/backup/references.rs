@@ -3,29 +3,51 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use headwater_client::{Admin, TopicPartition};
-use headwater_records::Record;
+use headwater_client::{TopicPartition, Uuid};
+use headwater_records::{Header, Record};
 use headwater_redrive::{LEDGER_TOPIC, LedgerCopy};
 
 use super::directory::BackupDirectory;
 use super::manifest::{Manifest, Topic};
 use super::records::for_each_record;
 use super::replay::Target;
-use crate::error::{Result, all};
+use crate::error::Result;
 use crate::inventory::partition;
 
-pub(super) const ORIGIN_OFFSET: &[u8] = b"__dlq.errors.offset";
+const ORIGIN_TOPIC_ID: &[u8] = b"__dlq.errors.topic.id";
+const ORIGIN_LEADER_EPOCH: &[u8] = b"__dlq.errors.leader.epoch";
+const ORIGIN_OFFSET: &[u8] = b"__dlq.errors.offset";
 const ORIGIN_TOPIC: &[u8] = b"__dlq.errors.topic";
 const ORIGIN_PARTITION: &[u8] = b"__dlq.errors.partition";
 
 /// Ranges of consecutive old offsets, each with its first new offset.
 type OffsetMap = Vec<(Range<i64>, i64)>;
 
+/// Where the record of a dead letter is after the restore.
+pub(super) struct Origin {
+    topic_id: String,
+    /// -1 if the record is not restored.
+    offset: String,
+}
+
+impl Origin {
+    pub(super) fn apply<'a>(&'a self, headers: &mut Vec<Header<'a>>) {
+        headers.retain(|header| header.key != ORIGIN_LEADER_EPOCH);
+        for (key, value) in [(ORIGIN_TOPIC_ID, &self.topic_id), (ORIGIN_OFFSET, &self.offset)] {
+            if let Some(header) = headers.iter_mut().rfind(|header| header.key == key) {
+                header.value = Some(value.as_bytes());
+            }
+        }
+    }
+}
+
 pub(super) struct References<'a> {
     directory: &'a BackupDirectory,
     /// Sorted by name.
     topics: &'a [Topic],
     targets: &'a BTreeMap<TopicPartition, Target>,
+    /// The ids of the restored topics, by their ids in the backup.
+    new_ids: BTreeMap<&'a str, Uuid>,
     until_ms: i64,
     /// Read from the backup at the first reference to a partition.
     maps: BTreeMap<TopicPartition, OffsetMap>,
@@ -36,13 +58,14 @@ impl<'a> References<'a> {
         directory: &'a BackupDirectory,
         topics: &'a [Topic],
         targets: &'a BTreeMap<TopicPartition, Target>,
+        new_ids: BTreeMap<&'a str, Uuid>,
         until_ms: i64,
     ) -> Self {
-        Self { directory, topics, targets, until_ms, maps: BTreeMap::new() }
+        Self { directory, topics, targets, new_ids, until_ms, maps: BTreeMap::new() }
     }
 
-    /// The new value of a dead letter's [`ORIGIN_OFFSET`], if its origin is a restored partition. It is -1 if the record is not restored.
-    pub(super) fn origin_offset(&mut self, record: &Record<'_>) -> Result<Option<String>> {
+    /// `None` unless the record is a dead letter from a restored partition.
+    pub(super) fn origin(&mut self, record: &Record<'_>) -> Result<Option<Origin>> {
         let text = |name| str::from_utf8(record.headers().filter(|it| it.key == name).last()?.value?).ok();
         let origin = || {
             Some((
@@ -53,15 +76,23 @@ impl<'a> References<'a> {
         let Some((name, offset)) = origin().filter(|(name, _)| self.targets.contains_key(name)) else {
             return Ok(None);
         };
-        Ok(Some(self.translate(&name, offset)?.unwrap_or(-1).to_string()))
+        let is_same = |topic: &&Topic| text(ORIGIN_TOPIC_ID).is_none_or(|id| id == topic.id);
+        let Some(topic) = self.topic(&name.topic).filter(is_same) else { return Ok(None) };
+        let offset = self.translate(&name, offset)?.unwrap_or(-1).to_string();
+        Ok(Some(Origin { topic_id: self.new_ids[topic.id.as_str()].to_string(), offset }))
+    }
+
+    /// Whether [`Self::ledger_records`] replaces this entry of the ledger.
+    pub(super) fn replaces(&self, entry: &Record<'_>) -> bool {
+        entry.key.and_then(LedgerCopy::topic_id).is_some_and(|id| self.new_ids.contains_key(id))
+    }
+
+    fn topic(&self, name: &str) -> Option<&'a Topic> {
+        self.topics.get(self.topics.binary_search_by(|topic| topic.name.as_str().cmp(name)).ok()?)
     }
 
     /// The records that mark the redriven letters of the restored topics under their new ids and offsets.
-    pub(super) async fn ledger_records(
-        &mut self,
-        admin: &Admin,
-        manifest: &Manifest,
-    ) -> Result<Vec<headwater_client::Record>> {
+    pub(super) fn ledger_records(&mut self, manifest: &Manifest) -> Result<Vec<headwater_client::Record>> {
         let Some(ledger) = manifest.topics.iter().chain(self.topics).rfind(|it| it.name == LEDGER_TOPIC)
         else {
             return Ok(Vec::new());
@@ -84,12 +115,7 @@ impl<'a> References<'a> {
                     self.translate(&partition(&topic.name, index), offset)?.map(|offset| (index, offset)),
                 );
             }
-            if !letters.is_empty() {
-                for (name, restored) in all(admin.describe_topics(std::slice::from_ref(&topic.name)).await?)?
-                {
-                    records.extend(LedgerCopy::records(&name, restored.id, &letters));
-                }
-            }
+            records.extend(LedgerCopy::records(&topic.name, self.new_ids[topic.id.as_str()], &letters));
         }
         Ok(records)
     }
@@ -106,8 +132,7 @@ impl<'a> References<'a> {
 
     fn read_map(&self, name: &TopicPartition) -> Result<OffsetMap> {
         let mut map = OffsetMap::new();
-        let topic = self.topics.binary_search_by(|topic| topic.name.cmp(&name.topic)).ok();
-        let Some((topic, target)) = topic.map(|index| &self.topics[index]).zip(self.targets.get(name)) else {
+        let Some((topic, target)) = self.topic(&name.topic).zip(self.targets.get(name)) else {
             return Ok(map);
         };
         let index = name.partition.0 as usize;

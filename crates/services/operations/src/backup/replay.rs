@@ -9,18 +9,18 @@ use std::time::Duration;
 
 use headwater_client::admin::{CommittedOffset, IsolationLevel};
 use headwater_client::config::Properties;
-use headwater_client::consumer::LogPosition;
 use headwater_client::producer::RecordRef;
 use headwater_client::{Consumer, Delivery, Producer, Runtime, TopicPartition};
 use headwater_records::{Header, Record};
 use headwater_redrive::LEDGER_TOPIC;
 
+use super::commit_metadata::portable;
 use super::copy::consumer;
 use super::directory::BackupDirectory;
 use super::groups::{Group, GroupOffsets};
-use super::manifest::{Commit, Partition, Topic};
+use super::manifest::{Partition, Topic};
 use super::records::RecordReader;
-use super::references::{ORIGIN_OFFSET, References};
+use super::references::{Origin, References};
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::inventory::partition;
@@ -162,7 +162,10 @@ impl<'a> Replayer<'a> {
     ) -> Result<()> {
         for file in stored.all_files() {
             let mut reader = RecordReader::open(directory, file)?;
-            while let Some(records) = reader.next_batch()? {
+            while let Some(mut records) = reader.next_batch()? {
+                if cursor.name.topic == LEDGER_TOPIC {
+                    records.retain(|entry| !self.references.replaces(entry));
+                }
                 let flow = self.send(&records, cursor).await?;
                 progress((cursor.next - cursor.target.base).cast_unsigned());
                 if flow.is_break() {
@@ -184,14 +187,14 @@ impl<'a> Replayer<'a> {
             if cursor.next == cursor.target.end {
                 self.check_last_record(cursor, record).await?;
             } else if cursor.next > cursor.target.end {
-                missing.push((record, self.references.origin_offset(record)?));
+                missing.push((record, self.references.origin(record)?));
             }
         }
         if !missing.is_empty() {
             let topic = cursor.name.topic.as_str();
             let partition = Some(cursor.name.partition.0);
             let headers =
-                Vec::from_iter(missing.iter().map(|(record, origin)| headers(record, origin.as_deref())));
+                Vec::from_iter(missing.iter().map(|(record, origin)| headers(record, origin.as_ref())));
             let sent = missing.iter().zip(&headers).map(|((record, _), headers)| {
                 let timestamp = Some(record.timestamp);
                 RecordRef { topic, partition, key: record.key, value: record.value, headers, timestamp }
@@ -237,23 +240,10 @@ impl Cursor {
     }
 }
 
-/// A commit without the old topic's id, with which a consumer would take the restored topic for a recreated one.
-fn portable(commit: &Commit, topic: &Topic) -> CommittedOffset {
-    let committed = CommittedOffset { metadata: commit.metadata.clone(), ..commit.offset.into() };
-    match LogPosition::from(&committed).topic_id {
-        id if id.is_zero() => committed,
-        id if id.to_string() == topic.id => commit.offset.into(),
-        // The offset belongs to an earlier topic with the same name.
-        _ => 0.into(),
-    }
-}
-
-fn headers<'a>(record: &Record<'a>, origin_offset: Option<&'a str>) -> Vec<Header<'a>> {
+fn headers<'a>(record: &Record<'a>, origin: Option<&'a Origin>) -> Vec<Header<'a>> {
     let mut headers = Vec::from_iter(record.headers());
-    if let Some(offset) = origin_offset
-        && let Some(header) = headers.iter_mut().rfind(|it| it.key == ORIGIN_OFFSET)
-    {
-        header.value = Some(offset.as_bytes());
+    if let Some(origin) = origin {
+        origin.apply(&mut headers);
     }
     headers
 }

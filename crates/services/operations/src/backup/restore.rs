@@ -6,12 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::time::Duration;
 
 use headwater_client::admin::{
     CommittedOffset, IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription,
 };
 use headwater_client::config::Properties;
-use headwater_client::{Admin, ErrorCode, ErrorKind, Runtime, TopicPartition};
+use headwater_client::{Admin, ErrorCode, ErrorKind, Runtime, TopicPartition, Uuid};
 use headwater_redrive::LEDGER_TOPIC;
 
 use super::directory::BackupDirectory;
@@ -26,6 +27,9 @@ use super::{MARKER_GROUP, SERVICE_TOPICS, cluster_state};
 use crate::Observer;
 use crate::error::{Error, Result, all};
 use crate::inventory::{offsets, partition};
+
+const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// `show` gets the plan before anything is changed.
 pub async fn restore(
@@ -126,7 +130,7 @@ impl<'a> Restore<'a> {
         let topics = &selection.topics;
         let omissions = &mut plan.omissions;
         let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
-        let references = References::new(directory, topics, targets, until_ms);
+        let references = References::new(directory, topics, targets, self.new_ids(topics).await?, until_ms);
         let mut replayer = Replayer::new(self.runtime, self.client, directory, references, until_ms)?;
         let replayed = replayer.replay(topics, targets, observer).await?;
         let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
@@ -155,8 +159,22 @@ impl<'a> Restore<'a> {
         Ok(())
     }
 
+    /// The ids of the restored topics, by their ids in the backup.
+    async fn new_ids<'t>(&self, topics: &'t [Topic]) -> Result<BTreeMap<&'t str, Uuid>> {
+        let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
+        let deadline = self.runtime.now() + METADATA_TIMEOUT;
+        let described = loop {
+            match all(self.admin.describe_topics(&names).await?) {
+                // The broker may not know a new topic yet.
+                Err(_) if self.runtime.now() < deadline => self.runtime.sleep(RETRY_INTERVAL).await,
+                described => break BTreeMap::from_iter(described?),
+            }
+        };
+        Ok(topics.iter().map(|topic| (topic.id.as_str(), described[&topic.name].id)).collect())
+    }
+
     async fn ledger_records(&self, references: &mut References<'_>) -> Result<Vec<headwater_client::Record>> {
-        let records = references.ledger_records(&self.admin, &self.manifest).await?;
+        let records = references.ledger_records(&self.manifest)?;
         if !records.is_empty() {
             // A producer would create a missing ledger without compaction.
             all(self.admin.describe_topics(&[LEDGER_TOPIC.to_owned()]).await?)?;

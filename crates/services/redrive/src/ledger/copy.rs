@@ -11,13 +11,21 @@ use super::{LEDGER_TOPIC, Ledger};
 pub struct LedgerCopy(BTreeMap<String, Ledger>);
 
 impl LedgerCopy {
+    /// The topic id in the key of an entry.
+    #[must_use]
+    pub fn topic_id(key: &[u8]) -> Option<&str> {
+        Some(str::from_utf8(key).ok()?.split_once('/')?.0)
+    }
+
     /// Applies the next record.
     pub fn add(&mut self, key: &[u8], value: Option<&[u8]>) {
-        let key = String::from_utf8_lossy(key);
-        if let Some((text, _)) = key.split_once('/')
+        if let Some(text) = Self::topic_id(key)
             && let Ok(id) = text.parse()
         {
-            self.0.entry(text.to_owned()).or_insert_with(|| Ledger::new("", id)).replay(&key, value);
+            self.0
+                .entry(text.to_owned())
+                .or_insert_with(|| Ledger::new("", id))
+                .replay(&String::from_utf8_lossy(key), value);
         }
     }
 

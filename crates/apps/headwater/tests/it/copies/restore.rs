@@ -109,6 +109,34 @@ fn an_interrupted_restore_continues_after_another_backup() {
 }
 
 #[test]
+fn only_a_letter_with_the_id_of_the_restored_topic_is_translated() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let id = |node: Node<'_>| {
+        node.client(async |_, admin| admin.describe_topics(&["jobs".to_owned()]).await?.remove(0).1)
+            .id
+            .to_string()
+    };
+    source.fill("jobs", 0..20);
+    source.delete_before("jobs", 10);
+    let letter = |(id, offset): (&str, &str)| {
+        let headers = [("topic", "jobs"), ("partition", "0"), ("offset", offset), ("topic.id", id)];
+        headers.into_iter().fold(Record::new("letters", ""), |record, (name, value)| {
+            record.with_header(format!("__dlq.errors.{name}").as_str(), value)
+        })
+    };
+    let old = id(source);
+    source.send("none", [(old.as_str(), "12"), (old.as_str(), "3"), ("other", "12")].map(letter));
+    source.ok("backup saved");
+    target.ok("restore saved --execute");
+    let letters = target.ok("kafka-console-consumer --topic letters --partition 0 --offset 0 --max-messages 3 --formatter-property print.headers=true");
+    let new = id(target);
+    for (id, offset) in [(new.as_str(), 2), (new.as_str(), -1), ("other", 12)] {
+        says(&letters, &[&format!("offset:{offset},__dlq.errors.topic.id:{id}")]);
+    }
+}
+
+#[test]
 fn a_share_group_without_a_backlog_repeats_nothing() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);

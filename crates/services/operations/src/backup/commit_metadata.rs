@@ -1,0 +1,63 @@
+//! Removes the topic ids that Headwater's services put into the metadata of committed offsets.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use headwater_client::admin::CommittedOffset;
+use headwater_client::consumer::LogPosition;
+
+use super::manifest::{Commit, Topic};
+
+const STREAMS_VERSION: u8 = 2;
+const EXTENSION_VERSION: u8 = 1;
+
+/// A commit without the old topic's id, with which a consumer would take the restored topic for a recreated one.
+pub(super) fn portable(commit: &Commit, topic: &Topic) -> CommittedOffset {
+    let committed = CommittedOffset { metadata: commit.metadata.clone(), ..commit.offset.into() };
+    match LogPosition::from(&committed).topic_id {
+        id if id.is_zero() => CommittedOffset {
+            metadata: without_streams_extension(&commit.metadata).unwrap_or(committed.metadata),
+            ..committed
+        },
+        id if id.to_string() == topic.id => commit.offset.into(),
+        // The offset belongs to an earlier topic with the same name.
+        _ => 0.into(),
+    }
+}
+
+/// Kafka Streams' metadata is a version, a time and a list of named numbers. The Streams library appends the ids of its topics.
+fn without_streams_extension(metadata: &str) -> Option<String> {
+    let bytes = STANDARD.decode(metadata).ok()?;
+    let (count, mut rest) =
+        bytes.strip_prefix(&[STREAMS_VERSION])?.get(size_of::<i64>()..)?.split_first_chunk()?;
+    for _ in 0..u32::from_be_bytes(*count) {
+        let (length, entry) = rest.split_first_chunk()?;
+        rest = entry.get(u32::from_be_bytes(*length) as usize..)?.get(size_of::<i64>()..)?;
+    }
+    rest.starts_with(&[EXTENSION_VERSION]).then(|| STANDARD.encode(&bytes[..bytes.len() - rest.len()]))
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::{Random, seeds};
+
+    use super::*;
+
+    #[test]
+    fn only_the_extension_of_streams_metadata_is_removed() {
+        for seed in seeds(50) {
+            let mut random = Random::new(seed);
+            let count = random.below(4) as u32;
+            let mut bytes = [&[STREAMS_VERSION][..], &[1; 8], &count.to_be_bytes()].concat();
+            for _ in 0..count {
+                let length = random.below(20) as u32;
+                bytes.extend(length.to_be_bytes());
+                bytes.extend(vec![1; length as usize + 8]);
+            }
+            for end in 0..=bytes.len() {
+                assert_eq!(without_streams_extension(&STANDARD.encode(&bytes[..end])), None, "seed {seed}");
+            }
+            let extended = STANDARD.encode([&bytes[..], &[EXTENSION_VERSION; 29]].concat());
+            assert_eq!(without_streams_extension(&extended), Some(STANDARD.encode(bytes)), "seed {seed}");
+        }
+    }
+}
