@@ -1,0 +1,219 @@
+//! `headwater mirror`: the settings of its two connectors, and the state that tells when consumers can switch.
+
+mod groups;
+mod monitor;
+mod omissions;
+mod settings;
+mod verify;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use headwater_client::config::properties;
+use headwater_connector_api::{ConnectError, Connector as _, Context, FileAccess, Properties, Result};
+
+pub use self::monitor::Monitor;
+pub use self::settings::apply_settings;
+pub use self::verify::verify;
+use crate::checkpoint;
+use crate::flow::{Cluster, Flow};
+use crate::naming::IDENTITY_POLICY;
+use crate::settings::{MIGRATION, SOURCE_DEFAULTS};
+use crate::source::limits::MAX_REQUEST_SIZE;
+use crate::source::topics::Topic;
+use crate::{MirrorCheckpoint, MirrorSource};
+
+/// How long the command waits for each cluster at its start.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// What the user has asked for.
+pub struct Request {
+    /// The client properties of the source.
+    pub source: Properties,
+    /// The client properties of the target.
+    pub target: Properties,
+    /// Connector settings, which take precedence over the command's defaults.
+    pub settings: Properties,
+}
+
+impl Request {
+    /// The settings of the source connector and of the checkpoint connector. It connects to both clusters.
+    ///
+    /// # Errors
+    /// A setting is invalid, or a cluster does not respond or refuses the credentials.
+    pub async fn connectors(&self) -> Result<[Properties; 2]> {
+        let mut shared = properties([
+            ("source.cluster.alias", "source"),
+            ("replication.policy.class", IDENTITY_POLICY),
+            ("source.consumer.isolation.level", "read_committed"),
+            // So that the source is only read.
+            ("offset-syncs.topic.location", "target"),
+            ("heartbeats.replication.enabled", "false"),
+            ("replication.factor", "-1"),
+            // Other defaults in the target would delete or refuse records.
+            (SOURCE_DEFAULTS, "cleanup.policy,retention.ms,retention.bytes,max.message.bytes"),
+            (MAX_REQUEST_SIZE, "16777216"),
+            (MIGRATION, "true"),
+            // Unlike a standby site, the target takes over the sink connectors.
+            ("groups.exclude", "console-consumer-.*,__.*"),
+            ("sync.topic.acls.enabled", "false"),
+            ("sync.group.offsets.enabled", "true"),
+            ("refresh.topics.interval.seconds", "5"),
+            ("sync.topic.configs.interval.seconds", "30"),
+            ("refresh.groups.interval.seconds", "1"),
+            ("emit.checkpoints.interval.seconds", "1"),
+            ("sync.group.offsets.interval.seconds", "1"),
+        ]);
+        for (cluster, client) in [("source", &self.source), ("target", &self.target)] {
+            shared.extend(
+                client.iter().map(|(name, value)| (format!("{cluster}.cluster.{name}"), value.clone())),
+            );
+        }
+        shared.extend(self.settings.clone());
+        let flow = checkpoint::flow(&shared, &context())?;
+        let source_id = flow.cluster_id(Cluster::Source, Some(CONNECT_TIMEOUT)).await?;
+        flow.cluster_id(Cluster::Target, Some(CONNECT_TIMEOUT)).await?;
+        if !self.settings.contains_key("source.cluster.alias") {
+            // Offsets are stored under the alias, so it must differ between sources and not depend on an address.
+            let id = source_id.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
+            shared.insert("source.cluster.alias".to_owned(), format!("cluster-{id}"));
+        }
+        let name =
+            shared.remove("name").unwrap_or_else(|| format!("mirror-{}", shared["source.cluster.alias"]));
+        Ok([(name.clone(), MirrorSource.class()), (format!("{name}-groups"), MirrorCheckpoint.class())].map(
+            |(name, class)| {
+                let mut connector = shared.clone();
+                connector.extend(properties([("name", name.as_str()), ("connector.class", class)]));
+                connector
+            },
+        ))
+    }
+}
+
+fn context() -> Context {
+    Context::new("headwater-mirror", 0, FileAccess::Unrestricted)
+}
+
+/// A warning names a topic or group that could not be read, so a result without it would claim too much.
+fn fail_on_warning(flow: &Flow) -> Result<()> {
+    flow.context
+        .report()
+        .warnings
+        .into_iter()
+        .next()
+        .map_or(Ok(()), |warning| Err(ConnectError::fatal(warning)))
+}
+
+/// How far a consumer group is on its way to the target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GroupState {
+    /// It has members in the source.
+    Active,
+    /// It has no members, and its last offsets are not in the target yet.
+    Waiting,
+    /// Its consumers can start in the target.
+    Ready,
+    /// It has members in the target, and none in the source.
+    Switched,
+}
+
+/// The state of a mirror at one moment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Progress {
+    /// The topics that the settings select.
+    pub topics: usize,
+    /// Their partitions.
+    pub partitions: usize,
+    /// The offsets that the source has. Markers and compacted records count too.
+    pub total: i64,
+    /// Those of them that are not mirrored yet.
+    pub lag: i64,
+    /// Whether the target has all that the source had at the previous look.
+    pub is_caught_up: bool,
+    /// The groups with offsets in those topics.
+    pub groups: BTreeMap<String, GroupState>,
+}
+
+impl Progress {
+    /// Whether the mirror has topics, has caught up, and every group's final offsets are in the target.
+    #[must_use]
+    pub fn can_switch(&self) -> bool {
+        self.topics > 0
+            && self.is_caught_up
+            && self.groups.values().all(|state| matches!(state, GroupState::Ready | GroupState::Switched))
+    }
+}
+
+/// The progress of a mirror, with sentences about all that differs or is left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Status {
+    /// The counts and the groups.
+    pub progress: Progress,
+    /// Partitions that the mirror has stopped copying.
+    pub failures: BTreeSet<String>,
+    /// Missing or extra records, and groups that would skip records.
+    pub differences: BTreeSet<String>,
+    /// What does not prevent consumers from switching.
+    pub notes: BTreeSet<String>,
+    /// Share groups, and groups that the settings exclude.
+    pub omitted_groups: BTreeSet<String>,
+    /// The groups that wait only because of `differences`.
+    differing_groups: BTreeSet<String>,
+    /// Every partition has caught up or failed.
+    is_settled: bool,
+}
+
+impl Status {
+    /// Whether the target has the source's records, and every group continues at the right one.
+    #[must_use]
+    pub fn can_switch(&self) -> bool {
+        self.progress.can_switch() && self.differences.is_empty()
+    }
+
+    /// Whether all that can be copied is copied, and the user must act before consumers can switch.
+    #[must_use]
+    pub fn is_blocked(&self) -> bool {
+        self.is_settled && !(self.failures.is_empty() && self.differences.is_empty())
+    }
+
+    /// Turns the differences into notes.
+    pub fn accept_differences(&mut self) {
+        self.notes.append(&mut self.differences);
+        let groups = std::mem::take(&mut self.differing_groups);
+        self.progress.groups.extend(groups.into_iter().map(|group| (group, GroupState::Ready)));
+    }
+}
+
+/// The result of [`verify`] or [`apply_settings`], in sentences.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// What is equal, or was changed.
+    pub results: Vec<String>,
+    /// What still differs.
+    pub failures: Vec<String>,
+}
+
+impl Outcome {
+    /// Starts with a failure for each topic whose copy is missing or has another number of partitions.
+    fn for_topics(flow: &Flow, topics: &BTreeMap<String, Topic>, copies: &BTreeMap<String, Topic>) -> Self {
+        let mut failures =
+            Vec::from_iter(topics.values().filter_map(|topic| partition_mismatch(flow, topic, copies)));
+        if topics.is_empty() {
+            failures.push("No topic of the source matches.".to_owned());
+        }
+        Self { results: Vec::new(), failures }
+    }
+}
+
+fn partition_mismatch(flow: &Flow, topic: &Topic, copies: &BTreeMap<String, Topic>) -> Option<String> {
+    let Topic { name, partition_count, .. } = topic;
+    match copies.get(&flow.naming.remote(name)).map(|copy| copy.partition_count) {
+        None => Some(format!("Topic {name} has no copy in the target.")),
+        Some(count) if count == *partition_count => None,
+        Some(count) => Some(format!(
+            "The partition count of {name} is {partition_count} in the source and {count} in the target."
+        )),
+    }
+}
