@@ -1,4 +1,4 @@
-//! The transforms that Kafka ships, and two of Debezium's.
+//! The transforms that Kafka ships, and some of Debezium's.
 
 mod cast;
 mod chain;
@@ -17,6 +17,7 @@ mod timestamp_converter;
 mod value_to_key;
 
 pub use chain::TransformChain;
+pub use debezium::Adjustment;
 
 use crate::{Config, ConfigDef, Plugin, Record, Result, SchemaAndValue, Transform};
 
@@ -89,7 +90,11 @@ impl Transform for Filter {
 }
 
 pub const ALL: &[Plugin<dyn Transform>] = &[
+    on_record::<debezium::ByLogicalTableRouter>("io.debezium.transforms.ByLogicalTableRouter"),
+    on_record::<debezium::ExtractChangedRecordState>("io.debezium.transforms.ExtractChangedRecordState"),
     on_record::<debezium::ExtractNewRecordState>("io.debezium.transforms.ExtractNewRecordState"),
+    on_record::<debezium::HeaderToValue>("io.debezium.transforms.HeaderToValue"),
+    on_record::<debezium::ToLogicalTopicRouter>("io.debezium.transforms.ToLogicalTopicRouter"),
     on_record::<debezium::EventRouter>("io.debezium.transforms.outbox.EventRouter"),
     on_key::<cast::Cast>("org.apache.kafka.connect.transforms.Cast$Key"),
     on_value::<cast::Cast>("org.apache.kafka.connect.transforms.Cast$Value"),

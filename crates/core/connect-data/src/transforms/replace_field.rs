@@ -52,16 +52,23 @@ impl Configurable for ReplaceField {
             .define(Setting::list("include").default("").doc("If not empty, the only fields to keep."))
             .define(renames.doc("Old and new names, such as foo:bar,abc:xyz."))
             .define(Defaults::setting())
-            .refuse(
-                &["blacklist", "whitelist"],
-                "since Kafka 4.0 these settings are named exclude and include",
+            .define(
+                Setting::list("blacklist")
+                    .low()
+                    .doc("The former name of exclude. The fields of both are removed."),
+            )
+            .define(
+                Setting::list("whitelist")
+                    .low()
+                    .doc("The former name of include. It applies if that is empty."),
             )
     }
 
     fn new(config: &Config) -> Result<Self> {
         let renames = parse_renames(config.string("renames")).map_err(ConnectError::config)?;
-        let selection =
-            Selection { exclude: names(config, "exclude"), include: names(config, "include"), renames };
+        let exclude = [names(config, "exclude"), names(config, "blacklist")].concat();
+        let include = names(config, if config.list("include").is_empty() { "whitelist" } else { "include" });
+        let selection = Selection { exclude, include, renames };
         Ok(Self { selection, defaults: Defaults::new(config), projections: SchemaCache::default() })
     }
 }

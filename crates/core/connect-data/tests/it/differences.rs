@@ -66,11 +66,26 @@ fn a_masked_decimal_keeps_its_scale() {
 
 #[test]
 fn removed_settings_are_not_silently_ignored() {
-    assert!(
-        last(&["transform ReplaceField$Value blacklist=password"])
-            .starts_with("The setting blacklist is not supported")
-    );
+    for settings in ["blacklist=password; exclude=other", "whitelist=id"] {
+        let transform = format!("transform ReplaceField$Value {settings}");
+        assert_eq!(last(&[&transform, r#"apply value={"id":1,"password":2}"#]), r#"value {"id": 1i64}"#);
+    }
+    for ambiguous in ["drop.tombstones=true", "delete.handling.mode=drop"] {
+        assert!(
+            last(&[&format!("transform ExtractNewRecordState {ambiguous}")])
+                .contains("Set delete.tombstone.handling.mode")
+        );
+    }
     let unwrap = "transform ExtractNewRecordState drop.tombstones=false";
     assert_eq!(last(&[unwrap, "apply key=1"]), "key 1i64\nvalue null");
     assert_eq!(last(&[&format!("{unwrap}; delete.tombstone.handling.mode=drop"), "apply key=1"]), "dropped");
+}
+
+#[test]
+fn a_nested_struct_that_gets_a_header_stays_optional() {
+    let schema =
+        r#"{"type":"struct","fields":[{"type":"struct","fields":[],"optional":true,"field":"after"}]}"#;
+    let apply = format!(r#"apply value={schema} => {{}}; header.a={{"type":"int8"}} => 1"#);
+    let transform = "transform HeaderToValue headers=a; fields=after.a; operation=move";
+    assert_eq!(last(&[transform, &apply]), "value struct{after: struct?{a: int8}} => (null)");
 }

@@ -213,4 +213,5 @@ fn kafka_transforms_and_predicates() {
 #[test]
 fn debezium_transforms() {
     replay("debezium.txt");
+    replay("debezium-routing.txt");
 }

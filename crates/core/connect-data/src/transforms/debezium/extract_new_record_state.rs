@@ -129,6 +129,14 @@ impl Configurable for ExtractNewRecordState {
                 "rewrite-with-tombstone" => (Deletes::Rewrite, true),
                 _ => (Deletes::Drop, false),
             };
+        let keeps_tombstones = keeps_tombstones
+            || (is_old && config.is_set("drop.tombstones") && !config.boolean("drop.tombstones"));
+        if is_old && deletes == Deletes::Drop && !keeps_tombstones {
+            return Err(ConnectError::config(format!(
+                "These values of drop.tombstones and delete.handling.mode remove all deletes before Debezium 3.2, and later versions ignore them. \
+                 Set {MODE}=tombstone to keep deletes, or {MODE}=drop to remove them."
+            )));
+        }
         let references = |setting: &str| {
             let prefix = config.string(&format!("{setting}.prefix"));
             config
@@ -139,8 +147,7 @@ impl Configurable for ExtractNewRecordState {
         };
         Ok(Self {
             deletes,
-            keeps_tombstones: keeps_tombstones
-                || (is_old && config.is_set("drop.tombstones") && !config.boolean("drop.tombstones")),
+            keeps_tombstones,
             route_by_field: config.optional_string("route.by.field").map(str::to_owned),
             added_fields: references("add.fields")?,
             added_headers: references("add.headers")?,

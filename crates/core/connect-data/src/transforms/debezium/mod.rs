@@ -1,11 +1,19 @@
 //! Debezium's transforms of change events.
 
+mod adjustment;
+mod changed_state;
 mod event_router;
 mod extract_new_record_state;
+mod header_to_value;
 mod json_payload;
+mod logical_router;
 
+pub use adjustment::Adjustment;
+pub(super) use changed_state::ExtractChangedRecordState;
 pub(super) use event_router::EventRouter;
 pub(super) use extract_new_record_state::ExtractNewRecordState;
+pub(super) use header_to_value::HeaderToValue;
+pub(super) use logical_router::{ByLogicalTableRouter, ToLogicalTopicRouter};
 
 use crate::{Record, Schema, Struct};
 

@@ -1,0 +1,49 @@
+//! Debezium's rules for the names of schemas and fields.
+
+use std::fmt::Write as _;
+
+/// How names are made valid for Avro.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Adjustment {
+    None,
+    Avro,
+    AvroUnicode,
+}
+
+impl Adjustment {
+    /// For a value of `schema.name.adjustment.mode` or `field.name.adjustment.mode`.
+    pub fn named(mode: &str) -> Self {
+        match mode {
+            "avro" => Self::Avro,
+            "avro_unicode" => Self::AvroUnicode,
+            _ => Self::None,
+        }
+    }
+
+    pub fn schema_name(self, name: &str) -> String {
+        self.adjust(name, true)
+    }
+
+    pub fn field_name(self, name: &str) -> String {
+        self.adjust(name, false)
+    }
+
+    fn adjust(self, name: &str, keeps_dots: bool) -> String {
+        let mut adjusted = String::new();
+        for (index, c) in name.char_indices() {
+            let is_valid =
+                c.is_ascii_alphabetic() || (index > 0 && (c.is_ascii_digit() || (c == '.' && keeps_dots)));
+            if is_valid || self == Self::None {
+                adjusted.push(c);
+            } else if self == Self::Avro {
+                adjusted.push_str(&"_".repeat(c.len_utf16()));
+                adjusted.extend(c.is_ascii_digit().then_some(c));
+            } else {
+                for unit in c.encode_utf16(&mut [0; 2]) {
+                    let _ = write!(adjusted, "_u{}{unit:x}", if *unit <= 0xff { "00" } else { "" });
+                }
+            }
+        }
+        adjusted
+    }
+}

@@ -1,0 +1,107 @@
+//! `HeaderToValue`: copies or moves headers into fields of the value.
+
+use std::mem;
+use std::sync::Arc;
+
+use crate::transforms::Configurable;
+use crate::transforms::fields::{names, names_setting, require_struct, struct_like, unknown_field};
+use crate::{
+    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaCache, SchemaType,
+    Setting, Struct, Transform, Value,
+};
+
+const PURPOSE: &str = "Header field insertion";
+
+pub(in crate::transforms) struct HeaderToValue {
+    insertions: Vec<Insertion>,
+    moves: bool,
+}
+
+struct Insertion {
+    header: Arc<str>,
+    /// With dots between the names of nested structs.
+    path: Arc<str>,
+    /// By the schema of the header, and then by that of the value.
+    schemas: (Schema, SchemaCache<Schema>),
+}
+
+impl Configurable for HeaderToValue {
+    fn config_def() -> ConfigDef {
+        ConfigDef::new()
+            .define(names_setting("headers", "The headers to read."))
+            .define(names_setting("fields", "A new field for each header, such as origin or after.origin."))
+            .define(
+                Setting::string("operation")
+                    .required()
+                    .one_of(&["move", "copy"])
+                    .doc("With move, the headers are removed."),
+            )
+    }
+
+    fn new(config: &Config) -> Result<Self> {
+        if config.list("headers").len() != config.list("fields").len() {
+            return Err(ConnectError::config(
+                "The settings headers and fields must have the same number of names.",
+            ));
+        }
+        let pairs = names(config, "headers").into_iter().zip(names(config, "fields"));
+        let insertion =
+            |(header, path)| Insertion { header, path, schemas: (Schema::string(), SchemaCache::default()) };
+        Ok(Self { insertions: pairs.map(insertion).collect(), moves: config.string("operation") == "move" })
+    }
+}
+
+impl Transform for HeaderToValue {
+    fn apply(&mut self, mut record: Record) -> Result<Option<Record>> {
+        if record.is_tombstone() {
+            return Ok(Some(record));
+        }
+        for Insertion { header, path, schemas: (field, schemas) } in &mut self.insertions {
+            let Some(SchemaAndValue { schema, value }) = record.header(header).cloned() else { continue };
+            let schema = schema.or_else(|| value.is_null().then(|| Schema::optional(SchemaType::String)));
+            let schema =
+                schema.ok_or_else(|| ConnectError::data(format!("The header {header} has no schema.")))?;
+            if *field != schema {
+                *field = schema;
+                *schemas = SchemaCache::default();
+            }
+            let original = require_struct(mem::take(&mut record.value.value), PURPOSE)?;
+            let schema = schemas.get_or_try_insert(original.schema(), || {
+                extend_schema(original.schema(), path, field, false)
+            })?;
+            record.value = extend_value(original, schema, path, value).into();
+        }
+        if self.moves {
+            record.headers.retain(|header| self.insertions.iter().all(|it| it.header != header.key));
+        }
+        Ok(Some(record))
+    }
+}
+
+fn extend_schema(schema: &Schema, path: &str, new: &Schema, is_optional: bool) -> Result<Schema> {
+    let mut fields = schema.fields().to_vec();
+    if let Some((name, rest)) = path.split_once('.') {
+        let parent = fields
+            .iter_mut()
+            .find(|field| &*field.name == name && field.schema.schema_type() == SchemaType::Struct);
+        let parent = &mut parent.ok_or_else(|| unknown_field(name))?.schema;
+        *parent = extend_schema(parent, rest, new, parent.is_optional())?;
+    } else {
+        fields.push(Field { name: path.into(), schema: new.clone() });
+    }
+    struct_like(schema).optional_if(is_optional).fields(fields).try_build()
+}
+
+/// `schema` is from [`extend_schema`]. A nested struct that is null stays null.
+fn extend_value(original: Struct, schema: &Schema, path: &str, new: Value) -> Struct {
+    let mut values = original.into_values();
+    if let Some((name, rest)) = path.split_once('.') {
+        let index = schema.field_index(name).expect("the schema was extended by the same path");
+        if let Value::Struct(parent) = mem::take(&mut values[index]) {
+            values[index] = extend_value(parent, &schema.fields()[index].schema, rest, new).into();
+        }
+    } else {
+        values.push(new);
+    }
+    Struct::from_values(schema.clone(), values)
+}
