@@ -293,17 +293,26 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/connectors/change-events",
         ours: &["connect-data", "connector-api"],
-        others: &["base64", "md-5", "regex", "ring", "tokio"],
+        others: &["base64", "md-5", "regex", "ring", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-postgres",
         ours: &["connect-data", "connector-api", "change-events", "database"],
-        others: &["bytes", "futures-util", "md-5", "postgres-protocol", "serde", "serde_json", "tokio"],
+        others: &[
+            "bytes",
+            "futures-util",
+            "md-5",
+            "postgres-protocol",
+            "serde",
+            "serde_json",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-jdbc",
-        ours: &["connect-data", "connector-api", "database"],
-        others: &["base64", "jiff", "regex", "serde_json", "tokio"],
+        ours: &["connect-data", "connector-api", "change-events", "database"],
+        others: &["base64", "jiff", "regex", "serde_json", "tokio", "tracing"],
     },
     // Notifications are posted with hyper. `ring` has the digest of a sent batch.
     Row {
@@ -324,7 +333,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-mysql",
         ours: &["connect-data", "connector-api", "change-events", "database"],
-        others: &["encoding_rs", "futures-util", "mysql_async", "serde", "serde_json", "tokio"],
+        others: &["encoding_rs", "futures-util", "mysql_async", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-mongodb",

@@ -2,7 +2,7 @@
 //!
 //! [`definitions`] and [`CommonSettings`] have the settings that Debezium's connectors have in common. [`Envelopes`] makes change
 //! events, tombstones, transaction boundaries and heartbeats. [`values`] and [`time`] have the representations of column values, and
-//! a [`Mapper`] truncates or masks one column.
+//! a [`Mapper`] truncates or masks one column. [`SnapshotQueue`] turns signals into requests for incremental snapshots.
 //!
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance suite compares them.
@@ -15,14 +15,21 @@ mod envelope;
 mod mappers;
 mod patterns;
 mod settings;
+mod signals;
 pub mod time;
+mod unavailable;
 pub mod values;
+mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};
 pub use envelope::{
     Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic, envelope_schema, now_us,
     partition, source_schema, times, transaction_block, transaction_block_schema,
 };
+pub use headwater_connect_data::transforms::Adjustment;
 pub use mappers::{ColumnDescription, Mapper, Mappers};
-pub use patterns::{Adjustment, Filter, Patterns, topic_name};
+pub use patterns::{Filter, Patterns, topic_name};
 pub use settings::{CommonSettings, ConversionFailures, filter, invalid, patterns};
+pub use signals::{SnapshotQueue, SnapshotRequest};
+pub use unavailable::UnavailableValue;
+pub use warnings::{list, null_default_warning};

@@ -1,7 +1,5 @@
 //! Debezium's include and exclude lists, and its rules for names.
 
-use std::fmt::Write as _;
-
 use headwater_connect_data::java::full_match_regex;
 use regex::Regex;
 
@@ -48,43 +46,6 @@ pub struct Filter {
 impl Filter {
     pub fn accepts(&self, name: &str) -> bool {
         (self.include.is_empty() || self.include.matches(name)) && !self.exclude.matches(name)
-    }
-}
-
-/// How names are made valid for Avro.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Adjustment {
-    None,
-    Avro,
-    AvroUnicode,
-}
-
-impl Adjustment {
-    pub fn schema_name(self, name: &str) -> String {
-        self.adjust(name, true)
-    }
-
-    pub fn field_name(self, name: &str) -> String {
-        self.adjust(name, false)
-    }
-
-    fn adjust(self, name: &str, keeps_dots: bool) -> String {
-        let mut adjusted = String::new();
-        for (index, c) in name.char_indices() {
-            let is_valid =
-                c.is_ascii_alphabetic() || (index > 0 && (c.is_ascii_digit() || (c == '.' && keeps_dots)));
-            if is_valid || self == Self::None {
-                adjusted.push(c);
-            } else if self == Self::Avro {
-                adjusted.push_str(&"_".repeat(c.len_utf16()));
-                adjusted.extend(c.is_ascii_digit().then_some(c));
-            } else {
-                for unit in c.encode_utf16(&mut [0; 2]) {
-                    let _ = write!(adjusted, "_u{}{unit:x}", if *unit <= 0xff { "00" } else { "" });
-                }
-            }
-        }
-        adjusted
     }
 }
 

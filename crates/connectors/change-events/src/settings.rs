@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
+use headwater_connect_data::transforms::Adjustment;
 use headwater_connect_data::{Config, ConnectError, Result, SchemaBuilder, Value};
 use headwater_connector_api::{Context, Problem};
 
 use crate::mappers::Mappers;
-use crate::patterns::{Adjustment, Filter, Patterns, topic_name};
+use crate::patterns::{Filter, Patterns, topic_name};
 
 /// A setting that a connector does not define is empty.
 pub struct CommonSettings {
@@ -27,11 +28,7 @@ pub struct CommonSettings {
 
 impl CommonSettings {
     pub fn new(config: Config) -> Result<Self, Problem> {
-        let adjustment = |name| match config.string(name) {
-            "avro" => Adjustment::Avro,
-            "avro_unicode" => Adjustment::AvroUnicode,
-            _ => Adjustment::None,
-        };
+        let adjustment = |name| Adjustment::named(config.string(name));
         if config.string("topic.prefix").is_empty() {
             return Err(invalid("topic.prefix", "It must not be empty"));
         }
@@ -71,6 +68,11 @@ impl CommonSettings {
     /// `operation` is the code in an event's field `op`.
     pub fn skips(&self, operation: char) -> bool {
         self.skipped_operations.contains(operation)
+    }
+
+    pub fn is_signal_table(&self, table: &impl Display) -> bool {
+        let names = self.config.list("signal.data.collection");
+        names.iter().any(|name| name.replace(['"', '`'], "").eq_ignore_ascii_case(&table.to_string()))
     }
 
     /// The columns that `message.key.columns` makes the key of a table, if any.

@@ -1,0 +1,184 @@
+//! Debezium's signals, and the queue of incremental snapshots that they control. The queue is a part of the offset.
+
+use std::collections::VecDeque;
+use std::mem;
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::{Context, Fields};
+use serde::{Deserialize, Serialize};
+use tracing::info;
+
+use crate::patterns::Patterns;
+
+/// Debezium has this field too. Its key is a serialized Java object, so after a handover the current table is read again.
+const QUEUE: &str = "incremental_snapshot_collections";
+const LAST_KEY: &str = "headwater_incremental_snapshot_key";
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SnapshotRequest {
+    #[serde(rename = "incremental_snapshot_collections_id")]
+    pub table: String,
+    #[serde(rename = "incremental_snapshot_collections_additional_condition")]
+    pub condition: Option<String>,
+    #[serde(rename = "incremental_snapshot_collections_surrogate_key")]
+    pub surrogate_key: Option<String>,
+}
+
+/// The column `data` of a signal.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+struct Signal {
+    r#type: Option<String>,
+    data_collections: Vec<String>,
+    additional_conditions: Vec<Condition>,
+    additional_condition: Option<String>,
+    surrogate_key: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+struct Condition {
+    data_collection: String,
+    filter: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SnapshotQueue {
+    requests: VecDeque<SnapshotRequest>,
+    /// The first table's rows up to this key have been sent.
+    last_key: Option<Vec<String>>,
+    is_paused: bool,
+    is_modified: bool,
+}
+
+impl SnapshotQueue {
+    pub fn from_offset(offset: &Fields) -> Self {
+        let text = |name| offset.text(name).unwrap_or_default();
+        Self {
+            requests: serde_json::from_str(text(QUEUE)).unwrap_or_default(),
+            last_key: serde_json::from_str(text(LAST_KEY)).unwrap_or_default(),
+            ..Self::default()
+        }
+    }
+
+    pub fn add_to_offset(&self, offset: Fields) -> Fields {
+        if self.requests.is_empty() {
+            return offset;
+        }
+        offset
+            .with(QUEUE, serde_json::json!(self.requests).to_string())
+            .with(LAST_KEY, serde_json::json!(self.last_key).to_string())
+    }
+
+    /// Whether its part of the offset has changed since the last call.
+    pub fn take_is_modified(&mut self) -> bool {
+        mem::take(&mut self.is_modified)
+    }
+
+    /// The request whose next chunk is due.
+    pub fn active(&self) -> Option<&SnapshotRequest> {
+        self.requests.front().filter(|_| !self.is_paused)
+    }
+
+    pub fn last_key(&self) -> Option<&[String]> {
+        self.last_key.as_deref()
+    }
+
+    pub fn push(&mut self, request: SnapshotRequest, context: &Context) {
+        info!(connector = context.connector_name(), table = request.table, "queued an incremental snapshot");
+        self.requests.push_back(request);
+        self.is_modified = true;
+    }
+
+    /// Records that a chunk was sent. Without a key, the table has no more.
+    pub fn advance(&mut self, last_key: Option<Vec<String>>, context: &Context) {
+        if last_key.is_none()
+            && let Some(request) = self.requests.pop_front()
+        {
+            info!(
+                connector = context.connector_name(),
+                table = request.table,
+                "the incremental snapshot has ended"
+            );
+            context.set_progress(None);
+        }
+        self.last_key = last_key;
+        self.is_modified = true;
+    }
+
+    /// Gives up the first table, with a warning.
+    pub fn abandon(&mut self, error: &ConnectError, context: &Context) {
+        if let Some(request) = self.requests.front() {
+            context.warn(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
+        }
+        self.advance(None, context);
+    }
+
+    /// Applies a signal; the caller then discards any chunk that it has not sent. A wrong signal only gives a warning, because it
+    /// would fail every restart of the task again.
+    pub fn signal(&mut self, [id, kind, data]: [&str; 3], captured_tables: Vec<String>, context: &Context) {
+        let outcome = match kind {
+            "execute-snapshot" => {
+                Signal::parse(data).and_then(|it| self.execute(&it, captured_tables, context))
+            }
+            "stop-snapshot" => Signal::parse(data).and_then(|it| self.stop(&it, context)),
+            "pause-snapshot" | "resume-snapshot" => {
+                self.is_paused = kind == "pause-snapshot";
+                Ok(())
+            }
+            _ => Err(ConnectError::data(format!("its type {kind} is not supported"))),
+        };
+        if let Err(error) = outcome {
+            context.warn(format!("The signal {id} was ignored: {error}."));
+        }
+    }
+
+    /// Whether a row of this type is one of the watermarks that Debezium writes to the signal table.
+    pub fn is_watermark(kind: &str) -> bool {
+        matches!(kind, "snapshot-window-open" | "snapshot-window-close")
+    }
+
+    fn execute(&mut self, signal: &Signal, mut tables: Vec<String>, context: &Context) -> Result<()> {
+        let wanted = patterns(&signal.data_collections)?;
+        let conditions = patterns(signal.additional_conditions.iter().map(|it| &it.data_collection))?;
+        tables.retain(|table| wanted.matches(table));
+        if tables.is_empty() {
+            return Err(ConnectError::data("data-collections matches no captured table"));
+        }
+        for table in tables {
+            let filter = conditions.position(&table).map(|index| &signal.additional_conditions[index].filter);
+            let condition = filter.or(signal.additional_condition.as_ref()).cloned();
+            self.push(
+                SnapshotRequest { table, condition, surrogate_key: signal.surrogate_key.clone() },
+                context,
+            );
+        }
+        Ok(())
+    }
+
+    fn stop(&mut self, signal: &Signal, context: &Context) -> Result<()> {
+        let wanted = patterns(&signal.data_collections)?;
+        let is_stopped = |request: &SnapshotRequest| wanted.is_empty() || wanted.matches(&request.table);
+        if self.requests.front().is_some_and(is_stopped) {
+            self.advance(None, context);
+        }
+        self.requests.retain(|request| !is_stopped(request));
+        self.is_modified = true;
+        Ok(())
+    }
+}
+
+impl Signal {
+    fn parse(data: &str) -> Result<Self> {
+        let signal: Self = serde_json::from_str(if data.is_empty() { "{}" } else { data })
+            .map_err(|error| ConnectError::data(format!("its data is invalid: {error}")))?;
+        if signal.r#type.as_ref().is_some_and(|kind| !kind.eq_ignore_ascii_case("incremental")) {
+            return Err(ConnectError::data("only incremental snapshots are supported"));
+        }
+        Ok(signal)
+    }
+}
+
+fn patterns<'a>(names: impl IntoIterator<Item = &'a String>) -> Result<Patterns> {
+    Patterns::new(names.into_iter().map(|name| name.replace(['"', '`'], ""))).map_err(ConnectError::data)
+}

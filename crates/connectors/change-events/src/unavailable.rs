@@ -1,0 +1,54 @@
+//! What an event has in place of an unchanged TOAST value. Sources write these forms, and sinks recognize them.
+
+use std::sync::Arc;
+
+use headwater_connect_data::Value;
+use md5::{Digest as _, Md5};
+
+use crate::values::{from_hex, uuid_text};
+
+/// The marker, in its form for each type.
+#[non_exhaustive]
+pub struct UnavailableValue {
+    pub bytes: Vec<u8>,
+    pub text: Arc<str>,
+    /// For an `hstore` as JSON: an object with the text as its only name and value.
+    pub json_object: Arc<str>,
+    /// For an array of UUIDs, as Java's `UUID.nameUUIDFromBytes`.
+    pub uuid: Arc<str>,
+}
+
+impl UnavailableValue {
+    /// Reads the setting's value. None unless pairs of hexadecimal digits follow a prefix `hex:`.
+    pub fn parse(setting: &str) -> Option<Self> {
+        setting.strip_prefix("hex:").map_or_else(|| Some(setting.into()), from_hex).map(Self::new)
+    }
+
+    pub fn new(bytes: Vec<u8>) -> Self {
+        let text: Arc<str> = String::from_utf8_lossy(&bytes).into();
+        Self {
+            json_object: format!("{{{0}:{0}}}", serde_json::Value::from(&*text)).into(),
+            uuid: uuid_text(Md5::digest(&bytes).into(), 3).into(),
+            text,
+            bytes,
+        }
+    }
+
+    /// For an array of integers.
+    pub fn numbers(&self) -> impl Iterator<Item = i8> {
+        self.bytes.iter().map(|byte| byte.cast_signed())
+    }
+
+    pub fn matches(&self, value: &Value) -> bool {
+        match value {
+            Value::String(text) => *text == self.text || *text == self.json_object,
+            Value::Bytes(bytes) => *bytes == self.bytes,
+            Value::Map(entries) => matches!(&entries[..], [(key, _)] if self.matches(key)),
+            Value::Array(items) => {
+                matches!(&items[..], [item] if self.matches(item) || item.as_str() == Some(&self.uuid))
+                    || items.iter().map(Value::as_i64).eq(self.numbers().map(|number| Some(number.into())))
+            }
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,36 @@
+//! Parts of the warnings that several connectors give.
+
+use headwater_connect_data::Config;
+
+const MAX_LISTED: usize = 5;
+
+/// The first few names.
+pub fn list(names: &[String]) -> String {
+    match names.split_at_checked(MAX_LISTED) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}
+
+/// The text before a list of nullable columns with defaults. None if the connector's value converter is known to keep NULL.
+pub fn null_default_warning(config: &Config) -> Option<String> {
+    const JSON: (&str, &str) = ("value.converter.replace.null.with.default", "false");
+    const REGISTRY: (&str, &str) = ("value.converter.ignore.default.for.nullables", "true");
+    let class = config.string("value.converter").rsplit('.').next().unwrap_or_default();
+    let missing = |(name, value): (&str, &str)| {
+        (!config.string(name).eq_ignore_ascii_case(value)).then(|| format!("{name}={value}"))
+    };
+    let setting = match class.trim_end_matches("Converter") {
+        "Json" => missing(JSON)?,
+        "Avro" | "Protobuf" | "JsonSchema" => missing(REGISTRY)?,
+        // The worker's converter, whose settings a connector cannot see.
+        "" => format!(
+            "value.converter with {}={} (JSON) or {}={} (Schema Registry)",
+            JSON.0, JSON.1, REGISTRY.0, REGISTRY.1
+        ),
+        _ => return None,
+    };
+    Some(format!(
+        "Unless both source and sink have {setting}, their converters put the default in place of NULL for"
+    ))
+}
