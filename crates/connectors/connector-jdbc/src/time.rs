@@ -47,13 +47,22 @@ pub(crate) fn time_text(nanos: Nanos) -> String {
 
 /// Parses a date, or a date and a time. An offset from UTC is applied if there is one.
 pub(crate) fn parse_timestamp(text: &str) -> Option<Nanos> {
+    // ISO 8601 has a year 0, so its year -43 is 44 BC.
+    if let Some((year, rest)) = text.strip_prefix('-').and_then(|text| text.split_once('-')) {
+        return parse_timestamp(&format!("{:04}-{rest} BC", u32::from(year.parse::<u16>().ok()?) + 1));
+    }
     let (text, is_bc) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let zone_start = text.get(10..)?.find(['Z', '+', '-']).map_or(text.len(), |at| at + 10);
     let (local, zone) = text.split_at(zone_start);
-    let mut local: DateTime = local.trim_end().parse().ok()?;
-    if is_bc {
-        local = local.with().year(1 - local.year()).build().ok()?;
+    let local: DateTime = match local.trim_end().split_once('-') {
+        // The year must be converted first, because it decides whether February has 29 days.
+        Some(("0001", rest)) if is_bc => format!("0000-{rest}").parse(),
+        Some((year, rest)) if is_bc => {
+            format!("-{:06}-{rest}", year.parse::<u16>().ok()?.checked_sub(1)?).parse()
+        }
+        _ => local.trim_end().parse(),
     }
+    .ok()?;
     let offset = if matches!(zone, "" | "Z") { 0 } else { parse_time(zone)? };
     Some(local.duration_since(EPOCH).as_nanos() - offset)
 }

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
+use headwater_change_events::list;
 use headwater_connect_data::{ConnectError, Record, Result, Schema, SchemaType, Struct, Value};
-use headwater_connector_api::SinkRecord;
-use headwater_database::{Cell, Column, Dialect, Table, TableName};
+use headwater_connector_api::{Context, SinkRecord};
+use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
+use super::catalog::{ColumnDefinition, Definition, Triggers};
 use super::settings::{KeyMode, Settings};
-use super::types::Meaning;
-use super::values::{Encoder, is_unavailable};
+use super::types::{Meaning, loses_precision};
+use super::values::Encoder;
 
 const KAFKA_COLUMNS: [&str; 3] = ["__connect_topic", "__connect_partition", "__connect_offset"];
 
@@ -116,18 +118,37 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
 }
 
 /// The columns that a statement names.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Layout {
     pub table: TableName,
     /// The primary key first.
     pub columns: Vec<String>,
     pub key_count: usize,
+    /// So many of the last columns cannot be updated.
+    pub insert_only_count: usize,
+    pub triggers: Triggers,
     /// Each row is updated, and inserted if it is missing. The database's own upsert would refuse an existing row if a NOT NULL column
     /// is left out, and MySQL's would overwrite another row that matches in any unique index.
     pub avoids_upsert: bool,
 }
 
 impl Layout {
+    pub(super) fn new(table: TableName, columns: Vec<String>, key_count: usize) -> Self {
+        Self {
+            table,
+            columns,
+            key_count,
+            insert_only_count: 0,
+            triggers: Triggers::None,
+            avoids_upsert: false,
+        }
+    }
+
+    /// Of one item for each column, those of the key and those that an update sets.
+    pub(super) fn key_and_updated<'a, T>(&self, items: &'a [T]) -> (&'a [T], &'a [T]) {
+        items[..items.len() - self.insert_only_count].split_at(self.key_count)
+    }
+
     /// Whether the key is one of these indexes, and the others have no column that is written. An empty name is an expression.
     fn conflicts_only_by_key(&self, unique_indexes: &[Vec<String>]) -> bool {
         let key = &self.columns[..self.key_count];
@@ -155,12 +176,14 @@ pub(super) struct Change {
     pub layout: Arc<Layout>,
     /// One for each column of the layout.
     pub cells: Vec<Cell>,
+    /// Whether its key is the table's primary key, in a form that no other exact key of the same row has.
+    pub has_exact_key: bool,
 }
 
 impl Change {
     pub(super) fn truncate(index: usize, table: TableName) -> Self {
-        let layout = Layout { table, columns: Vec::new(), key_count: 0, avoids_upsert: false };
-        Self { index, operation: Operation::Truncate, layout: Arc::new(layout), cells: Vec::new() }
+        let layout = Arc::new(Layout::new(table, Vec::new(), 0));
+        Self { index, operation: Operation::Truncate, layout, cells: Vec::new(), has_exact_key: false }
     }
 
     pub(super) fn key(&self) -> &[Cell] {
@@ -168,11 +191,38 @@ impl Change {
     }
 }
 
+/// A field and its column.
+struct Binding {
+    field: Field,
+    meaning: Meaning,
+    column: Column,
+    definition: ColumnDefinition,
+}
+
+impl Binding {
+    fn is_insert_only(&self) -> bool {
+        self.definition.is_insert_only && !self.field.is_key
+    }
+
+    /// See [`Change::has_exact_key`].
+    fn is_exact(&self, cell: &Cell) -> bool {
+        match (cell, self.column.column_type) {
+            (Cell::Integer(_), ColumnType::Integer(_)) => true,
+            (Cell::Text(text), _) if self.definition.type_name == "uuid" => {
+                text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && !text.contains(char::is_uppercase)
+            }
+            (Cell::Text(text), ColumnType::Text) => self.definition.compares_bytes && !text.ends_with(' '),
+            _ => false,
+        }
+    }
+}
+
 /// How records of one key schema and one row schema are written to one table.
 pub(super) struct Mapping {
     key_schema: Option<Schema>,
     row_schema: Option<Schema>,
-    columns: Vec<(Field, Meaning, Column)>,
+    columns: Vec<Binding>,
+    uses_primary_key: bool,
     layout: Arc<Layout>,
 }
 
@@ -183,13 +233,13 @@ impl Mapping {
         row: Option<&Struct>,
         fields: Vec<Field>,
         table: &Table,
-        unique_indexes: &[Vec<String>],
+        definition: &Definition,
         settings: &Settings,
     ) -> Result<Self> {
-        let mut columns: Vec<(Field, Meaning, Column)> = Vec::new();
+        let mut columns: Vec<Binding> = Vec::new();
         for field in fields {
             let column = table.column(&field.name).expect("missing columns were added or refused").clone();
-            if columns.iter().any(|(.., other)| other.name == column.name) {
+            if columns.iter().any(|other| other.column.name == column.name) {
                 return Err(ConnectError::data(format!(
                     "Two fields of the record match the column {:?}.",
                     column.name
@@ -197,23 +247,50 @@ impl Mapping {
             }
             if field.is_key || !column.is_generated {
                 let meaning = Meaning::of(&field.schema);
-                columns.push((field, meaning, column));
+                let definition = definition.columns.get(&column.name).cloned().unwrap_or_default();
+                columns.push(Binding { field, meaning, column, definition });
             }
         }
         if columns.is_empty() {
             return Err(ConnectError::data("The record has only fields for generated columns."));
         }
-        let mut layout = Layout {
-            table: table.name.clone(),
-            columns: columns.iter().map(|(.., column)| column.name.clone()).collect(),
-            key_count: columns.iter().filter(|(field, ..)| field.is_key).count(),
-            avoids_upsert: false,
-        };
+        columns.sort_by_key(Binding::is_insert_only);
+        let names = columns.iter().map(|it| it.column.name.clone()).collect();
+        let mut layout =
+            Layout::new(table.name.clone(), names, columns.iter().filter(|it| it.field.is_key).count());
+        layout.insert_only_count = columns.iter().filter(|it| it.is_insert_only()).count();
+        layout.triggers = definition.triggers;
         layout.avoids_upsert =
-            settings.dialect() == Dialect::MySql && !layout.conflicts_only_by_key(unique_indexes);
-        let (key_schema, row_schema) =
-            (key_schema(record, settings).cloned(), row.map(Struct::schema).cloned());
-        Ok(Self { key_schema, row_schema, columns, layout: Arc::new(layout) })
+            settings.dialect() == Dialect::MySql && !layout.conflicts_only_by_key(&definition.unique_indexes);
+        let key = &layout.columns[..layout.key_count];
+        Ok(Self {
+            key_schema: key_schema(record, settings).cloned(),
+            row_schema: row.map(Struct::schema).cloned(),
+            columns,
+            uses_primary_key: key.len() == table.primary_key.len()
+                && key.iter().all(|name| table.primary_key.contains(name)),
+            layout: Arc::new(layout),
+        })
+    }
+
+    /// Names the columns that will not have the source's values.
+    pub(super) fn warn(&self, settings: &Settings, context: &Context) {
+        let warn = |message: &str, applies: fn(&Binding) -> bool| {
+            let columns = self.columns.iter().filter(|it| applies(it));
+            let names: Vec<_> =
+                columns.map(|it| format!("{}.{}", self.layout.table, it.column.name)).collect();
+            if !names.is_empty() {
+                context.warn(format!("{message}: {}.", list(&names)));
+            }
+        };
+        if settings.dialect() != Dialect::Sqlite {
+            warn("The database rounds values in columns that are less precise than their fields", |it| {
+                loses_precision(&it.field.schema, it.column.column_type)
+            });
+        }
+        if let Some(message) = &settings.null_warning {
+            warn(message, |it| it.field.schema.is_optional() && it.field.schema.default_value().is_some());
+        }
     }
 
     pub(super) fn fits(&self, record: &Record, row: Option<&Struct>, settings: &Settings) -> bool {
@@ -229,9 +306,14 @@ impl Mapping {
         row: Option<&Struct>,
         settings: &Settings,
     ) -> Result<Change> {
-        let encoder = Encoder { dialect: settings.dialect(), time_zone: &settings.time_zone };
-        let (mut cells, mut omitted) = (Vec::with_capacity(self.columns.len()), Vec::new());
-        for (field, meaning, column) in &self.columns {
+        let mut cells = Vec::with_capacity(self.columns.len());
+        let mut omitted = Vec::new();
+        for Binding { field, meaning, column, definition } in &self.columns {
+            let encoder = Encoder {
+                dialect: settings.dialect(),
+                time_zone: &settings.time_zone,
+                type_name: &definition.type_name,
+            };
             let coordinate;
             let value = match (field.origin, &source.record.key.value, row) {
                 (Origin::RowField(at), _, Some(row)) | (Origin::KeyField(at), Value::Struct(row), _) => {
@@ -255,7 +337,8 @@ impl Mapping {
             }
             if !field.is_key
                 && self.layout.key_count > 0
-                && is_unavailable(value, &settings.unavailable_value)
+                && !definition.is_insert_only
+                && settings.unavailable_value.matches(value)
             {
                 omitted.push(column);
                 continue;
@@ -263,7 +346,9 @@ impl Mapping {
             cells.push(encoder.cell(value, &field.schema, *meaning, column.column_type).map_err(refused)?);
         }
         let operation = if row.is_some() { Operation::Write } else { Operation::Delete };
-        Ok(Change { index, operation, layout: self.layout_without(&omitted), cells })
+        let mut key = self.columns.iter().zip(&cells).take(self.layout.key_count);
+        let has_exact_key = self.uses_primary_key && key.all(|(binding, cell)| binding.is_exact(cell));
+        Ok(Change { index, operation, layout: self.layout_without(&omitted), cells, has_exact_key })
     }
 
     fn layout_without(&self, omitted: &[&Column]) -> Arc<Layout> {
@@ -275,8 +360,8 @@ impl Mapping {
         Arc::new(Layout {
             table: self.layout.table.clone(),
             columns: kept.cloned().collect(),
-            key_count: self.layout.key_count,
             avoids_upsert: self.layout.avoids_upsert || omitted.iter().any(|column| !column.is_nullable),
+            ..*self.layout
         })
     }
 }

@@ -1,6 +1,9 @@
-//! The sink: records become changes (`event`, `mapping`), a plan orders and groups them (`plan`), and `writer` runs it.
+//! The sink: records become changes (`event`, `mapping`), a plan orders and groups them (`plan`), and `writer` runs it. `catalog`
+//! tells what the plan may assume about a table.
 
+mod catalog;
 mod event;
+mod geometry;
 mod mapping;
 mod plan;
 mod settings;
@@ -64,7 +67,7 @@ macro_rules! sink_connector {
             async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
                 let settings = Settings::parse($flavor, properties, &context);
                 let settings = settings.map_err(|problem| ConnectError::config(problem.message))?;
-                Ok(Box::new(Task::start(settings).await?))
+                Ok(Box::new(Task::start(settings, context).await?))
             }
         }
     };

@@ -1,32 +1,92 @@
 //! Orders and groups changes for statements with many rows. The result is that of applying them one by one.
 //!
-//! With upserts or updates, each table gets its truncate, then its deletes, then its writes, in the order of their keys so that
-//! tasks do not deadlock. No group has a key twice, which PostgreSQL would refuse. Inserts keep their order.
+//! By default the changes keep their order, and only neighbours share a statement. Where the rows of a table are independent, it
+//! gets its deletes and then its last writes, in the order of their keys.
 
 use std::cmp::Ordering;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use headwater_database::{Cell, TableName};
 
+use super::catalog::Triggers;
 use super::mapping::{Change, Operation};
-use super::settings::InsertMode;
 
-/// Changes with the same operation and layout; never empty.
+/// Changes with the same operation and layout; never empty. No key is written twice, which PostgreSQL would refuse.
 pub(super) type Group<'a> = Vec<&'a Change>;
 
-pub(super) fn plan(changes: &[Change], mode: InsertMode) -> Vec<Group<'_>> {
+/// `independent` has the tables in which a change affects only the row with its key. No change moves past one that must keep its place.
+pub(super) fn plan<'a>(changes: &'a [Change], independent: &HashSet<&TableName>) -> Vec<Group<'a>> {
+    let is_free = |change: &Change| may_move(change) && independent.contains(&change.layout.table);
     let mut groups = Vec::new();
-    for table in by_table(changes) {
-        if mode == InsertMode::Insert {
-            groups.extend(table.chunk_by(|left, right| is_alike(left, right)).map(<[_]>::to_vec));
-        } else {
-            reduce(table, &mut groups);
+    for run in changes.chunk_by(|left, right| is_free(left) == is_free(right)) {
+        if !is_free(&run[0]) {
+            group_neighbours(run, &mut groups);
+            continue;
+        }
+        for mut table in by_table(run) {
+            for part in table.chunk_by_mut(|left, right| key_columns(left) == key_columns(right)) {
+                reduce(part, &mut groups);
+            }
         }
     }
     groups
 }
 
-/// In the order of first appearance, which is usually the one that foreign keys need.
+/// Whether it can be reordered if its table is independent.
+pub(super) fn may_move(change: &Change) -> bool {
+    change.has_exact_key && change.layout.triggers == Triggers::None
+}
+
+fn key_columns(change: &Change) -> &[String] {
+    &change.layout.columns[..change.layout.key_count]
+}
+
+fn group_neighbours<'a>(changes: &'a [Change], groups: &mut Vec<Group<'a>>) {
+    // A statement writes rows in the given order, but deletes them in any order.
+    let shares_statement = |change: &Change| match change.layout.triggers {
+        Triggers::None => true,
+        Triggers::Immediate => change.operation == Operation::Write,
+        Triggers::AfterStatement => false,
+    };
+    for run in changes.chunk_by(|left, right| is_alike(left, right) && shares_statement(left)) {
+        let mut group = Vec::new();
+        let mut written = BTreeSet::new();
+        for change in run {
+            if change.operation == Operation::Write
+                && !change.key().is_empty()
+                && !written.insert(ByKey(change))
+            {
+                groups.push(std::mem::take(&mut group));
+                written = BTreeSet::from([ByKey(change)]);
+            }
+            group.push(change);
+        }
+        groups.push(group);
+    }
+}
+
+struct ByKey<'a>(&'a Change);
+
+impl Ord for ByKey<'_> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        compare_keys(self.0, other.0)
+    }
+}
+
+impl PartialOrd for ByKey<'_> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for ByKey<'_> {
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
+impl Eq for ByKey<'_> {}
+
 fn by_table(changes: &[Change]) -> Vec<Vec<&Change>> {
     let mut positions: HashMap<&TableName, usize> = HashMap::new();
     let mut tables: Vec<Vec<&Change>> = Vec::new();
@@ -38,11 +98,7 @@ fn by_table(changes: &[Change]) -> Vec<Vec<&Change>> {
     tables
 }
 
-fn reduce<'a>(mut changes: Vec<&'a Change>, groups: &mut Vec<Group<'a>>) {
-    if let Some(last) = changes.iter().rposition(|change| change.operation == Operation::Truncate) {
-        groups.push(vec![changes[last]]);
-        changes.drain(..=last);
-    }
+fn reduce<'a>(changes: &mut [&'a Change], groups: &mut Vec<Group<'a>>) {
     // Round 0 has the deletes, and round N the Nth write that remains of each key.
     let mut rounds: Vec<Vec<Group<'a>>> = Vec::new();
     let mut add = |round: usize, change: &'a Change| {
@@ -128,8 +184,14 @@ mod tests {
         let operation = if random.one_in(4) { Operation::Delete } else { Operation::Write };
         let columns =
             random.pick(&["id x y", "id x y", "id x", "id y"]).split(' ').map(str::to_owned).collect();
-        let layout = Arc::new(Layout { table, columns, key_count: 1, avoids_upsert: false });
-        Change { index, operation, layout, cells: vec![Cell::Integer(random.below(5) as i64)] }
+        let layout = Arc::new(Layout::new(table, columns, 1));
+        Change {
+            index,
+            operation,
+            layout,
+            cells: vec![Cell::Integer(random.below(5) as i64)],
+            has_exact_key: !random.one_in(20),
+        }
     }
 
     #[test]
@@ -138,12 +200,16 @@ mod tests {
             let mut random = Random::new(seed);
             let changes: Vec<Change> =
                 (0..random.below(40)).map(|index| random_change(index, &mut random)).collect();
-            let groups = plan(&changes, InsertMode::Upsert);
+            assert!(
+                plan(&changes, &HashSet::new()).concat().iter().map(|it| it.index).eq(0..changes.len()),
+                "seed {seed}"
+            );
+            let groups = plan(&changes, &changes.iter().take(2).map(|it| &it.layout.table).collect());
             assert_eq!(apply(groups.iter().flatten().copied()), apply(changes.iter()), "seed {seed}");
-            for group in groups {
+            for group in groups.iter().filter(|group| group[0].operation == Operation::Write) {
                 let keys: Vec<_> =
                     group.iter().map(|change| change.cells.first().and_then(Cell::to_integer)).collect();
-                assert_eq!(keys, Vec::from_iter(BTreeSet::from_iter(keys.clone())), "seed {seed}");
+                assert_eq!(keys.len(), BTreeSet::from_iter(&keys).len(), "seed {seed}");
             }
         }
     }

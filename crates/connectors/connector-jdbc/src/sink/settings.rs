@@ -1,5 +1,6 @@
 //! The sink's settings, under Confluent's names and under Debezium's.
 
+use headwater_change_events::{UnavailableValue, null_default_warning};
 use headwater_connect_data::{Config, ConfigDef, Properties, Setting};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Database, Dialect};
@@ -204,7 +205,7 @@ fn debezium_settings(common: ConfigDef) -> ConfigDef {
         .define(
             Setting::string("keyed.message.batch.mode")
                 .default("deduplication")
-                .refused("a batch writes only the last record of each key"),
+                .refused("a batch may write only the last record of each key"),
         )
         .define(
             Setting::string("cloud.events.schema.name.pattern")
@@ -224,11 +225,13 @@ pub(super) struct Settings {
     pub key_fields: Vec<String>,
     pub deletes: bool,
     pub truncates: bool,
-    pub unavailable_value: String,
+    pub unavailable_value: UnavailableValue,
     pub table_format: String,
     pub creates_tables: bool,
     pub adds_columns: bool,
     pub replaces_null: bool,
+    /// The text before a list of nullable fields with defaults, unless NULL is known to be kept.
+    pub null_warning: Option<String>,
     /// Names are always quoted. This gives them the case that PostgreSQL would give them without quotes.
     folds_names: bool,
     included_fields: Vec<String>,
@@ -283,6 +286,8 @@ impl Settings {
         } else {
             config.string("quote.sql.identifiers") == "always"
         };
+        let marker = config.optional_string("unavailable.value.placeholder").unwrap_or(UNAVAILABLE);
+        let replaces_null = !is_debezium && config.boolean("replace.null.with.default");
         Self {
             flavor,
             time_zone: connection::time_zone(
@@ -303,14 +308,15 @@ impl Settings {
             key_fields: list(flavor.key_fields()),
             deletes: config.boolean("delete.enabled"),
             truncates: config.boolean("truncate.enabled"),
-            unavailable_value: config
-                .optional_string("unavailable.value.placeholder")
-                .unwrap_or(UNAVAILABLE)
-                .to_owned(),
+            unavailable_value: UnavailableValue::parse(marker).unwrap_or_else(|| UnavailableValue::new(marker.into())),
             table_format: config.string(or_former(flavor.table_format(), "table.name.format")).to_owned(),
             creates_tables: evolves("auto.create"),
             adds_columns: evolves("auto.evolve"),
-            replaces_null: !is_debezium && config.boolean("replace.null.with.default"),
+            replaces_null,
+null_warning: match replaces_null {
+true => Some("Unless replace.null.with.default=false, the sink writes the default in place of NULL for".to_owned()),
+false => null_default_warning(config),
+},
             folds_names: !quotes && database.dialect() == Dialect::Postgres,
             included_fields: list(flavor.included_fields()),
             excluded_fields: if is_debezium { list("field.exclude.list") } else { Vec::new() },

@@ -21,7 +21,7 @@ pub(super) fn insert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
 
 pub(super) fn upsert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     let columns = quoted(&layout.columns, dialect);
-    let (key, others) = columns.split_at(layout.key_count);
+    let (key, others) = layout.key_and_updated(&columns);
     let assignments = |value: fn(&str) -> String| {
         others.iter().map(|column| format!("{column} = {}", value(column))).collect::<Vec<_>>().join(", ")
     };
@@ -43,7 +43,7 @@ pub(super) fn upsert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
 /// For one row. The key's parameters come last.
 pub(super) fn update(layout: &Layout, dialect: Dialect) -> String {
     let columns = quoted(&layout.columns, dialect);
-    let (key, others) = columns.split_at(layout.key_count);
+    let (key, others) = layout.key_and_updated(&columns);
     let mut sql = format!("UPDATE {} SET ", dialect.quote_table(&layout.table));
     if others.is_empty() {
         sql.push_str(&format!("{0} = {0}", key[0]));

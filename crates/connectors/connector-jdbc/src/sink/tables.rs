@@ -2,18 +2,27 @@
 
 use std::collections::HashMap;
 
-use headwater_connect_data::{ConnectError, Result};
-use headwater_database::{Connection, Dialect, ErrorKind, Table, TableName};
+use headwater_connect_data::{ConnectError, Result, Schema, SchemaType};
+use headwater_connector_api::Context;
+use headwater_database::{Cell, ColumnType, Connection, Dialect, ErrorKind, Table, TableName};
+use tracing::info;
 
 use super::mapping::Field;
 use super::settings::Settings;
-use super::types::sql_type;
+use super::types::{Meaning, sql_type};
+use super::values::Encoder;
 
 /// What the database said during the current `put`. Records that are refused do not each cost a look-up.
-#[derive(Default)]
-pub(super) struct Tables(HashMap<TableName, Option<Table>>);
+pub(super) struct Tables {
+    found: HashMap<TableName, Option<Table>>,
+    context: Context,
+}
 
 impl Tables {
+    pub(super) fn new(context: Context) -> Self {
+        Self { found: HashMap::new(), context }
+    }
+
     /// The table, if it exists. Without the setting that creates tables, it must.
     pub(super) async fn find(
         &mut self,
@@ -21,10 +30,10 @@ impl Tables {
         name: &TableName,
         settings: &Settings,
     ) -> Result<Option<Table>> {
-        if !self.0.contains_key(name) {
-            self.0.insert(name.clone(), connection.table(name).await?);
+        if !self.found.contains_key(name) {
+            self.found.insert(name.clone(), connection.table(name).await?);
         }
-        match self.0[name].clone() {
+        match self.found[name].clone() {
             None if !settings.creates_tables => Err(ConnectError::fatal(format!(
                 "The table {name} does not exist. Create it, or set {}.",
                 settings.flavor.create_setting()
@@ -44,7 +53,10 @@ impl Tables {
         let dialect = settings.dialect();
         let mut table = match self.find(connection, name, settings).await? {
             Some(table) => table,
-            None => self.alter(connection, name, &create_table(name, fields, dialect), |_| true).await?,
+            None => {
+                let sql = |has_defaults| create_table(name, fields, has_defaults, settings);
+                self.alter_with_defaults(connection, name, sql, |_| true).await?
+            }
         };
         for field in fields {
             if table.column(&field.name).is_some() {
@@ -60,12 +72,44 @@ impl Tables {
                     settings.flavor.evolve_setting()
                 )));
             }
-            // Always nullable: existing rows have no value for it.
-            let (column, column_type) = (dialect.quote(&field.name), sql_type(&field.schema, false, dialect));
-            let sql = format!("ALTER TABLE {} ADD COLUMN {column} {column_type}", dialect.quote_table(name));
-            table = self.alter(connection, name, &sql, |table| table.column(&field.name).is_some()).await?;
+            // Always nullable: existing rows may have no value for it.
+            let sql = |has_default| {
+                format!(
+                    "ALTER TABLE {} ADD COLUMN {}",
+                    dialect.quote_table(name),
+                    column(field, has_default, settings)
+                )
+            };
+            table = self
+                .alter_with_defaults(connection, name, sql, |table| table.column(&field.name).is_some())
+                .await?;
+            let is_filled_at_source = !field.schema.is_optional() || field.schema.default_value().is_some();
+            if is_filled_at_source && default_literal(&field.schema, settings).is_none() {
+                self.context.warn(format!(
+"The new column {:?} of {name} is NULL in existing rows, because its field has no constant default. Snapshot the source table again.", field.name));
+            }
         }
         Ok(table)
+    }
+
+    /// `sql` gives the statement with or without DEFAULT clauses. MySQL before 8.0.13 allows none for text and JSON.
+    async fn alter_with_defaults(
+        &mut self,
+        connection: &mut Connection,
+        name: &TableName,
+        sql: impl Fn(bool) -> String,
+        is_done: impl Fn(&Table) -> bool + Copy,
+    ) -> Result<Table> {
+        match self.alter(connection, name, &sql(true), is_done).await {
+            Err(error) if !error.is_retriable() && sql(true) != sql(false) => {
+                let table = self.alter(connection, name, &sql(false), is_done).await?;
+                self.context.warn(format!(
+                    "New columns of {name} have no defaults, so older rows have NULL in them: {error}"
+                ));
+                Ok(table)
+            }
+            outcome => outcome,
+        }
     }
 
     /// Runs DDL. Its failure does not count if another task has made the same change.
@@ -77,9 +121,12 @@ impl Tables {
         is_done: impl Fn(&Table) -> bool,
     ) -> Result<Table> {
         let outcome = connection.run(sql).await;
+        if outcome.is_ok() {
+            info!(connector = self.context.connector_name(), sql, "changed the target database");
+        }
         match (connection.table(name).await?.filter(is_done), outcome) {
             (Some(table), _) => {
-                self.0.insert(name.clone(), Some(table.clone()));
+                self.found.insert(name.clone(), Some(table.clone()));
                 Ok(table)
             }
             (None, Err(error)) if error.kind() == ErrorKind::Outage => Err(error.into()),
@@ -91,16 +138,62 @@ impl Tables {
     }
 }
 
-fn create_table(name: &TableName, fields: &[Field], dialect: Dialect) -> String {
+/// Its name, type and default.
+fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
+    let dialect = settings.dialect();
+    let column_type = sql_type(&field.schema, field.is_key, dialect);
+    let default = match default_literal(&field.schema, settings).filter(|_| has_default && !field.is_key) {
+        // MySQL takes only expressions for these types.
+        Some(literal) if ["LONGTEXT", "LONGBLOB", "JSON"].contains(&&*column_type) => {
+            format!(" DEFAULT ({literal})")
+        }
+        Some(literal) => format!(" DEFAULT {literal}"),
+        None => String::new(),
+    };
+    format!("{} {column_type}{default}", dialect.quote(&field.name))
+}
+
+/// None also for the epoch and the nil UUID, which Debezium declares for defaults such as `now()`.
+fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
+    let value = schema.default_value()?;
+    let meaning = Meaning::of(schema);
+    let text = value.as_str().unwrap_or_default();
+    let is_computed = match meaning {
+        Meaning::Date | Meaning::LocalTimestamp(_) | Meaning::Instant => {
+            value.epoch_ms().or(value.as_i64()) == Some(0)
+        }
+        Meaning::ZonedTimestamp => crate::time::parse_timestamp(text) == Some(0),
+        Meaning::Uuid => text.trim_matches(['0', '-']).is_empty(),
+        _ => false,
+    };
+    if is_computed {
+        return None;
+    }
+    let dialect = settings.dialect();
+    let column_type = match (dialect, meaning, schema.schema_type()) {
+        (Dialect::Postgres, Meaning::ZonedTimestamp, _) => ColumnType::Instant,
+        (Dialect::Postgres, _, SchemaType::Array) => ColumnType::Array,
+        _ => ColumnType::Other,
+    };
+    let encoder = Encoder { dialect, time_zone: &settings.time_zone, type_name: "" };
+    Some(match (encoder.cell(value, schema, meaning, column_type).ok()?, dialect) {
+        // PostgreSQL converts text to a boolean, but not an integer.
+        (Cell::Integer(number), Dialect::Postgres) => format!("'{number}'"),
+        // MySQL stores an expression as text and parses it again, which can change its escapes and character set.
+        (Cell::Text(text), Dialect::MySql) if !text.is_ascii() || text.contains(['\'', '\\']) => {
+            format!("CONVERT({} USING utf8mb4)", dialect.literal(&Cell::Bytes(text.into_bytes())))
+        }
+        (cell, _) => dialect.literal(&cell),
+    })
+}
+
+fn create_table(name: &TableName, fields: &[Field], has_defaults: bool, settings: &Settings) -> String {
+    let dialect = settings.dialect();
     let column = |field: &Field| {
         let is_required =
             field.is_key || (!field.schema.is_optional() && field.schema.default_value().is_none());
         let constraint = if is_required { " NOT NULL" } else { "" };
-        format!(
-            "{} {}{constraint}",
-            dialect.quote(&field.name),
-            sql_type(&field.schema, field.is_key, dialect)
-        )
+        column(field, has_defaults, settings) + constraint
     };
     let mut parts: Vec<String> = fields.iter().map(column).collect();
     let key: Vec<String> =

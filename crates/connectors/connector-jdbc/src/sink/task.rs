@@ -1,15 +1,20 @@
 //! A running sink.
 
-use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
-use headwater_connector_api::{BadRecords, Durable, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, async_trait};
 use headwater_database::{Connection, TableName};
+use tracing::info;
 
+use super::catalog::{Definition, has_independent_rows};
 use super::event::{Event, SOURCE_FIELD, table_name};
 use super::mapping::{Change, Mapping, fields};
-use super::settings::Settings;
+use super::plan::{may_move, plan};
+use super::settings::{InsertMode, Settings};
 use super::tables::Tables;
 use super::writer;
 
@@ -19,23 +24,49 @@ const MAX_TARGETS: usize = 4096;
 /// The most schemas of one such pair whose mappings are kept.
 const MAX_SCHEMAS: usize = 16;
 
+/// A batch with no more statements than this is written in its order, without a query for the independence of its tables.
+const FEW_STATEMENTS: usize = 8;
+
+/// A low estimate of one statement's round trip.
+const STATEMENT_TIME: Duration = Duration::from_micros(200);
+
 /// A topic, and the table if it does not follow from the topic.
-type Target = (Arc<str>, Option<TableName>);
+type Route = (Arc<str>, Option<TableName>);
+
+struct Target {
+    table: TableName,
+    definition: Definition,
+    /// The last batch for which the definition was read.
+    batch: u64,
+    /// The newest first.
+    mappings: Vec<Mapping>,
+}
 
 pub(super) struct Task {
     settings: Settings,
+    context: Context,
     connection: Connection,
-    /// The newest first.
-    mappings: HashMap<Target, Vec<Mapping>>,
+    targets: HashMap<Route, Target>,
+    /// Counts the calls of `put`.
+    batch: u64,
+    /// How long the last queries for independence took. On MariaDB they open every table of the server.
+    catalog_time: Duration,
 }
 
 impl Task {
-    pub(super) async fn start(settings: Settings) -> Result<Self> {
+    pub(super) async fn start(settings: Settings, context: Context) -> Result<Self> {
         let connection = match settings.creates_tables {
             true => Connection::open_or_create(&settings.database).await?,
             false => Connection::open(&settings.database).await?,
         };
-        Ok(Self { settings, connection, mappings: HashMap::new() })
+        Ok(Self {
+            settings,
+            context,
+            connection,
+            targets: HashMap::new(),
+            batch: 0,
+            catalog_time: Duration::ZERO,
+        })
     }
 
     /// The record's change, after any DDL that it needs.
@@ -45,46 +76,103 @@ impl Task {
         source: &SinkRecord,
         tables: &mut Tables,
     ) -> Result<Option<Change>> {
-        let Self { settings, connection, mappings } = self;
+        let Self { settings, context, connection, targets, batch, .. } = self;
         let record = &source.record;
         let Some(event) = Event::of(record, settings)? else { return Ok(None) };
         let row = event.row();
         let by_source = settings.table_format.contains(SOURCE_FIELD).then(|| table_name(record, settings));
-        let target = (Arc::clone(&record.topic), by_source.transpose()?);
+        let target = match targets.entry((Arc::clone(&record.topic), by_source.transpose()?)) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let table = table_name(record, settings)?;
+                let definition = Definition::read(connection, &table).await?;
+                entry.insert(Target { table, definition, batch: *batch, mappings: Vec::new() })
+            }
+        };
+        if std::mem::replace(&mut target.batch, *batch) != *batch {
+            target.refresh(connection, settings, context).await?;
+        }
         if !matches!(event, Event::Truncate)
-            && let Some(mapping) =
-                mappings.get(&target).into_iter().flatten().find(|it| it.fits(record, row, settings))
+            && let Some(mapping) = target.mappings.iter().find(|it| it.fits(record, row, settings))
         {
             return mapping.change(index, source, row, settings).map(Some);
         }
-        let name = table_name(record, settings)?;
         // There is nothing to remove from a table that is yet to be created.
-        if row.is_none() && tables.find(connection, &name, settings).await?.is_none() {
+        if row.is_none() && tables.find(connection, &target.table, settings).await?.is_none() {
             return Ok(None);
         }
         if matches!(event, Event::Truncate) {
-            return Ok(Some(Change::truncate(index, name)));
+            return Ok(Some(Change::truncate(index, target.table.clone())));
         }
         let fields = fields(record, row, settings)?;
-        let table = tables.provide(connection, &name, &fields, settings).await?;
-        let unique_indexes = connection.mysql_unique_indexes(&name).await?;
-        let mapping = Mapping::new(record, row, fields, &table, &unique_indexes, settings)?;
-        let change = mapping.change(index, source, row, settings);
-        if mappings.len() >= MAX_TARGETS {
-            mappings.clear();
+        let table = tables.provide(connection, &target.table, &fields, settings).await?;
+        if table.columns.iter().any(|column| !target.definition.columns.contains_key(&column.name)) {
+            target.refresh(connection, settings, context).await?;
         }
-        let known = mappings.entry(target).or_default();
-        known.truncate(MAX_SCHEMAS - 1);
-        known.insert(0, mapping);
+        let mapping = Mapping::new(record, row, fields, &table, &target.definition, settings)?;
+        mapping.warn(settings, context);
+        let change = mapping.change(index, source, row, settings);
+        target.mappings.truncate(MAX_SCHEMAS - 1);
+        target.mappings.insert(0, mapping);
         change.map(Some)
+    }
+
+    /// The tables whose changes may be reordered. The catalog is queried only if that can save more time than it takes.
+    async fn independent_tables<'a>(&mut self, changes: &'a [Change]) -> Result<HashSet<&'a TableName>> {
+        let mut independent = HashSet::new();
+        let statements = match self.settings.insert_mode {
+            InsertMode::Insert => 0,
+            _ => plan(changes, &independent).len(),
+        };
+        if statements <= FEW_STATEMENTS || STATEMENT_TIME * (statements as u32) < self.catalog_time {
+            // One slow query must not decide for ever.
+            self.catalog_time -= self.catalog_time / 64;
+            return Ok(independent);
+        }
+        let started = Instant::now();
+        let candidates: HashSet<_> =
+            changes.iter().filter(|it| may_move(it)).map(|it| &it.layout.table).collect();
+        for table in candidates {
+            if has_independent_rows(&mut self.connection, table).await? {
+                independent.insert(table);
+            }
+        }
+        self.catalog_time = started.elapsed();
+        Ok(independent)
+    }
+}
+
+impl Target {
+    /// After a change of the table it opens a new session, because prepared statements keep the old types of their parameters.
+    async fn refresh(
+        &mut self,
+        connection: &mut Connection,
+        settings: &Settings,
+        context: &Context,
+    ) -> Result<()> {
+        let definition = Definition::read(connection, &self.table).await?;
+        if definition != self.definition && !self.definition.columns.is_empty() {
+            info!(connector = context.connector_name(), table = %self.table, "the target table's definition has changed");
+            self.mappings.clear();
+            *connection = Connection::open(&settings.database).await?;
+        }
+        self.definition = definition;
+        Ok(())
     }
 }
 
 #[async_trait]
 impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
-        let has_old_mappings = !self.mappings.is_empty();
-        let (mut tables, mut changes) = (Tables::default(), Vec::with_capacity(records.len()));
+        if self.targets.len() > MAX_TARGETS {
+            self.targets.clear();
+            // A later change of these tables would not be noticed, so their prepared statements must go too.
+            self.connection = Connection::open(&self.settings.database).await?;
+        }
+        self.batch += 1;
+        let has_old_mappings = !self.targets.is_empty();
+        let mut tables = Tables::new(self.context.clone());
+        let mut changes = Vec::with_capacity(records.len());
         for (index, record) in records.iter().enumerate() {
             match self.change(index, record, &mut tables).await {
                 Ok(change) => changes.extend(change),
@@ -95,7 +183,10 @@ impl SinkTask for Task {
         if changes.is_empty() {
             return Ok(Durable::All);
         }
-        match writer::write(&mut self.connection, &changes, self.settings.insert_mode, bad).await {
+        let independent = self.independent_tables(&changes).await?;
+        match writer::write(&mut self.connection, &changes, &independent, self.settings.insert_mode, bad)
+            .await
+        {
             // A table may have changed since it was looked up. A new task looks again, and fails if that does not help.
             Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
                 Err(ConnectError::retriable(error.message()))

@@ -1,7 +1,7 @@
 //! What a field's schema means, and the column type that is created for it.
 
 use headwater_connect_data::{Logical, Schema, SchemaType};
-use headwater_database::Dialect;
+use headwater_database::{ColumnType, Dialect};
 
 use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
@@ -90,6 +90,7 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
                 .value_schema()
                 .map_or("JSONB".to_owned(), |items| sql_type(items, false, dialect) + "[]");
         }
+        (_, SchemaType::Struct) if is_geometry(schema) => ["JSONB", "GEOMETRY", "TEXT"],
         (Meaning::Json, _) | (_, SchemaType::Array | SchemaType::Map | SchemaType::Struct) => {
             ["JSONB", "JSON", "TEXT"]
         }
@@ -104,4 +105,26 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
         (_, SchemaType::Bytes) => ["BYTEA", binary, "BLOB"],
     };
     dialect.choose(types).to_owned()
+}
+
+fn is_geometry(schema: &Schema) -> bool {
+    schema.name().is_some_and(|name| name.starts_with("io.debezium.data.geometry."))
+        && schema.field("wkb").is_some()
+}
+
+/// Whether the database would round or truncate values of this schema without an error.
+pub(super) fn loses_precision(schema: &Schema, column: ColumnType) -> bool {
+    match (Meaning::of(schema), column) {
+        (
+            Meaning::LocalTimestamp(_) | Meaning::Instant | Meaning::ZonedTimestamp,
+            ColumnType::Date | ColumnType::Time,
+        ) => true,
+        (Meaning::Decimal { scale }, ColumnType::Decimal(Some((_, kept)))) => scale > kept.into(),
+        (Meaning::Decimal { scale }, ColumnType::Integer(_)) => scale > 0,
+        (_, ColumnType::Float(32)) => schema.schema_type() == SchemaType::Float64,
+        (_, ColumnType::Integer(_)) => {
+            matches!(schema.schema_type(), SchemaType::Float32 | SchemaType::Float64)
+        }
+        _ => false,
+    }
 }

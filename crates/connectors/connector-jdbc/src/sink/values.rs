@@ -6,6 +6,7 @@ use headwater_database::{Cell, ColumnType, Dialect};
 use jiff::tz::TimeZone;
 use serde_json::Value as Json;
 
+use super::geometry;
 use super::types::Meaning;
 use crate::time::{self, DAY, MILLISECOND, Nanos};
 
@@ -15,6 +16,9 @@ const MAX_SCALE: u64 = 16_383;
 /// Debezium sends PostgreSQL's infinite timestamps as counts beyond this.
 const INFINITY: u64 = 9_223_372_036_825_200_000;
 
+/// The days from 1970 to PostgreSQL's last date. Debezium sends infinite dates as counts beyond this.
+const MAX_DAYS: u64 = 2_145_042_905;
+
 /// Why a value cannot be written. It never quotes the value.
 type Refusal = &'static str;
 
@@ -22,6 +26,8 @@ type Refusal = &'static str;
 pub(super) struct Encoder<'a> {
     pub dialect: Dialect,
     pub time_zone: &'a TimeZone,
+    /// The database's name for the type of the column, or of its elements.
+    pub type_name: &'a str,
 }
 
 impl Encoder<'_> {
@@ -34,6 +40,16 @@ impl Encoder<'_> {
     ) -> Result<Cell, Refusal> {
         let cell = match (value, meaning) {
             (Value::Null, _) => Cell::Null,
+            (Value::Struct(_), _) if geometry::is_geometric(self.type_name) => {
+                geometry::cell(value, self.type_name, self.dialect)
+                    .ok_or("the value is not a shape of the column's type")?
+            }
+            (Value::Map(_) | Value::String(_), _) if self.type_name == "hstore" => {
+                self.hstore(value, schema)?
+            }
+            (Value::Array(items), _) if self.type_name == "vector" && self.dialect == Dialect::MySql => {
+                mysql_vector(items)?
+            }
             (_, Meaning::Plain | Meaning::Json | Meaning::Uuid | Meaning::Interval) => {
                 self.plain(value, schema, column)?
             }
@@ -74,6 +90,21 @@ impl Encoder<'_> {
         })
     }
 
+    /// From a map or a JSON object. Any other text is taken for PostgreSQL's own notation.
+    fn hstore(self, value: &Value, schema: &Schema) -> Result<Cell, Refusal> {
+        let json = match value {
+            Value::String(text) => serde_json::from_str(text).unwrap_or_default(),
+            map => self.json(map, Some(schema))?,
+        };
+        let Json::Object(members) = json else { return self.plain(value, schema, ColumnType::Other) };
+        let pair = |(key, value): (&String, &Json)| match value {
+            Json::Null => format!("{}=>NULL", quoted(key)),
+            Json::String(text) => format!("{}=>{}", quoted(key), quoted(text)),
+            other => format!("{}=>{}", quoted(key), quoted(&other.to_string())),
+        };
+        Ok(Cell::Text(members.iter().map(pair).collect::<Vec<_>>().join(",")))
+    }
+
     fn float(self, number: f64) -> Result<Cell, Refusal> {
         match self.dialect {
             Dialect::MySql if !number.is_finite() => Err("MySQL cannot store NaN or infinity"),
@@ -96,12 +127,15 @@ impl Encoder<'_> {
             (_, _, Some(count)) if matches!(column, ColumnType::Integer(_)) => {
                 return Ok(Cell::Integer(count));
             }
+            (Meaning::Date, _, Some(days)) if is_postgres && days.unsigned_abs() > MAX_DAYS => {
+                Some(infinity(days))
+            }
             (Meaning::Date, _, Some(days)) => time::date_text(Nanos::from(days) * DAY),
             (Meaning::Time(unit), _, Some(count)) => Some(time::time_text(Nanos::from(count) * unit)),
             (Meaning::LocalTimestamp(_) | Meaning::Instant, _, Some(count))
                 if is_postgres && count.unsigned_abs() >= INFINITY =>
             {
-                Some(if count > 0 { "infinity" } else { "-infinity" }.to_owned())
+                Some(infinity(count))
             }
             (Meaning::LocalTimestamp(unit), _, Some(count)) => {
                 time::timestamp_text(Nanos::from(count) * unit)
@@ -154,7 +188,7 @@ impl Encoder<'_> {
                 Cell::Null => return Ok("NULL".to_owned()),
                 other => other.into_text().unwrap_or_default(),
             };
-            Ok(format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\"")))
+            Ok(quoted(&text))
         };
         Ok(format!("{{{}}}", items.iter().map(item).collect::<Result<Vec<_>, _>>()?.join(",")))
     }
@@ -213,16 +247,20 @@ fn bit_string(bytes: &[u8], length: usize) -> String {
     format!("{:0>length$}", bits.trim_start_matches('0'))
 }
 
-/// Whether Debezium has put its marker in place of an unchanged TOAST value.
-pub(super) fn is_unavailable(value: &Value, marker: &str) -> bool {
-    match value {
-        Value::String(text) => **text == *marker,
-        Value::Bytes(bytes) => bytes == marker.as_bytes(),
-        Value::Array(items) if items.len() == 1 => is_unavailable(&items[0], marker),
-        Value::Array(items) => {
-            items.iter().map(Value::as_i64).eq(marker.bytes().map(|byte| Some(byte.into())))
-        }
-        Value::Map(entries) => entries.len() == 1 && is_unavailable(&entries[0].0, marker),
-        _ => false,
-    }
+fn infinity(sign: i64) -> String {
+    if sign > 0 { "infinity" } else { "-infinity" }.to_owned()
+}
+
+/// An element of an array or an `hstore`.
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+fn mysql_vector(items: &[Value]) -> Result<Cell, Refusal> {
+    let bytes = |item: &Value| match *item {
+        Value::Float32(number) => Ok(number.to_le_bytes()),
+        Value::Float64(number) => Ok((number as f32).to_le_bytes()),
+        _ => Err("a vector needs floating-point numbers"),
+    };
+    Ok(Cell::Bytes(items.iter().map(bytes).collect::<Result<Vec<_>, _>>()?.concat()))
 }

@@ -1,8 +1,10 @@
 //! Runs plans in transactions, and finds the rows that the database rejects.
 
+use std::collections::HashSet;
+
 use headwater_connect_data::Result;
 use headwater_connector_api::BadRecords;
-use headwater_database::{self as database, Cell, Connection, Dialect, ErrorKind};
+use headwater_database::{self as database, Cell, Connection, Dialect, ErrorKind, TableName};
 
 use super::mapping::{Change, Layout, Operation};
 use super::plan::plan;
@@ -17,11 +19,12 @@ const MAX_BYTES: usize = 2 << 20;
 
 /// Writes all changes in one transaction. If a row is rejected, it writes each half in the same way, down to single rows.
 ///
-/// The halves are those of the original order. So a failure that only the plan's order caused, such as a foreign key's, disappears,
-/// and the record before a key's bad record is written.
+/// The halves are those of the original order. So the record before a key's bad record is written, and so are two keys that only
+/// the database takes for equal.
 pub(super) async fn write(
     connection: &mut Connection,
     changes: &[Change],
+    independent: &HashSet<&TableName>,
     mode: InsertMode,
     bad: &mut BadRecords,
 ) -> Result<()> {
@@ -29,7 +32,7 @@ pub(super) async fn write(
     // The first failure may come from a prepared statement that is older than a column's type, so that row is tried again.
     let mut has_failed = false;
     while let Some(part) = pending.pop() {
-        match transaction(connection, part, mode).await {
+        match transaction(connection, part, independent, mode).await {
             Ok(()) => continue,
             Err(error) if error.kind() != ErrorKind::BadRow => return Err(error.into()),
             Err(error) => match part {
@@ -50,10 +53,11 @@ pub(super) async fn write(
 async fn transaction(
     connection: &mut Connection,
     changes: &[Change],
+    independent: &HashSet<&TableName>,
     mode: InsertMode,
 ) -> database::Result<()> {
     connection.begin().await?;
-    for group in plan(changes, mode) {
+    for group in plan(changes, independent) {
         let written = write_group(connection, &group, mode).await;
         written.map_err(|error| {
             error.context(format_args!("Cannot write to the table {}", group[0].layout.table))
@@ -92,7 +96,8 @@ async fn update_each(
     let (layout, dialect) = (&*group[0].layout, connection.dialect());
     let sql = statement::update(layout, dialect);
     for change in group {
-        let parameters: Vec<&Cell> = change.cells[layout.key_count..].iter().chain(change.key()).collect();
+        let (key, updated) = layout.key_and_updated(&change.cells);
+        let parameters: Vec<&Cell> = updated.iter().chain(key).collect();
         if connection.execute(&sql, &parameters).await? == 0 && mode == InsertMode::Upsert {
             let parameters: Vec<&Cell> = change.cells.iter().collect();
             connection.execute(&statement::insert(layout, 1, dialect), &parameters).await?;

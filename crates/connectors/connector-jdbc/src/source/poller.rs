@@ -134,8 +134,12 @@ impl Poller {
             }
         };
         let condition = order.condition(self.last, range.end);
+        let keys = order.expressions().join(", ");
         if settings.waits_for_writers
-            && !range.writers.have_ended(connection, &self.subject, &condition).await?
+            && !range
+                .writers
+                .have_ended(connection, &settings.database, &self.subject, &keys, &condition)
+                .await?
         {
             if range.since.elapsed() > LONG_WAIT {
                 context.warn(format!(
@@ -146,7 +150,6 @@ impl Poller {
             self.waiting = Some(range);
             return Ok(None);
         }
-        let keys = order.expressions().join(", ");
         Ok(Some(format!(
             "SELECT {columns}, {keys} FROM {relation} WHERE {condition} ORDER BY {keys} {suffix}"
         )))

@@ -42,7 +42,7 @@ fn table_settings(definition: ConfigDef) -> ConfigDef {
         .define(
             Setting::list("table.types")
                 .default("TABLE")
-                .one_of(&["TABLE", "PARTITIONED TABLE", "VIEW"])
+                .one_of(&["TABLE", "PARTITIONED TABLE", "VIEW", "MATERIALIZED VIEW"])
                 .low()
                 .doc("Whether tables, views or both are copied."),
         )
@@ -98,8 +98,7 @@ fn mode_settings(definition: ConfigDef) -> ConfigDef {
         .define(
             Setting::long("timestamp.delay.interval.ms")
                 .default(0)
-                .at_least(0)
-                .doc("How old a row's timestamp must be before the row is read."),
+                .doc("How old a row's timestamp must be before the row is read. A negative delay reads rows of the future."),
         )
         .define(
             Setting::boolean("validate.non.null")

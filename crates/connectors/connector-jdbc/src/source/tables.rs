@@ -54,10 +54,18 @@ pub(super) async fn discover(
 ) -> database::Result<Vec<TableName>> {
     let (config, dialect) = (&settings.config, connection.dialect());
     let mut names = Vec::new();
-    for views in [false, true] {
-        if config.list("table.types").iter().any(|kind| kind.eq_ignore_ascii_case("VIEW") == views) {
-            names.extend(connection.table_names(views).await?);
-        }
+    let has_type = |name: &str| config.list("table.types").iter().any(|kind| kind.eq_ignore_ascii_case(name));
+    if has_type("TABLE") || has_type("PARTITIONED TABLE") {
+        names.extend(connection.table_names(false).await?);
+    }
+    // VIEW includes materialized views.
+    if has_type("VIEW") {
+        names.extend(connection.table_names(true).await?);
+    } else if has_type("MATERIALIZED VIEW") && dialect == Dialect::Postgres {
+        let rows = connection.query("SELECT schemaname, matviewname FROM pg_catalog.pg_matviews").await?;
+        names.extend(rows.into_iter().filter_map(|mut row| {
+            Some(TableName { name: row.pop()?.into_text()?, schema: row.pop()?.into_text() })
+        }));
     }
     let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal);
     let patterns =

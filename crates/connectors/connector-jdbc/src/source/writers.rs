@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use headwater_database::{Cell, Connection, Dialect, Result};
+use headwater_database::{Cell, Connection, Database, Dialect, Result};
 
 use super::tables::Subject;
 
@@ -16,11 +16,14 @@ pub(super) struct Writers {
 }
 
 impl Writers {
-    /// Whether the rows that `condition` selects are final. The first call must follow the choice of the range.
+    /// Whether the rows that `condition` selects are final. The first call must follow the choice of the range. `keys` lists
+    /// the expressions by which they are ordered.
     pub(super) async fn have_ended(
         &mut self,
         connection: &mut Connection,
+        database: &Database,
         subject: &Subject,
+        keys: &str,
         condition: &str,
     ) -> Result<bool> {
         match connection.dialect() {
@@ -32,20 +35,50 @@ impl Writers {
                 remaining.retain(|transaction| current.contains(transaction));
                 Ok(remaining.is_empty())
             }
-            // InnoDB shows uncommitted rows to any user, without locks.
             Dialect::MySql => {
-                let count =
-                    format!("SELECT COUNT(*) FROM {} WHERE {condition}", subject.relation(Dialect::MySql));
-                let committed = connection.query_cell(&count).await?.to_integer();
-                connection.run("SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED").await?;
-                let all = connection.query_cell(&count).await?.to_integer();
-                connection.run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED").await?;
-                Ok(all <= committed)
+                let rows = format!("FROM {} WHERE {condition}", subject.relation(Dialect::MySql));
+                are_committed(connection, database, keys, &rows).await
             }
             // There is one writer at a time.
             Dialect::Sqlite => Ok(true),
         }
     }
+}
+
+/// InnoDB shows uncommitted rows to any user, without locks. Each key that such a read finds must have been committed before it.
+async fn are_committed(
+    connection: &mut Connection,
+    database: &Database,
+    keys: &str,
+    rows: &str,
+) -> Result<bool> {
+    const UNCOMMITTED: &str = "SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED";
+    let checksum = format!("SELECT COUNT(*), SUM(CRC32(CONCAT_WS(',', {keys}))) {rows}");
+    let committed = connection.query(&checksum).await?;
+    connection.run(UNCOMMITTED).await?;
+    let all = connection.query(&checksum).await?;
+    connection.run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED").await?;
+    if all == committed {
+        return Ok(true);
+    }
+    // Rows that only leave the range must not delay the poll, so the keys are compared one by one.
+    let mut second = Connection::open(database).await?;
+    second.run(UNCOMMITTED).await?;
+    let sql = format!("SELECT {keys} {rows} ORDER BY {keys}");
+    let mut committed = connection.cursor(&sql).await?;
+    // The first row fixes what this query sees.
+    let mut candidate = committed.next().await?;
+    let mut all = second.cursor(&sql).await?;
+    while let Some(key) = all.next().await? {
+        loop {
+            match std::mem::replace(&mut candidate, committed.next().await?) {
+                None => return Ok(false),
+                Some(found) if found == key => break,
+                Some(_) => {}
+            }
+        }
+    }
+    Ok(true)
 }
 
 /// An INSERT or UPDATE holds this lock from before it evaluates defaults until its transaction ends. The tables of a query or a

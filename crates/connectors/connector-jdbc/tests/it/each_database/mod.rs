@@ -1,3 +1,4 @@
+mod fidelity;
 mod sink;
 mod source;
 

@@ -11,10 +11,10 @@ use headwater_database::testing::TestDatabase;
 
 use super::{context, databases, properties};
 
-const UPSERT: &str = "insert.mode=upsert; pk.mode=record_key; delete.enabled=true";
-const DEBEZIUM: &str = "insert.mode=upsert; primary.key.mode=record_key; delete.enabled=true; truncate.enabled=true; schema.evolution=basic";
+pub const UPSERT: &str = "insert.mode=upsert; pk.mode=record_key; delete.enabled=true";
+pub const DEBEZIUM: &str = "insert.mode=upsert; primary.key.mode=record_key; delete.enabled=true; truncate.enabled=true; schema.evolution=basic";
 
-fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
+pub fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
     let builder = SchemaBuilder::structure().name(name);
     let schema = fields
         .iter()
@@ -24,20 +24,24 @@ fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
 }
 
 /// A struct of optional fields. Null is a string.
-fn row(fields: &[(&str, Value)]) -> Struct {
+pub fn row(fields: &[(&str, Value)]) -> Struct {
     let schema = |value: &Value| Schema::optional(value.schema_type().unwrap_or(SchemaType::String));
     typed("row", fields.iter().map(|(name, value)| (*name, schema(value), value.clone())).collect())
 }
 
-fn keyed(topic: &str, id: i64, value: Option<Struct>) -> Record {
+pub fn keyed(topic: &str, id: i64, value: Option<Struct>) -> Record {
     Record::new(topic, row(&[("id", id.into())]).into(), value.map_or(SchemaAndValue::NULL, Into::into))
 }
 
-fn named(topic: &str, id: i64, name: impl Into<Value>) -> Record {
+pub fn named(topic: &str, id: i64, name: impl Into<Value>) -> Record {
     keyed(topic, id, Some(row(&[("name", name.into())])))
 }
 
-async fn start(connector: &dyn SinkConnector, database: &TestDatabase, settings: &str) -> Box<dyn SinkTask> {
+pub async fn start(
+    connector: &dyn SinkConnector,
+    database: &TestDatabase,
+    settings: &str,
+) -> Box<dyn SinkTask> {
     connector.start(&properties(database, settings), context()).await.expect("the task starts")
 }
 
@@ -53,7 +57,7 @@ async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(u
     Ok(bad.iter().map(|(index, message)| (index, message.to_owned())).collect())
 }
 
-async fn put(task: &mut dyn SinkTask, records: Vec<Record>) {
+pub async fn put(task: &mut dyn SinkTask, records: Vec<Record>) {
     assert_eq!(try_put(task, records).await, Ok(Vec::new()));
 }
 
@@ -146,9 +150,8 @@ async fn tables_are_created_and_evolved_only_if_allowed() {
         assert_eq!(database.rows("SELECT * FROM evolved ORDER BY id").await, ["1|a|Null", "2|b|v"]);
 
         database.run("ALTER TABLE evolved DROP COLUMN name").await;
-        let error =
-            try_put(&mut *task, vec![named("evolved", 3, "c")]).await.expect_err("the column is gone");
-        assert!(error.is_retriable(), "a new task would add the column again: {error}");
+        put(&mut *task, vec![named("evolved", 3, "c")]).await;
+        assert_eq!(database.rows("SELECT name FROM evolved WHERE id = 3").await, ["c"]);
     }
 }
 

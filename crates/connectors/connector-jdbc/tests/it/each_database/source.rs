@@ -181,3 +181,34 @@ async fn a_check_names_what_is_wrong_with_a_table() {
         }
     }
 }
+
+#[tokio::test]
+async fn an_uncommitted_delete_does_not_hide_an_uncommitted_insert() {
+    for mut database in databases("hidden").await.into_iter().filter(|it| it.dialect != Dialect::Sqlite) {
+        create(&mut database, "hidden").await;
+        let mut slow = TestDatabase::open(&database.url).await;
+        slow.run("BEGIN").await;
+        insert(&mut slow, "hidden", 1..2).await;
+        insert(&mut database, "hidden", 2..4).await;
+        slow.run("DELETE FROM hidden WHERE id = 2").await;
+        let mut task =
+            start(&database, "table.whitelist=hidden; mode=incrementing", &SourceOffsets::new()).await;
+        for _ in 0..3 {
+            assert!(task.poll().await.expect("a poll").records.is_empty());
+        }
+        slow.run("COMMIT").await;
+        assert_eq!(read_ids(&mut *task, 2).await, [1, 3]);
+    }
+}
+
+#[tokio::test]
+async fn a_negative_delay_reads_future_rows_of_a_materialized_view() {
+    for mut database in databases("ahead").await.into_iter().filter(|it| it.dialect == Dialect::Postgres) {
+        database
+            .run("CREATE MATERIALIZED VIEW IF NOT EXISTS future AS SELECT 1 AS id, now() + '1 hour' AS at")
+            .await;
+        let settings = "table.whitelist=future; table.types=MATERIALIZED VIEW; mode=timestamp; timestamp.column.name=at; \
+            validate.non.null=false; timestamp.delay.interval.ms=-7200000";
+        assert_eq!(read_ids(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await, [1]);
+    }
+}

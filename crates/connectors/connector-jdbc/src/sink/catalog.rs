@@ -1,0 +1,160 @@
+//! What the catalog says about a target table beyond its columns' names, and whether the order of its changes can matter.
+
+use std::collections::BTreeMap;
+
+use headwater_database::{Connection, Dialect, Result, Row, TableName};
+
+/// It is read again for each batch, and a difference invalidates mappings and prepared statements.
+#[derive(Debug, PartialEq)]
+pub(super) struct Definition {
+    pub columns: BTreeMap<String, ColumnDefinition>,
+    /// Only for MySQL.
+    pub unique_indexes: Vec<Vec<String>>,
+    pub triggers: Triggers,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct ColumnDefinition {
+    /// Without a length. For a domain it is the base type, and for an array the element type.
+    pub type_name: String,
+    /// Whether texts with different bytes are different keys, except for trailing spaces.
+    pub compares_bytes: bool,
+    /// `GENERATED ALWAYS AS IDENTITY`, which an update cannot set.
+    pub is_insert_only: bool,
+    /// Only compared, to notice a change.
+    details: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Triggers {
+    None,
+    /// They run as each row is written.
+    Immediate,
+    /// PostgreSQL runs AFTER triggers once the statement has written all its rows.
+    AfterStatement,
+}
+
+impl Definition {
+    /// A table that does not exist has no columns.
+    pub(super) async fn read(connection: &mut Connection, table: &TableName) -> Result<Self> {
+        let queries = Queries::new(table, connection.dialect());
+        let column = |row: &Row| {
+            let text = |index: usize| {
+                row.get(index).and_then(|cell| cell.to_text()).unwrap_or_default().into_owned()
+            };
+            let flag = |index: usize| row.get(index).is_some_and(|cell| cell.is_true());
+            (
+                text(0),
+                ColumnDefinition {
+                    type_name: text(1),
+                    compares_bytes: flag(2),
+                    is_insert_only: flag(3),
+                    details: text(4),
+                },
+            )
+        };
+        Ok(Self {
+            columns: connection.query(&queries.columns()).await?.iter().map(column).collect(),
+            unique_indexes: connection.mysql_unique_indexes(table).await?,
+            triggers: match connection.query_cell(&queries.triggers()).await?.to_integer() {
+                None => Triggers::None,
+                Some(0) => Triggers::Immediate,
+                Some(_) => Triggers::AfterStatement,
+            },
+        })
+    }
+}
+
+/// Whether it is a plain table whose rows no foreign key, rule or second unique constraint relates to other rows.
+pub(super) async fn has_independent_rows(connection: &mut Connection, table: &TableName) -> Result<bool> {
+    let sql = Queries::new(table, connection.dialect()).independence();
+    Ok(connection.query_cell(&sql).await?.is_true())
+}
+
+/// The fields are SQL expressions.
+struct Queries {
+    dialect: Dialect,
+    schema: String,
+    name: String,
+    /// PostgreSQL's OID of the table.
+    oid: String,
+    /// A subquery for that OID and those of its partitions.
+    tree: String,
+}
+
+impl Queries {
+    fn new(table: &TableName, dialect: Dialect) -> Self {
+        let literal = |text: &str| dialect.literal(&text.into());
+        let oid = format!("to_regclass({})", literal(&dialect.quote_table(table)));
+        Self {
+            dialect,
+            schema: table.schema.as_deref().map_or("DATABASE()".to_owned(), literal),
+            name: literal(&table.name),
+            tree: format!("(SELECT {oid} UNION SELECT relid FROM pg_partition_tree({oid}))"),
+            oid,
+        }
+    }
+
+    fn columns(&self) -> String {
+        let Self { schema, name, oid, .. } = self;
+        match self.dialect {
+            Dialect::Postgres => format!(
+                "SELECT attname, ltrim(base.typname, '_'), collisdeterministic, attidentity = 'a',
+                   concat_ws(' ', attrelid, atttypid, atttypmod, attnotnull, attgenerated,
+                     (SELECT indkey FROM pg_index WHERE indrelid = attrelid AND indisprimary))
+                 FROM pg_attribute JOIN pg_type t ON t.oid = atttypid JOIN pg_type base ON base.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
+                   LEFT JOIN pg_collation c ON c.oid = attcollation
+                 WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped"
+            ),
+            Dialect::MySql => format!(
+                "SELECT column_name, data_type, RIGHT(collation_name, 4) = '_bin' AND data_type <> 'enum', 0, CONCAT_WS(' ', column_type, is_nullable, extra)
+                 FROM information_schema.columns WHERE table_schema = {schema} AND table_name = {name}"
+            ),
+            Dialect::Sqlite => format!("SELECT name, '', 0, 0, type || `notnull` || pk || hidden FROM pragma_table_xinfo({name})"),
+        }
+    }
+
+    /// NULL without triggers, and 1 if one runs after the statement.
+    fn triggers(&self) -> String {
+        let Self { schema, name, tree, .. } = self;
+        match self.dialect {
+            // The bits 2 and 64 of `tgtype` mean BEFORE and INSTEAD OF.
+            Dialect::Postgres => format!(
+                "SELECT max((tgtype & 66 = 0)::int) FROM pg_trigger WHERE tgrelid IN {tree} AND NOT tgisinternal AND tgenabled <> 'D'"
+            ),
+            Dialect::MySql => format!(
+                "SELECT 0 FROM information_schema.triggers WHERE event_object_schema = {schema} AND event_object_table = {name}"
+            ),
+            Dialect::Sqlite => format!(
+                "SELECT 0 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = {name} COLLATE NOCASE"
+            ),
+        }
+    }
+
+    fn independence(&self) -> String {
+        let Self { schema, name, oid, tree, .. } = self;
+        match self.dialect {
+            Dialect::Postgres => format!(
+                "SELECT bool_and(relkind IN ('r', 'p') AND NOT relhasrules AND NOT relrowsecurity
+                   AND NOT (relispartition AND c.oid = {oid}) AND NOT (relhassubclass AND relkind = 'r')
+                   AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion) AND NOT indisprimary))
+                   AND NOT EXISTS (SELECT FROM pg_constraint WHERE contype = 'f' AND (conrelid IN {tree} OR confrelid IN {tree}))
+                 FROM pg_class c WHERE c.oid IN {tree}"
+            ),
+            // Without the privilege TRIGGER on the whole database, the catalog may hide triggers and referencing tables.
+            Dialect::MySql => format!(
+                "SELECT table_type = 'BASE TABLE'
+                   AND EXISTS (SELECT 1 FROM (SELECT grantee, privilege_type FROM information_schema.user_privileges UNION ALL
+                       SELECT grantee, privilege_type FROM information_schema.schema_privileges WHERE {schema} LIKE table_schema) p
+                     WHERE privilege_type = 'TRIGGER' AND REPLACE(grantee, CHAR(39), '') = CURRENT_USER())
+                   AND NOT EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = {schema} AND table_name = {name}
+                     AND non_unique = 0 AND (index_name <> 'PRIMARY' OR sub_part IS NOT NULL))
+                   AND NOT EXISTS (SELECT 1 FROM information_schema.referential_constraints
+                     WHERE constraint_schema = {schema} AND table_name = {name} OR unique_constraint_schema = {schema} AND referenced_table_name = {name})
+                 FROM information_schema.tables WHERE table_schema = {schema} AND table_name = {name}"
+            ),
+            // Its statements need no round trip, so reordering would save little.
+            Dialect::Sqlite => "SELECT 0".to_owned(),
+        }
+    }
+}
