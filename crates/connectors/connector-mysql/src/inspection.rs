@@ -1,10 +1,14 @@
 //! What keeps the connector from working on a server, and what would surprise its user.
 
-use headwater_connect_data::Result;
-use headwater_connector_api::Problem;
+use headwater_change_events::{list, null_default_warning};
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::{Context, Problem};
 
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
+
+const AFTER_A_GAP: &str =
+    "A connector that has already run then needs a new snapshot for the changes that it has missed.";
 
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut connection = Connection::open(settings).await?;
@@ -12,7 +16,32 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     problems(&mut connection, settings, &server).await
 }
 
+/// Fails with the first error, and shows the warnings in the task's status.
+pub fn report(problems: Vec<Problem>, context: &Context) -> Result<()> {
+    for problem in problems {
+        if !problem.is_warning {
+            return Err(ConnectError::fatal(problem.message));
+        }
+        context.warn(problem.message);
+    }
+    Ok(())
+}
+
 pub async fn problems(
+    connection: &mut Connection,
+    settings: &Settings,
+    server: &Server,
+) -> Result<Vec<Problem>> {
+    let mut problems = log_problems(connection, settings, server).await?;
+    if problems.iter().all(|problem| problem.is_warning) {
+        problems.extend(table_warnings(connection, settings, server).await?);
+        problems.extend(column_warnings(connection, settings, server).await?);
+    }
+    Ok(problems)
+}
+
+/// Whether the binary log gets the changes of the captured tables. A running task repeats this.
+pub async fn log_problems(
     connection: &mut Connection,
     settings: &Settings,
     server: &Server,
@@ -21,14 +50,87 @@ pub async fn problems(
     if problems.iter().any(|problem| !problem.is_warning) {
         return Ok(problems);
     }
-    match connection.position(server).await {
+    let [_, _, only, ignored, _] = match connection.log_status(server).await {
         Err(error) if !error.is_retriable() => {
-            problems.push(Problem::error("database.user", error.message()))
+            return Ok(vec![Problem::error("database.user", error.message())]);
         }
-        other => drop(other?),
+        other => other?,
+    };
+    if !settings.streams() {
+        return Ok(problems);
     }
-    problems.extend(table_warnings(connection, settings, server).await?);
+    if let Some(name) =
+        ["log_replica_updates", "log_slave_updates"].into_iter().find(|name| server.variable(name) == "OFF")
+        && connection.is_replicating(server).await?
+    {
+        let message = format!(
+            "The server is a replica, and its binary log lacks the replicated changes. Restart it with {name}=ON. {AFTER_A_GAP}"
+        );
+        problems.push(Problem::error("database.hostname", message));
+    }
+    if !only.is_empty() || !ignored.is_empty() {
+        let has = |list: &str, database: &str| {
+            list.split(',').any(|name| *server.table_id(name, "").database == *database)
+        };
+        // The server does not look at binlog-ignore-db if it has binlog-do-db.
+        let is_logged =
+            |database: &str| if only.is_empty() { !has(&ignored, database) } else { has(&only, database) };
+        let tables = connection.tables(server).await?.into_iter().map(|(id, _)| id);
+        let names: Vec<_> = tables
+            .filter(|id| settings.captures(id) && !is_logged(&id.database))
+            .map(|id| id.to_string())
+            .collect();
+        problems.extend((!names.is_empty()).then(|| filtered_tables(&names, settings)));
+    }
     Ok(problems)
+}
+
+/// Where no list names the tables, the server's filter selects them.
+fn filtered_tables(names: &[String], settings: &Settings) -> Problem {
+    const LISTS: [&str; 2] = ["database.include.list", "table.include.list"];
+    let message = format!(
+        "binlog-do-db or binlog-ignore-db keeps the changes of {} out of the binary log. Exclude them, or restart the server without that filter. {AFTER_A_GAP}",
+        list(names)
+    );
+    match LISTS.into_iter().find(|name| settings.common.config.optional_string(name).is_some()) {
+        Some(setting) => Problem::error(setting, message),
+        None => Problem::warning(LISTS[0], message),
+    }
+}
+
+async fn column_warnings(
+    connection: &mut Connection,
+    settings: &Settings,
+    server: &Server,
+) -> Result<Vec<Problem>> {
+    let label_warning = (server.variable("binlog_row_metadata") != "FULL").then(|| {
+"The catalog shows ? for emoji in labels. Without binlog_row_metadata=FULL the stream does too, for".to_owned()
+});
+    let checks = [
+        (
+            "value.converter",
+            "is_nullable = 'YES' AND column_default <> 'NULL'",
+            null_default_warning(&settings.common.config),
+        ),
+        ("database.hostname", "column_type LIKE '%?%'", label_warning),
+    ];
+    let mut warnings = Vec::new();
+    for (setting, condition, message) in checks {
+        let Some(message) = message else { continue };
+        let sql = format!(
+            "SELECT table_schema, table_name, column_name FROM information_schema.columns WHERE {condition}"
+        );
+        let name = |[database, table, column]: [String; 3]| {
+            let id = server.table_id(&database, &table);
+            Some(format!("{id}.{column}"))
+                .filter(|name| settings.captures(&id) && settings.common.columns.accepts(name))
+        };
+        let names: Vec<_> = connection.rows(&sql).await?.into_iter().filter_map(name).collect();
+        warnings.extend(
+            (!names.is_empty()).then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
+        );
+    }
+    Ok(warnings)
 }
 
 fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
@@ -57,6 +159,10 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
     }
     if server.is_mariadb && settings.common.config.boolean("include.query") {
         problems.push(Problem::error("include.query", "include.query is not supported with MariaDB."));
+    }
+    if settings.common.config.optional_string("database.whitelist").is_some() {
+        let message = "database.whitelist selects the databases unless database.include.list is set, but Debezium 2.0 and later ignore it. Rename or remove it.";
+        problems.push(Problem::warning("database.whitelist", message));
     }
     if !server.has_gtids {
         let message = "The server does not have gtid_mode=ON, so the connector cannot continue on another server after a failover.";

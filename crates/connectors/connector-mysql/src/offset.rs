@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_change_events::SnapshotQueue;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Fields;
 
@@ -9,6 +10,7 @@ use crate::gtid::GtidSet;
 use crate::server::Server;
 use crate::settings::Settings;
 
+const SERVER: &str = "headwater_server";
 const COUNT_PREFIX: &str = "transaction_data_collection_order_";
 
 /// A place between two transactions.
@@ -21,6 +23,11 @@ pub struct Position {
 }
 
 impl Position {
+    /// Whether it is not after this place in the same server's log. The number in a file's name can get more digits.
+    pub fn is_reached_at(&self, file: &str, offset: u64) -> bool {
+        (self.file.len(), &*self.file, self.offset) <= (file.len(), file, offset)
+    }
+
     /// The set by which to request the log, which also works on another server after a failover.
     pub fn usable_gtids(&self, settings: &Settings, server: &Server) -> Option<&GtidSet> {
         let is_wanted = server.has_gtids && !settings.common.config.boolean("gtid.ignore.on.recovery");
@@ -56,6 +63,9 @@ pub struct Offset {
     pub snapshot: Option<Cursor>,
     /// None in Debezium's offsets.
     pub schema_version: Option<i64>,
+    /// The identity of the server that has the position's file. None in Debezium's offsets.
+    pub server: Option<String>,
+    pub incremental: SnapshotQueue,
 }
 
 impl Offset {
@@ -89,11 +99,18 @@ impl Offset {
             table: fields.text("snapshot_table").unwrap_or_default().to_owned(),
             key: fields.text("snapshot_key").and_then(|key| key.parse().ok()),
         });
-        Ok(Self { position, progress, snapshot, schema_version: number("schema_version") })
+        Ok(Self {
+            position,
+            progress,
+            snapshot,
+            schema_version: number("schema_version"),
+            server: fields.text(SERVER).map(str::to_owned),
+            incremental: SnapshotQueue::from_offset(fields),
+        })
     }
 
     pub fn to_fields(&self) -> Fields {
-        let Self { position, progress, snapshot, schema_version } = self;
+        let Self { position, progress, snapshot, schema_version, server, incremental } = self;
         let mut fields = Fields::new().with("file", position.file.as_str()).with("pos", position.offset);
         if let Some(gtids) = &position.gtids {
             fields = fields.with("gtids", gtids.to_string());
@@ -113,6 +130,7 @@ impl Offset {
                 .with("snapshot_table", table.as_str())
                 .with("snapshot_key", key.map(|key| key.to_string()));
         }
-        fields.with("schema_version", *schema_version)
+        incremental
+            .add_to_offset(fields.with("schema_version", *schema_version).with(SERVER, server.as_deref()))
     }
 }

@@ -21,7 +21,7 @@ use crate::types::Charset;
 const SETUP: &str = "SET sql_mode = '', sql_quote_show_create = 1";
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'server_id', 'log_bin', 'gtid_mode', 'binlog_format', \
     'binlog_row_image', 'binlog_row_value_options', 'log_bin_compress', 'binlog_transaction_compression', 'lower_case_table_names', \
-    'character_set_server', 'collation_server')";
+    'character_set_server', 'collation_server', 'server_uuid', 'log_slave_updates', 'log_replica_updates', 'wsrep_on', 'binlog_row_metadata')";
 
 pub fn driver_error(error: mysql_async::Error) -> ConnectError {
     headwater_database::Error::from(error).into()
@@ -86,24 +86,54 @@ impl Connection {
         Ok((sql, Arc::new(definition)))
     }
 
-    /// The present end of the log.
-    pub async fn position(&mut self, server: &Server) -> Result<Position> {
+    /// The file and offset of the log's end, `binlog-do-db`, `binlog-ignore-db`, and MySQL's GTIDs.
+    pub async fn log_status(&mut self, server: &Server) -> Result<[String; 5]> {
         let sql = if server.is_mariadb || server.version < (8, 2) {
             "SHOW MASTER STATUS"
         } else {
             "SHOW BINARY LOG STATUS"
         };
-        let [file, offset, _, _, gtids] = self.row(sql).await?;
+        self.row(sql).await
+    }
+
+    /// Whether the server is applying the changes of another one.
+    pub async fn is_replicating(&mut self, server: &Server) -> Result<bool> {
+        if server.variable("wsrep_on") == "ON" {
+            return Ok(true);
+        }
+        if server.is_mariadb {
+            // Unlike SHOW SLAVE STATUS, it needs no privilege.
+            return Ok(self
+                .rows("SHOW GLOBAL STATUS LIKE 'Slaves_running'")
+                .await?
+                .iter()
+                .any(|[_, count]| count != "0"));
+        }
+        let sql = if server.version < (8, 1) { "SHOW SLAVE STATUS" } else { "SHOW REPLICA STATUS" };
+        Ok(self.rows::<12>(sql).await?.iter().any(|[.., is_applier_running]| is_applier_running == "Yes"))
+    }
+
+    /// The present end of the log.
+    pub async fn position(&mut self, server: &Server) -> Result<Position> {
+        let [file, offset, _, _, gtids] = self.log_status(server).await?;
         position(file, &offset, Some(&gtids).filter(|_| server.has_gtids && !server.is_mariadb))
     }
 
     /// MariaDB tells the position of a transaction WITH CONSISTENT SNAPSHOT.
     pub async fn snapshot_position(&mut self) -> Result<Position> {
-        let [_, file] = self.row("SHOW STATUS LIKE 'binlog_snapshot_file'").await?;
-        let [_, offset] = self.row("SHOW STATUS LIKE 'binlog_snapshot_position'").await?;
-        let [gtids] =
-            self.row(&format!("SELECT BINLOG_GTID_POS({}, {})", literal(&file), literal(&offset))).await?;
-        position(file, &offset, Some(&gtids))
+        let (file, offset) = self.committed_offset().await?;
+        let [gtids] = self.row(&format!("SELECT BINLOG_GTID_POS({}, {offset})", literal(&file))).await?;
+        position(file, &offset.to_string(), Some(&gtids))
+    }
+
+    /// The file and offset up to which MariaDB's queries see the log.
+    pub async fn committed_offset(&mut self) -> Result<(String, u64)> {
+        match &self.rows("SHOW STATUS LIKE 'binlog_snapshot_%'").await?[..] {
+            [[_, file], [_, offset]] => position(file.clone(), offset, None).map(|it| (it.file, it.offset)),
+            _ => Err(ConnectError::fatal(
+                "The server does not report binlog_snapshot_file and binlog_snapshot_position.",
+            )),
+        }
     }
 }
 
@@ -123,7 +153,7 @@ pub struct Server {
     folds_names: bool,
     variables: HashMap<String, String>,
     /// By the id of a collation.
-    charsets: HashMap<u16, String>,
+    pub charsets: HashMap<u16, String>,
 }
 
 impl Server {
@@ -159,6 +189,11 @@ impl Server {
     /// Empty if the server does not have it.
     pub fn variable(&self, name: &str) -> &str {
         self.variables.get(name).map_or("", String::as_str)
+    }
+
+    /// Names the server whose files a position refers to.
+    pub fn identity(&self) -> &str {
+        self.variable(if self.is_mariadb { "server_id" } else { "server_uuid" })
     }
 
     pub fn table_id(&self, database: &str, name: &str) -> TableId {

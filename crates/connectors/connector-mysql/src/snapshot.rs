@@ -13,10 +13,12 @@ use mysql_async::consts::ColumnType;
 use mysql_async::prelude::Queryable as _;
 use tokio::sync::mpsc;
 use tokio::time::sleep;
+use tracing::info;
 
+use crate::binlog::Changed;
 use crate::catalog::{Catalog, Entry};
 use crate::events::Source;
-use crate::offset::{Cursor, Offset};
+use crate::offset::{Cursor, Offset, Position};
 use crate::schema::{Family, is_same_name, quoted};
 use crate::server::{Connection, driver_error};
 use crate::table::Table;
@@ -38,13 +40,14 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// `connection` is in the snapshot's transaction. `lock` stays open until the last row is read.
+    /// `connection` is in the snapshot's transaction, which sees the log up to `seen`. `lock` stays open until the last row is read.
     pub fn start(
         connection: Connection,
         lock: Option<Connection>,
         session: Arc<Session>,
         catalog: &Catalog,
         offset: &Offset,
+        seen: Position,
     ) -> Result<Self> {
         let common = &session.settings.common;
         let is_read = |entry: &&Entry| {
@@ -75,7 +78,22 @@ impl Snapshot {
             batch.records = catalog.records(&session, &source);
         }
         let ((sender, chunks), connection_id) = (mpsc::channel(1), connection.0.id());
-        let reader = Reader { session, source, batch, sender, held: None, rows: 0 };
+        info!(
+            connector = session.context.connector_name(),
+            file = seen.file,
+            position = seen.offset,
+            "starting the snapshot"
+        );
+        let reader = Reader {
+            session,
+            source,
+            batch,
+            sender,
+            held: None,
+            rows: 0,
+            searched: seen,
+            changed: Changed::default(),
+        };
         Ok(Self { reader: reader.run(connection, lock, scans).boxed().fuse(), chunks, connection_id })
     }
 
@@ -158,6 +176,9 @@ struct Reader {
     held: Option<HeldRow>,
     /// Of the current table.
     rows: u64,
+    /// The log has been searched for DDL from the transaction's start up to here.
+    searched: Position,
+    changed: Changed,
 }
 
 impl Reader {
@@ -170,13 +191,36 @@ impl Reader {
         // Text then arrives in its column's character set, as in the log.
         connection.run("SET character_set_results = binary").await?;
         for scan in &scans {
+            info!(connector = self.session.context.connector_name(), table = %scan.table.id, "reading a table for the snapshot");
+            self.lock_unchanged(&mut connection, scan).await?;
             self.read(&mut connection, scan).await?;
         }
         if let Some(last) = self.held.take() {
             self.push(last, SnapshotMarker::Last);
         }
         self.session.context.set_progress(None);
+        info!(connector = self.session.context.connector_name(), "the snapshot is complete");
         self.send(None).await;
+        Ok(())
+    }
+
+    /// A table that was renamed into place after the transaction began shows the rows that it had before, without an error.
+    async fn lock_unchanged(&mut self, connection: &mut Connection, scan: &Scan) -> Result<()> {
+        let id = &scan.table.id;
+        // Its metadata lock lasts until the transaction ends.
+        connection
+            .0
+            .query_drop(format!("SELECT 1 FROM {} LIMIT 0", id.quoted()))
+            .await
+            .map_err(|error| scan.error(error))?;
+        let end = connection.position(&self.session.server).await?;
+        self.changed.extend(Catalog::changed_since(connection, &self.session, &self.searched).await?);
+        self.searched = end;
+        if self.changed.contains(id) {
+            return Err(ConnectError::retriable(format!(
+                "The table {id} was altered or replaced during the snapshot, and is read again."
+            )));
+        }
         Ok(())
     }
 
@@ -253,7 +297,7 @@ impl Reader {
     }
 }
 
-fn cell(value: &Wire, column_type: ColumnType) -> Cell<'_> {
+pub fn cell(value: &Wire, column_type: ColumnType) -> Cell<'_> {
     let clock_us = |hours: u32, minutes: u8, seconds: u8, us: u32| {
         (i64::from(hours) * 3600 + i64::from(minutes) * 60 + i64::from(seconds)) * SECOND_US + i64::from(us)
     };

@@ -8,7 +8,7 @@ use mysql_async::prelude::Queryable as _;
 use crate::binlog::{self, Changed};
 use crate::catalog::Catalog;
 use crate::offset::{Cursor, Offset, Position, Progress};
-use crate::schema::Schemas;
+use crate::schema::{Definition, Schemas};
 use crate::server::{Connection, driver_error};
 use crate::settings::SnapshotMode;
 use crate::snapshot::Snapshot;
@@ -29,6 +29,7 @@ pub async fn begin(
         if offset.schema_version.is_none() && session.settings.streams() {
             recover(&mut connection, session, &mut offset, schemas).await?;
         }
+        add_unique_indexes(&mut connection, session, schemas).await?;
         return Ok((offset, None));
     }
     let (position, lock) = begin_transaction(&mut connection, session).await?;
@@ -45,9 +46,9 @@ pub async fn begin(
     // After an interrupted snapshot the stream starts where the first attempt did. Otherwise it would miss changes of rows that were sent.
     let offset = resumed.unwrap_or_else(|| {
         schemas.replace(&catalog.schemas(&changed));
-        Offset { position, snapshot: Some(Cursor::default()), ..Offset::default() }
+        Offset { position: position.clone(), snapshot: Some(Cursor::default()), ..Offset::default() }
     });
-    let snapshot = Snapshot::start(connection, lock, session.clone(), &catalog, &offset)?;
+    let snapshot = Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)?;
     Ok((offset, Some(snapshot)))
 }
 
@@ -69,7 +70,7 @@ async fn resumable(
     {
         return Ok(None);
     }
-    match missing(connection, session, &offset.position).await? {
+    match missing(connection, session, &offset).await? {
         None => Ok(Some(offset)),
         Some(reason) if is_in_snapshot || mode == SnapshotMode::WhenNeeded => {
             session.context.warn(format!("The stream cannot continue, so a new snapshot is taken. Deletes in the gap have no events. {reason}"));
@@ -82,14 +83,19 @@ async fn resumable(
     }
 }
 
-async fn missing(
-    connection: &mut Connection,
-    session: &Session,
-    position: &Position,
-) -> Result<Option<String>> {
+async fn missing(connection: &mut Connection, session: &Session, offset: &Offset) -> Result<Option<String>> {
     let Session { settings, server, .. } = session;
     if !settings.streams() {
         return Ok(None);
+    }
+    let position = &offset.position;
+    if let Some(stored) = offset.server.as_deref().filter(|stored| *stored != server.identity())
+        && position.usable_gtids(settings, server).is_none()
+    {
+        return Ok(Some(format!(
+            "Without GTIDs the position belongs to the server {stored}, and this is {}.",
+            server.identity()
+        )));
     }
     // MySQL itself checks only the transactions of its own UUID.
     if let Some(gtids) = position.usable_gtids(settings, server).filter(|_| !server.is_mariadb) {
@@ -102,6 +108,33 @@ async fn missing(
         }
     }
     binlog::missing(settings, server, position).await
+}
+
+/// Completes stored definitions that have a unique index as their key but not its name, which DROP INDEX needs.
+async fn add_unique_indexes(
+    connection: &mut Connection,
+    session: &Session,
+    schemas: &mut Schemas,
+) -> Result<()> {
+    const WITHOUT_PRIMARY_KEY: &str = "SELECT table_schema, table_name FROM information_schema.statistics WHERE non_unique = 0 \
+        GROUP BY table_schema, table_name HAVING SUM(index_name = 'PRIMARY') = 0";
+    for [database, name] in connection.rows(WITHOUT_PRIMARY_KEY).await? {
+        let id = session.server.table_id(&database, &name);
+        let is_incomplete =
+            |it: &&Arc<Definition>| it.has_unique_key && !it.key.is_empty() && it.unique_indexes.is_empty();
+        let Some(stored) = schemas.get(&id).filter(is_incomplete).filter(|_| session.settings.captures(&id))
+        else {
+            continue;
+        };
+        let unique_indexes = connection.definition(&id).await?.1.unique_indexes.clone();
+        if unique_indexes.iter().any(|index| index.columns == stored.key) {
+            let completed = Definition { unique_indexes, ..Definition::clone(stored) };
+            schemas.set(&id, Some(Arc::new(completed)));
+        } else {
+            session.context.warn(format!("The key of {id} is no longer a unique index, so rows can share it. Set message.key.columns, or reset the offsets."));
+        }
+    }
+    Ok(())
 }
 
 /// For an offset of Debezium or of a user, which has no definitions.
@@ -154,6 +187,7 @@ async fn begin_transaction(
 async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
+    tracing::info!(connector = session.context.connector_name(), "blocking writers for the snapshot");
     // Writers already wait while the lock is waited for.
     let timeout_s = settings.common.duration("snapshot.lock.timeout.ms").as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;

@@ -18,6 +18,8 @@ pub struct Table {
     pub envelope: Schema,
     key: Option<Projection>,
     value: Projection,
+    /// The columns of the definition's key, whatever `message.key.columns` says.
+    identity: Projection,
     failures: ConversionFailures,
 }
 
@@ -47,7 +49,9 @@ impl Table {
         let topic = common.topic(&[common.prefix(), &id.database, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &definition.columns, session };
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
+        let identity: Vec<_> = definition.key.iter().filter_map(|name| definition.position(name)).collect();
         Ok(Self {
+            identity: builder.project(&identity, false)?,
             envelope: envelope_schema(
                 builder.schema_name("Envelope"),
                 &value.schema,
@@ -65,6 +69,11 @@ impl Table {
     /// Whether the key or the value has the column.
     pub fn uses(&self, column: usize) -> bool {
         self.key.iter().chain([&self.value]).flat_map(|it| &it.fields).any(|field| field.column == column)
+    }
+
+    /// Equal for the same row, whether it comes from a query or from the log.
+    pub fn identity(&self, row: &[Cell<'_>]) -> Result<String> {
+        Ok(format!("{:?}", self.project(&self.identity, row)?.values()))
     }
 
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_change_events::{Batch, POLL_WAIT, partition};
-use headwater_connect_data::{ConnectError, Record, Result};
+use headwater_connect_data::{Record, Result};
 use headwater_connector_api::{Boundary, Context, SourceBatch, SourceOffsets, SourceTask, async_trait};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
@@ -57,12 +57,7 @@ impl Task {
         )?;
         let mut connection = Connection::open(&settings).await?;
         let server = Server::inspect(&mut connection).await?;
-        for problem in inspection::problems(&mut connection, &settings, &server).await? {
-            if !problem.is_warning {
-                return Err(ConnectError::fatal(problem.message));
-            }
-            context.warn(problem.message);
-        }
+        inspection::report(inspection::problems(&mut connection, &settings, &server).await?, &context)?;
         let events = Events::new(&settings, &context);
         let session = Arc::new(Session {
             schema_changes: SchemaChanges::new(&settings, &events),
@@ -128,7 +123,8 @@ impl Task {
                 self.ready.push_back(SourceBatch { offsets, confirm: true, ..SourceBatch::default() });
             }
         }
-        let offset = Offset { schema_version: Some(self.schemas.version()), ..offset };
+        let server = Some(self.session.server.identity().to_owned());
+        let offset = Offset { schema_version: Some(self.schemas.version()), server, ..offset };
         if !records.is_empty() || self.reported.as_ref() != Some(&offset) {
             self.ready.push_back(SourceBatch {
                 records,

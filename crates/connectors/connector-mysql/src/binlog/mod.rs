@@ -1,6 +1,7 @@
 //! Reads the binary log as a replica does.
 
 mod event;
+mod metadata;
 pub mod packed;
 mod reader;
 mod rows;
@@ -119,6 +120,10 @@ pub async fn changed_since(settings: &Settings, server: &Server, position: &Posi
 pub struct Changed(BTreeSet<TableId>);
 
 impl Changed {
+    pub fn extend(&mut self, other: Self) {
+        self.0.extend(other.0);
+    }
+
     pub fn contains(&self, id: &TableId) -> bool {
         self.0.contains(id)
     }

@@ -4,12 +4,10 @@
 
 use headwater_change_events::time::SECOND_US;
 
+use super::metadata::Metadata;
 use super::{Reader, packed};
 use crate::schema::{Definition, Family, is_same_name};
 use crate::types::{Cell, DateTime};
-
-/// The field of the optional metadata that `binlog_row_metadata=FULL` adds.
-const COLUMN_NAMES: u8 = 4;
 
 /// How a column is stored in a row image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -181,14 +179,9 @@ impl<'a> TableMap<'a> {
         let mut reader = self.columns;
         let (types, mut metadata) = (reader.string()?, Reader::new(reader.string()?));
         let columns = types.iter().map(|it| Storage::parse(*it, &mut metadata)).collect::<Option<_>>()?;
-        let (_nullable, mut names) = (reader.take(types.len().div_ceil(8))?, Vec::new());
-        while let Some((field, value)) = reader.byte().zip(reader.string()) {
-            let mut value = Reader::new(if field == COLUMN_NAMES { value } else { &[] });
-            names.extend(
-                std::iter::from_fn(|| value.string()).map(|name| String::from_utf8_lossy(name).into_owned()),
-            );
-        }
-        Some(Layout { columns, names })
+        let _nullable = reader.take(types.len().div_ceil(8))?;
+        let metadata = Metadata::parse(reader);
+        Some(Layout { columns, names: metadata.names(), metadata })
     }
 }
 
@@ -198,6 +191,7 @@ pub struct Layout {
     columns: Vec<Storage>,
     /// Only with `binlog_row_metadata=FULL`.
     names: Vec<String>,
+    pub metadata: Metadata,
 }
 
 impl Layout {

@@ -3,6 +3,7 @@
 use headwater_testkit::{Random, seeds};
 
 use super::*;
+use crate::schema::Column;
 use crate::types::{Cell, json};
 
 #[test]
@@ -34,6 +35,13 @@ fn no_bytes_make_the_decoders_panic() {
         if let Some(layout) = TableMap::parse(&event).and_then(|map| map.layout()) {
             images += layout.read_image(&mut Reader::new(&bytes[6..]), &mut cells).iter().count();
         }
+        let mut columns = ["INT", "YEAR", "TEXT", "ENUM", "SET"]
+            .map(|name| Column { type_name: name.to_owned(), ..Column::default() });
+        metadata::Metadata::parse(Reader::new(&bytes)).correct(
+            &mut columns,
+            &[(8, "latin1".to_owned())].into(),
+            random.one_in(2),
+        );
         Rows::parse(&bytes, random.one_in(2), random.one_in(2));
         json::from_binary(&bytes);
     }

@@ -103,7 +103,11 @@ impl Parser<'_> {
             column.is_generated = true;
         } else if self.eat("UNIQUE") {
             self.eat("KEY");
-            alterations.push(Alteration::UniqueKey { columns: vec![column.name.clone()], allows_null: true });
+            alterations.push(Alteration::UniqueKey {
+                name: None,
+                columns: vec![column.name.clone()],
+                allows_null: true,
+            });
         } else if self.eat("PRIMARY KEY") || self.eat("KEY") {
             alterations.push(Alteration::PrimaryKey(vec![column.name.clone()]));
         } else if self.eat("COMMENT") {
@@ -157,5 +161,9 @@ impl Parser<'_> {
 
 fn make_serial(column: &mut Column, alterations: &mut Vec<Alteration>) {
     (column.is_required, column.is_generated) = (true, true);
-    alterations.push(Alteration::UniqueKey { columns: vec![column.name.clone()], allows_null: true });
+    alterations.push(Alteration::UniqueKey {
+        name: None,
+        columns: vec![column.name.clone()],
+        allows_null: true,
+    });
 }

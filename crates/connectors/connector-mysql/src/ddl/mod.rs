@@ -86,10 +86,18 @@ pub enum Alteration {
     PrimaryKey(Vec<String>),
     /// Debezium takes the first unique key of a table without a primary key. It allows NULL only if the column declares the key.
     UniqueKey {
+        name: Option<String>,
         columns: Vec<String>,
         allows_null: bool,
     },
     DropPrimaryKey,
+    DropIndex(String),
+    RenameIndex {
+        old: String,
+        new: String,
+    },
+    /// It removes or replaces rows of a partition or a tablespace, and the log does not have them.
+    UnloggedRows,
     /// None for the default of the database.
     Charset {
         name: Option<String>,
@@ -97,6 +105,12 @@ pub enum Alteration {
     },
     Comment(String),
     RenameTable(TableId),
+}
+
+impl Alteration {
+    fn drop_index(name: String) -> Self {
+        if name.eq_ignore_ascii_case("PRIMARY") { Self::DropPrimaryKey } else { Self::DropIndex(name) }
+    }
 }
 
 #[derive(Debug)]

@@ -165,9 +165,11 @@ impl<'a> Parser<'a> {
         let is_unique = self.eat("UNIQUE");
         self.eat_any("FULLTEXT SPATIAL VECTOR");
         self.eat("INDEX").then_some(())?;
+        self.eat("IF NOT EXISTS");
+        let name = self.name();
         let id = self.indexed_table()?;
         let key = self.key_columns().filter(|_| is_unique);
-        let key = key.map(|columns| Alteration::UniqueKey { columns, allows_null: false });
+        let key = key.map(|columns| Alteration::UniqueKey { name, columns, allows_null: false });
         Some(Statement::AlterTable(id, key.into_iter().collect()))
     }
 
@@ -195,8 +197,8 @@ impl<'a> Parser<'a> {
         }
         if self.eat("INDEX") {
             self.eat("IF EXISTS");
-            let key = self.name()?.eq_ignore_ascii_case("PRIMARY").then_some(Alteration::DropPrimaryKey);
-            return Some(Statement::AlterTable(self.indexed_table()?, key.into_iter().collect()));
+            let alteration = Alteration::drop_index(self.name()?);
+            return Some(Statement::AlterTable(self.indexed_table()?, vec![alteration]));
         }
         self.eat_any("TABLE TABLES").then_some(())?;
         self.eat("IF EXISTS");

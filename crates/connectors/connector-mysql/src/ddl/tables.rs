@@ -46,14 +46,18 @@ impl Parser<'_> {
 
     /// None unless it is a key that can identify a row.
     fn constraint(&mut self) -> Option<Alteration> {
-        if self.eat("CONSTRAINT") && !self.is_at_any(CONSTRAINTS) {
-            self.skip();
-        }
+        let mut name =
+            if self.eat("CONSTRAINT") && !self.is_at_any(CONSTRAINTS) { self.name() } else { None };
         if self.eat("PRIMARY") {
             return self.key_columns().map(Alteration::PrimaryKey);
         }
         self.eat("UNIQUE").then_some(())?;
-        self.key_columns().map(|columns| Alteration::UniqueKey { columns, allows_null: false })
+        self.eat_any("INDEX KEY");
+        self.eat("IF NOT EXISTS");
+        if !self.is_at('(') && !self.is_at_any("USING") {
+            name = self.name();
+        }
+        self.key_columns().map(|columns| Alteration::UniqueKey { name, columns, allows_null: false })
     }
 
     /// Skips to the list of an index and reads it. None if it has an expression.
@@ -102,7 +106,11 @@ impl Parser<'_> {
             || self.eat("DROP SYSTEM VERSIONING")
         {
             Some(())
-        } else if self.eat("DROP PARTITION") || self.eat("ORDER BY") || self.eat_partition_command() {
+        } else if self.eat("DROP PARTITION") || self.eat_any("TRUNCATE EXCHANGE DISCARD IMPORT") {
+            alterations.push(Alteration::UnloggedRows);
+            while self.take().is_some() {}
+            Some(())
+        } else if self.eat("ORDER BY") || self.eat_partition_command() {
             // A list of names follows, and nothing after it.
             while self.take().is_some() {}
             Some(())
@@ -126,7 +134,7 @@ impl Parser<'_> {
     }
 
     fn eat_partition_command(&mut self) -> bool {
-        self.eat_any("TRUNCATE REORGANIZE ANALYZE CHECK OPTIMIZE REBUILD REPAIR DISCARD IMPORT")
+        self.eat_any("REORGANIZE ANALYZE CHECK OPTIMIZE REBUILD REPAIR")
     }
 
     fn change(&mut self, alterations: &mut Vec<Alteration>) -> Option<()> {
@@ -143,10 +151,9 @@ impl Parser<'_> {
     fn drop_clause(&mut self, alterations: &mut Vec<Alteration>) -> Option<()> {
         if self.eat("PRIMARY KEY") {
             alterations.push(Alteration::DropPrimaryKey);
-        } else if self.eat_any("INDEX KEY") {
+        } else if self.eat_any("INDEX KEY CONSTRAINT") {
             self.eat("IF EXISTS");
-            alterations
-                .extend(self.name()?.eq_ignore_ascii_case("PRIMARY").then_some(Alteration::DropPrimaryKey));
+            alterations.push(Alteration::drop_index(self.name()?));
         } else if !self.is_at_any(CONSTRAINTS) && !self.eat("PERIOD FOR") {
             self.eat("COLUMN");
             let if_exists = self.eat("IF EXISTS");
@@ -161,7 +168,12 @@ impl Parser<'_> {
             let old = self.name()?;
             self.eat("TO").then_some(())?;
             alterations.push(Alteration::RenameColumn { old, new: self.name()? });
-        } else if !self.eat_any("INDEX KEY") {
+        } else if self.eat_any("INDEX KEY") {
+            self.eat("IF EXISTS");
+            let old = self.name()?;
+            self.eat("TO").then_some(())?;
+            alterations.push(Alteration::RenameIndex { old, new: self.name()? });
+        } else {
             self.eat_any("TO AS");
             self.eat_symbol('=');
             alterations.push(Alteration::RenameTable(self.table_name()?));

@@ -1,6 +1,6 @@
 //! Applies the clauses of one statement to a definition, in the server's order.
 
-use super::{Column, Definition, is_same_name};
+use super::{Column, Definition, UniqueIndex, is_same_name};
 use crate::ddl::{Alteration, Place};
 
 impl Definition {
@@ -13,6 +13,14 @@ impl Definition {
             match alteration {
                 Alteration::UniqueKey { .. } => table.has_unique_key = true,
                 Alteration::DropPrimaryKey => table.key.clear(),
+                Alteration::DropIndex(name) => table.drop_index(name),
+                Alteration::RenameIndex { old, new } => {
+                    if let Some(index) =
+                        table.unique_indexes.iter_mut().find(|it| is_same_name(&it.name, old))
+                    {
+                        index.name.clone_from(new);
+                    }
+                }
                 Alteration::Comment(comment) => table.comment = Some(comment.clone()),
                 Alteration::Charset { name, converts_columns } => {
                     name.as_deref().unwrap_or(database_charset).clone_into(&mut table.charset);
@@ -62,7 +70,10 @@ impl Definition {
                 _ => {}
             }
         }
-        self.key = old.key.iter().filter_map(|name| Some(names[old.position(name)?]?.to_owned())).collect();
+        for key in self.unique_indexes.iter_mut().map(|index| &mut index.columns).chain([&mut self.key]) {
+            *key = key.iter().filter_map(|name| Some(names[old.position(name)?]?.to_owned())).collect();
+        }
+        self.unique_indexes.retain(|index| !index.columns.is_empty());
         self.columns = columns.into_iter().flatten().collect();
         Some(())
     }
@@ -95,24 +106,64 @@ impl Definition {
         Some(())
     }
 
+    fn drop_index(&mut self, name: &str) {
+        let count = self.unique_indexes.len();
+        self.unique_indexes.retain(|index| !is_same_name(&index.name, name));
+        if self.unique_indexes.len() < count
+            && self.unique_indexes.iter().all(|index| index.columns != self.key)
+        {
+            self.key.clear();
+        }
+    }
+
     fn add_keys(&mut self, alterations: &[Alteration]) {
+        self.choose_key();
         for alteration in alterations {
-            let (names, allows_null) = match alteration {
-                Alteration::PrimaryKey(names) => (names, true),
-                Alteration::UniqueKey { columns, allows_null } if self.key.is_empty() => {
-                    (columns, *allows_null)
+            let has_primary_key = !self.key.is_empty() && self.unique_indexes.is_empty();
+            match alteration {
+                Alteration::PrimaryKey(names) => {
+                    self.key = self.declared_names(names).unwrap_or_default();
+                    self.unique_indexes.clear();
+                    for column in &mut self.columns {
+                        column.is_required |= self.key.contains(&column.name);
+                    }
                 }
-                _ => continue,
-            };
-            let columns = names.iter().map(|name| self.position(name).map(|index| &self.columns[index]));
-            let key = columns
-                .map(|column| column.filter(|it| allows_null || it.is_required).map(|it| it.name.clone()));
-            self.key = key.collect::<Option<_>>().unwrap_or_default();
-            if let Alteration::PrimaryKey(_) = alteration {
-                for column in &mut self.columns {
-                    column.is_required |= names.iter().any(|name| is_same_name(name, &column.name));
+                Alteration::UniqueKey { name, columns, allows_null } if !has_primary_key => {
+                    let Some(columns) = self.declared_names(columns) else { continue };
+                    if *allows_null && self.key.is_empty() {
+                        self.key.clone_from(&columns);
+                    }
+                    let name = name.clone().unwrap_or_else(|| self.index_name(&columns[0]));
+                    self.unique_indexes.push(UniqueIndex { name, columns });
+                    self.choose_key();
                 }
+                _ => {}
             }
         }
+    }
+
+    /// A table without a key gets its first unique index whose columns are NOT NULL.
+    fn choose_key(&mut self) {
+        let is_required =
+            |name: &String| self.position(name).is_some_and(|index| self.columns[index].is_required);
+        if self.key.is_empty()
+            && let Some(index) =
+                self.unique_indexes.iter().find(|index| index.columns.iter().all(is_required))
+        {
+            self.key = index.columns.clone();
+        }
+    }
+
+    fn declared_names(&self, names: &[String]) -> Option<Vec<String>> {
+        names.iter().map(|name| Some(self.columns[self.position(name)?].name.clone())).collect()
+    }
+
+    /// The server names an index after its first column, with a number if that name is taken.
+    fn index_name(&self, column: &str) -> String {
+        let mut names =
+            std::iter::once(column.to_owned()).chain((2..).map(|number| format!("{column}_{number}")));
+        names
+            .find(|name| !self.unique_indexes.iter().any(|index| is_same_name(&index.name, name)))
+            .expect("the names are endless")
     }
 }

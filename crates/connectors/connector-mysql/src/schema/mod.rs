@@ -59,8 +59,17 @@ pub struct Definition {
     pub key: Vec<String>,
     /// It stays set when the key is dropped.
     pub has_unique_key: bool,
+    /// The candidates for `key`. Empty if the table has a primary key.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unique_indexes: Vec<UniqueIndex>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comment: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UniqueIndex {
+    pub name: String,
+    pub columns: Vec<String>,
 }
 
 impl Definition {

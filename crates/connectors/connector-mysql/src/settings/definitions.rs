@@ -79,6 +79,13 @@ fn selection(def: ConfigDef) -> ConfigDef {
     let operations = Validator::OneOfIgnoreCase(&["c", "u", "d", "t", "none"]);
     def.group("Selection")
         .define(patterns("database.include.list", "Regular expressions for the databases to capture.").high())
+        .define(
+            patterns(
+                "database.whitelist",
+                "The former name of database.include.list. It applies if that is not set.",
+            )
+            .low(),
+        )
         .define(patterns("database.exclude.list", "Regular expressions for the databases to leave out."))
         .define(
             patterns("table.include.list", "Regular expressions for the DATABASE.TABLE names to capture.")
@@ -149,6 +156,24 @@ fn snapshots(def: ConfigDef) -> ConfigDef {
                 .at_least(0)
                 .low()
                 .doc("How long to wait for the lock."),
+        )
+        .define(
+            Setting::list("signal.data.collection")
+                .doc("The DATABASE.TABLE whose inserted rows start and stop incremental snapshots."),
+        )
+        .define(
+            Setting::list("signal.enabled.channels")
+                .default("source")
+                .one_of(&["source"])
+                .low()
+                .doc("Where signals come from."),
+        )
+        .define(
+            Setting::int("incremental.snapshot.chunk.size")
+                .default(1024)
+                .at_least(1)
+                .low()
+                .doc("The rows that an incremental snapshot reads at once."),
         )
 }
 
@@ -222,7 +247,7 @@ const IGNORED: &str = "binlog.net.* connect.keep.alive connect.keep.alive.max.re
     database.server.name database.serverTimezone database.socketTimeout database.ssl.truststore.password ddl.parser.type \
     driver.allowPublicKeyRetrieval driver.connectTimeout driver.connectionTimeZone driver.socketTimeout errors.max.retries \
     event.deserialization.failure.handling.mode event.processing.failure.handling.mode executor.shutdown.timeout.ms \
-    gtid.source.filter.dml.events guardrail.collections.max heartbeat.topics.prefix incremental.snapshot.* internal.* \
+    gtid.source.filter.dml.events guardrail.collections.max heartbeat.topics.prefix incremental.snapshot.* internal.* database.names \
     legacy.snapshot.max.threads max.batch.size max.queue.size max.queue.size.in.bytes memory.management.* \
     min.row.count.to.stream.results notification.http.* notification.sink.topic.name openlineage.* poll.interval.ms query.fetch.size \
     read.only resolve.create.table.like.schema retriable.restart.connector.wait.ms schema.history.internal* signal.emit.failure.* \
@@ -235,7 +260,6 @@ fn ignored(def: ConfigDef) -> ConfigDef {
 }
 
 fn refused(def: ConfigDef, class: BinlogConnector) -> ConfigDef {
-    const SIGNALS: &str = "signals and incremental snapshots are not supported for this database.";
     let only =
         |name: &str, default: &str, reason: &str| Setting::string(name).default(default).refused(reason);
     let source_maker = match class {
@@ -243,8 +267,6 @@ fn refused(def: ConfigDef, class: BinlogConnector) -> ConfigDef {
         BinlogConnector::MariaDb => "io.debezium.connector.mariadb.MariaDbSourceInfoStructMaker",
     };
     headwater_change_events::definitions::refused(def, source_maker)
-        .refuse(&["signal.data.collection"], SIGNALS)
-        .define(only("signal.enabled.channels", "source", SIGNALS))
         .define(only("binlog.buffer.size", "0", "transactions are not buffered."))
         .refuse(
             &["gtid.source.includes", "gtid.source.excludes"],

@@ -4,7 +4,7 @@ mod definitions;
 
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
-use headwater_change_events::{CommonSettings, Filter, filter, invalid};
+use headwater_change_events::{CommonSettings, Filter, filter, invalid, patterns};
 use headwater_connect_data::{Config, ConnectError, Properties, Result};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Address, Password, ServerSettings, TlsSettings};
@@ -66,7 +66,7 @@ impl Settings {
                 has_precise_unsigned: config.string("bigint.unsigned.handling.mode") == "precise",
                 adjusts_years: config.boolean("enable.time.adjuster"),
             },
-            databases: filter(&config, "database")?,
+            databases: databases(&config)?,
             common: CommonSettings::new(config)?,
         })
     }
@@ -80,9 +80,10 @@ impl Settings {
     }
 
     pub fn captures(&self, id: &TableId) -> bool {
-        !self.is_system(id)
+        let is_selected = !self.is_system(id)
             && self.databases.accepts(&id.database)
-            && (id.is_database() || self.common.tables.accepts(&id.to_string()))
+            && (id.is_database() || self.common.tables.accepts(&id.to_string()));
+        is_selected || self.common.is_signal_table(id)
     }
 
     /// Whether a snapshot reads the definition, and schema changes have events. A table that is not captured can be renamed into one that is.
@@ -100,6 +101,14 @@ impl Settings {
     fn is_system(&self, id: &TableId) -> bool {
         SYSTEM_DATABASES.contains(&&*id.database) && self.common.config.boolean("table.ignore.builtin")
     }
+}
+
+fn databases(config: &Config) -> Result<Filter, Problem> {
+    let mut databases = filter(config, "database")?;
+    if databases.include.is_empty() {
+        databases.include = patterns(config, "database.whitelist")?;
+    }
+    Ok(databases)
 }
 
 fn server(config: &Config, context: &Context) -> Result<ServerSettings, Problem> {

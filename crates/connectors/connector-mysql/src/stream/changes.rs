@@ -6,10 +6,11 @@ use headwater_change_events::{Batch, Change, Operation, transaction_block};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use mysql_async::binlog::events::Event;
 
+use super::incremental::Incremental;
 use super::tables::Tables;
 use super::transactions::Transactions;
 use crate::binlog::{Message, Query, Rows, TableMap, extent, malformed, time_us};
-use crate::ddl::Statement;
+use crate::ddl::{Alteration, Statement};
 use crate::events::Source;
 use crate::offset::Offset;
 use crate::schema::{Schemas, TableId};
@@ -20,6 +21,11 @@ use crate::task::Session;
 pub struct Changes {
     pub transactions: Transactions,
     pub source: Source,
+    pub incremental: Incremental,
+    /// Rows that the current event has inserted into the signal table.
+    signals: Vec<Value>,
+    /// Whether the open transaction has changed a captured table.
+    has_events: bool,
     session: Arc<Session>,
     tables: Tables,
     /// The end of the last event that has a position.
@@ -38,6 +44,9 @@ impl Changes {
         Self {
             source: Source { file: offset.position.file.as_str().into(), ..Source::default() },
             end: offset.position.offset,
+            incremental: Incremental::new(offset.incremental.clone()),
+            signals: Vec::new(),
+            has_events: false,
             transactions: Transactions::new(offset),
             tables: Tables::default(),
             commit_time_us: None,
@@ -46,6 +55,12 @@ impl Changes {
             has_queries: config.boolean("include.query"),
             session,
         }
+    }
+
+    pub async fn read_chunk(&mut self, schemas: &Schemas) -> Result<()> {
+        self.incremental
+            .read_chunk(self.transactions.position(), &mut self.tables, schemas, &self.session)
+            .await
     }
 
     pub async fn apply(
@@ -79,7 +94,7 @@ impl Changes {
             }
             Message::Query(query) => self.query(&query, schemas, batch)?,
             Message::Commit { is_only_prepared } => {
-                if is_only_prepared {
+                if is_only_prepared && self.has_events {
                     self.session.context.warn("An XA transaction has its events when it is prepared, even if it is rolled back later.");
                 }
                 self.end(batch);
@@ -91,7 +106,12 @@ impl Changes {
                 let map = TableMap::parse(data).ok_or_else(|| malformed(event))?;
                 self.tables.map(data, map, self.transactions.position(), schemas, &self.session).await?;
             }
-            Message::Rows(operation, rows) => self.rows(event, operation, rows, batch)?,
+            Message::Rows(operation, rows) => {
+                self.rows(event, operation, rows, batch)?;
+                for signal in std::mem::take(&mut self.signals) {
+                    self.incremental.signal(&signal, &self.session).await?;
+                }
+            }
             Message::UnreadableRows { table_number, setting }
                 if self.tables.captured(table_number)?.is_some() =>
             {
@@ -123,6 +143,7 @@ impl Changes {
             .records
             .extend(id.map(|id| self.session.events.envelopes.end(id, &counts, self.source.time_us)));
         (self.source.thread, self.source.query) = (None, Value::Null);
+        self.has_events = false;
         self.tables.limit();
     }
 
@@ -136,7 +157,9 @@ impl Changes {
             return Ok(());
         }
         if sql.starts_with(b"ROLLBACK") {
-            self.session.context.warn("A transaction that changed a non-transactional table was rolled back. All its changes have events.");
+            if self.has_events {
+                self.session.context.warn("A transaction that changed a non-transactional table was rolled back. All its changes have events.");
+            }
         } else if sql != b"COMMIT" && self.transactions.sent_rows() != i64::MAX {
             self.statement(query, schemas, batch)?;
         }
@@ -151,14 +174,24 @@ impl Changes {
         let (sql, statement) = session.server.statement(query);
         match &statement {
             Statement::Truncate(id) if session.settings.captures(id) => {
+                self.incremental.table_changed(id);
                 return self.truncate(id, schemas, batch);
+            }
+            Statement::AlterTable(id, alterations)
+                if session.settings.captures(id)
+                    && matches!(alterations[..], [.., Alteration::UnloggedRows]) =>
+            {
+                session.context.warn(format!("A tablespace or partition of {id} was truncated, dropped or exchanged. Its rows have no events."));
             }
             Statement::ChangeRows if session.settings.captures(&TableId::of_database(&query.database)) => {
                 session.context.warn("A session whose binlog_format is not ROW has changed rows. Those changes have no events.");
             }
             _ => {}
         }
-        statement.targets().iter().for_each(|id| self.tables.forget(id));
+        for id in statement.targets() {
+            self.tables.forget(&id);
+            self.incremental.table_changed(&id);
+        }
         for (index, change) in schemas.apply(&statement).iter().enumerate() {
             if let Some(topic) =
                 session.schema_changes.as_ref().filter(|_| session.settings.tracks(&change.id))
@@ -212,14 +245,20 @@ impl Changes {
         batch.bytes += event.data().len();
         let mut cells = Vec::new();
         while !rows.images.rest().is_empty() {
+            let mut places = Vec::new();
             let mut image = || {
                 captured.layout.read_image(&mut rows.images, &mut cells).ok_or_else(|| malformed(event))?;
+                places.extend(self.incremental.place(&captured.table, &cells)?);
                 captured.table.convert(&cells)
             };
             let old = (operation != Operation::Create).then(&mut image).transpose()?;
             let new = (operation != Operation::Delete).then(image).transpose()?;
             if i64::from(self.source.row) >= sent {
+                if captured.is_signal_table && operation == Operation::Create {
+                    self.signals.extend(new.iter().map(|(_, row)| row.clone()));
+                }
                 for change in self.session.events.envelopes.changes_of_row(operation, old, new) {
+                    self.incremental.supersede(&places);
                     self.send(&captured.table, change, batch);
                 }
             }
@@ -232,6 +271,7 @@ impl Changes {
         if self.session.settings.common.skips(change.operation.code()) {
             return;
         }
+        self.has_events = true;
         let block = self.transaction_id.clone().map(|id| {
             let counts = &mut self.transactions.progress().counts;
             let order = *counts.entry(table.id.to_string()).and_modify(|count| *count += 1).or_insert(1);

@@ -1,6 +1,8 @@
 //! Reads the binary log into batches, and decides when the position is stored.
 
 mod changes;
+mod incremental;
+mod key_range;
 mod tables;
 mod transactions;
 
@@ -13,14 +15,17 @@ use headwater_connect_data::{ConnectError, Result};
 use tokio::time::{Instant, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
+use crate::inspection;
 use crate::offset::Offset;
 use crate::schema::Schemas;
-use crate::server::Connection;
+use crate::server::{Connection, Server};
 use crate::task::Session;
 use changes::Changes;
 
 /// While only other tables change, the position is stored this often, so that the server can purge its log.
 const IDLE_OFFSETS: Duration = Duration::from_secs(5);
+/// How often the server's settings are checked again.
+const INSPECTIONS: Duration = Duration::from_secs(30);
 /// Several of the server's heartbeats.
 const MIN_SILENCE: Duration = Duration::from_secs(5);
 
@@ -31,6 +36,9 @@ pub struct Stream {
     /// The time spent waiting since the last event. A paused task does not wait.
     silence: Duration,
     idle_offsets: Timer,
+    inspections: Timer,
+    /// How far the current file has been read, including events between transactions. None before the server has named the file.
+    read_offset: Option<u64>,
     heartbeats: Option<Timer>,
 }
 
@@ -39,7 +47,19 @@ impl Stream {
         let settings = &session.settings;
         let heartbeats =
             Some(settings.common.duration("heartbeat.interval.ms")).filter(|period| !period.is_zero());
+        let position = &offset.position;
+        tracing::info!(
+            connector = session.context.connector_name(),
+            file = position.file,
+            position = position.offset,
+            "streaming changes"
+        );
+        let mut inspections = Timer::new(INSPECTIONS);
+        // The task's start was the first.
+        inspections.fires();
         Ok(Self {
+            inspections,
+            read_offset: None,
             binlog: Binlog::open(settings, &session.server, &offset.position, settings.server_id).await?,
             changes: Changes::new(session.clone(), offset),
             silence: Duration::ZERO,
@@ -54,13 +74,28 @@ impl Stream {
     }
 
     pub fn offset(&self) -> Offset {
-        self.changes.transactions.offset()
+        Offset { incremental: self.changes.incremental.queue.clone(), ..self.changes.transactions.offset() }
     }
 
     /// Whether the offset should be stored although the batch has no records.
     pub async fn poll(&mut self, schemas: &mut Schemas, batch: &mut Batch) -> Result<bool> {
+        if self.inspections.fires() {
+            self.inspect().await?;
+        }
         let mut lag_ms = None;
+        let mut may_read_chunk = true;
         while !batch.is_full() && !batch.is_late() {
+            if let Some(offset) = self.read_offset.filter(|_| !self.is_in_transaction()) {
+                if std::mem::take(&mut may_read_chunk) {
+                    self.changes.read_chunk(schemas).await?;
+                }
+                self.changes.incremental.send_chunk(
+                    &self.changes.source.file,
+                    offset,
+                    &self.session,
+                    batch,
+                )?;
+            }
             let next = match (self.binlog.next().now_or_never(), batch.deadline()) {
                 (Some(next), _) => next,
                 (None, None) => break,
@@ -76,7 +111,12 @@ impl Stream {
             let event = next?
                 .ok_or_else(|| ConnectError::retriable("The server has ended the binary log stream."))?;
             self.silence = Duration::ZERO;
-            match Message::parse(&event).ok_or_else(|| malformed(&event))? {
+            let message = Message::parse(&event).ok_or_else(|| malformed(&event))?;
+            self.read_offset = match message {
+                Message::Rotate { position, .. } => Some(position),
+                _ => self.read_offset.max(Some(event.header().log_pos().into())),
+            };
+            match message {
                 Message::Heartbeat => lag_ms = Some(0),
                 message @ Message::Rows(..) => {
                     self.changes.apply(&event, message, schemas, batch).await?;
@@ -94,7 +134,14 @@ impl Stream {
         if self.heartbeats.as_mut().is_some_and(Timer::fires) {
             self.heartbeat(batch).await?;
         }
-        Ok(self.idle_offsets.fires())
+        Ok(self.changes.incremental.queue.take_is_modified() || self.idle_offsets.fires())
+    }
+
+    async fn inspect(&mut self) -> Result<()> {
+        let Session { settings, context, .. } = &*self.session;
+        let mut connection = Connection::open(settings).await?;
+        let server = Server::inspect(&mut connection).await?;
+        inspection::report(inspection::log_problems(&mut connection, settings, &server).await?, context)
     }
 
     async fn heartbeat(&mut self, batch: &mut Batch) -> Result<()> {

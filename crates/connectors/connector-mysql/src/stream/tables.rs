@@ -19,6 +19,7 @@ const MAX_MAPPINGS: usize = 4096;
 pub struct Captured {
     pub table: Arc<Table>,
     pub layout: Layout,
+    pub is_signal_table: bool,
 }
 
 struct Mapping {
@@ -91,7 +92,23 @@ impl Tables {
             };
             let layout = map.layout().ok_or_else(unsupported)?;
             if let Some(definition) = definition(&id, &layout, position, schemas, session).await? {
-                captured = Some(Arc::new(Captured { table: self.table(&id, &definition, session)?, layout }));
+                let mut logged = Definition::clone(&definition);
+                layout.metadata.correct(
+                    &mut logged.columns,
+                    &session.server.charsets,
+                    session.server.is_mariadb,
+                );
+                if logged != *definition {
+                    tracing::info!(connector = session.context.connector_name(), table = %id, "corrected a definition from the binary log's metadata");
+                }
+                let definition = Arc::new(logged);
+                schemas.set(&id, Some(definition.clone()));
+                let is_signal_table = session.settings.common.is_signal_table(&id);
+                captured = Some(Arc::new(Captured {
+                    table: self.table(&id, &definition, session)?,
+                    layout,
+                    is_signal_table,
+                }));
             }
         }
         self.mappings.insert(map.number, Mapping { event: event.to_vec(), captured });

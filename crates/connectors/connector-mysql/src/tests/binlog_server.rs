@@ -1,8 +1,12 @@
 //! `conformance/services/mysql/run connector SERVER` runs these, one at a time.
 
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
 use headwater_change_events::partition;
+use headwater_connect_data::Record;
 use headwater_connector_api::suite::{SourceFixture as _, check_source};
-use headwater_connector_api::{Connector as _, SourceOffsets};
+use headwater_connector_api::{Connector as _, SourceOffsets, SourceTask};
 
 use super::database::{Database, properties};
 use crate::BinlogConnector;
@@ -214,4 +218,150 @@ async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
     assert_eq!(database.read(&settings, 1).await, rows(&["id=2"]));
     settings[3].1 = "verify_ca";
     assert!(failure(&mut database, &settings).await.contains("TLS"));
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
+    let mut database = Database::create("swapped").await;
+    database.run("INSERT INTO t VALUES (1); CREATE TABLE ghost LIKE t").await;
+    let settings = [("table.include.list", "swapped.t")];
+    let mut task = database.start(&settings).await.expect("a task");
+    database.run("INSERT INTO ghost SELECT * FROM t; RENAME TABLE t TO old, ghost TO t").await;
+    let error = loop {
+        match task.poll().await {
+            Ok(batch) => assert!(batch.offsets.is_empty(), "the snapshot does not complete"),
+            Err(error) => break error,
+        }
+    };
+    assert!(error.is_retriable(), "{error}");
+    assert_eq!(database.read(&settings, 1).await, rows(&["id=1"]));
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn the_metadata_in_the_log_corrects_a_definition() {
+    let mut database = Database::create("unlogged").await;
+    let special = if database.is_mariadb().await { "uuid" } else { "vector(2)" };
+    database.run(&format!("ALTER TABLE t ADD (y year, b bit(3), d decimal, g point, j json, x {special}, raw blob, m int, n int, \
+        s set('😀'), e enum('new', 'paid'), k char(1) CHARSET latin1, c varchar(5) CHARSET latin1); INSERT INTO t (id) VALUES (0)")).await;
+    database.read(&[], 1).await.expect("a row");
+    database.run("SET GLOBAL binlog_row_metadata = FULL; SET sql_log_bin = 0;
+        ALTER TABLE t MODIFY n int unsigned, MODIFY e enum('new', 'held', 'paid'), MODIFY c varchar(5) CHARSET utf8mb4; SET sql_log_bin = 1;
+        INSERT INTO t (id, m, n, s, e, k, c) VALUES (1, -1, 3000000000, '😀', 'held', 'é', 'é'); SET GLOBAL binlog_row_metadata = DEFAULT").await;
+    assert_eq!(database.read(&[], 1).await, rows(&["id=1,m=-1,n=3000000000,s=😀,e=held,k=é,c=é"]));
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn the_key_follows_changes_of_unique_indexes() {
+    let mut database = streaming("unique_keys").await;
+    database.run("CREATE TABLE u (a int NOT NULL, b int NOT NULL, c int NOT NULL, UNIQUE u (a))").await;
+    let mut task = database
+        .start(&[("include.schema.changes", "false"), ("skipped.operations", "d")])
+        .await
+        .expect("a task");
+    for (change, key) in [
+        ("ALTER TABLE u DROP INDEX u, ADD UNIQUE u (a, b)", "Struct{a=1,b=2}"),
+        ("ALTER TABLE u ADD UNIQUE (c), RENAME INDEX u TO v; DROP INDEX v ON u", "Struct{c=3}"),
+        (
+            "CREATE UNIQUE INDEX w ON u (b); ALTER TABLE u CHANGE b d int NOT NULL, DROP CONSTRAINT c",
+            "Struct{d=2}",
+        ),
+    ] {
+        database.run(&format!("{change}; INSERT INTO u VALUES (1, 2, 3); DELETE FROM u")).await;
+        assert_eq!(next_records(&mut *task, &mut database).await[0].key.value.to_string(), key, "{change}");
+    }
+}
+
+async fn next_records(task: &mut dyn SourceTask, database: &mut Database) -> Vec<Record> {
+    let started = Instant::now();
+    loop {
+        let batch = task.poll().await.expect("a batch");
+        database.offsets.merge(batch.offsets);
+        if !batch.records.is_empty() {
+            return batch.records;
+        }
+        assert!(started.elapsed() < Duration::from_secs(120), "no records: {:?}", database.context.report());
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn only_statements_about_captured_tables_give_warnings() {
+    let mut database = streaming("warned").await;
+    database.run("CREATE TABLE other (id int); XA START 'x'; INSERT INTO other VALUES (1); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x'").await;
+    database.run("ALTER TABLE t ADD n int DEFAULT 1; ALTER TABLE t PARTITION BY HASH (id); ALTER TABLE t TRUNCATE PARTITION p0").await;
+    database.append(1..2).await;
+    database.read(&[("table.include.list", "warned.t")], 1).await.expect("a row");
+    let warnings = database.context.report().warnings.concat();
+    assert!(warnings.contains("partition of warned.t") && !warnings.contains("XA"), "{warnings}");
+    assert!(warnings.contains("in place of NULL for: warned.t.n"), "{warnings}");
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn a_file_position_of_another_server_is_refused() {
+    let mut database = streaming("other_server").await;
+    let key = partition("other_server");
+    let position = database.offsets.get(&key).expect("an offset").clone().with("headwater_server", "7");
+    database.offsets.set(key, position);
+    database.append(1..2).await;
+    assert!(
+        failure(&mut database, &[("gtid.ignore.on.recovery", "true")])
+            .await
+            .contains("belongs to the server 7")
+    );
+    assert_eq!(database.read(&[], 1).await, rows(&["id=1"]));
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts() {
+    for (name, ignores_gtids) in [("incremental", "false"), ("incremental_by_file", "true")] {
+        let mut database = Database::create(name).await;
+        database.append(0..120).await;
+        database.run("CREATE TABLE signals (id varchar(9) PRIMARY KEY, type text, data text);
+            CREATE TABLE items (e enum('z', 'a'), c char(1) CHARSET latin1, d datetime(3), b binary(2), big bigint, id int, n int, PRIMARY KEY (e, c, d, b, big));
+            INSERT INTO items SELECT 1 + id % 2, ELT(1 + id % 3, 'a', 'Z', 'é'), '2024-01-01 00:00:00.5' + INTERVAL id DIV 60 DAY,
+              CHAR(200 + id DIV 30), (1 << 60) + id, id, 0 FROM t").await;
+        let signals = format!("{name}.signals");
+        let settings = [
+            ("snapshot.mode", "no_data"),
+            ("signal.data.collection", &signals),
+            ("incremental.snapshot.chunk.size", "7"),
+            ("gtid.ignore.on.recovery", ignores_gtids),
+        ];
+        let mut task = database.start(&settings).await.expect("a task");
+        database.run(r#"INSERT INTO signals VALUES ('a', 'execute-snapshot', '{"data-collections": [".*items"]}')"#).await;
+        let mut copy = BTreeMap::new();
+        for round in 1.. {
+            match round {
+                4 => database.run("ALTER TABLE items ADD extra int FIRST").await,
+                8 => database.run("FLUSH BINARY LOGS").await,
+                6 | 12 => task = database.start(&settings).await.expect("a task"),
+                ..10 => database
+                    .run(&format!(
+                        "UPDATE items SET n = {round} WHERE id % 5 = 0; DELETE FROM items WHERE id = {round}"
+                    ))
+                    .await,
+                _ => {}
+            }
+            for record in next_records(&mut *task, &mut database).await {
+                let number = |row, name| record.value.value.get(row)?.get(name)?.as_i64();
+                match (number("before", "id"), number("after", "id").zip(number("after", "n"))) {
+                    (_, Some((id, n))) => {
+                        assert!(copy.insert(id, n) <= Some(n), "the row {id} went back in time")
+                    }
+                    (Some(id), None) => drop(copy.remove(&id)),
+                    (None, None) => {}
+                }
+            }
+            let expected =
+                database.connection.rows("SELECT id, n FROM items ORDER BY id").await.expect("rows");
+            if copy.iter().map(|(id, n)| [id.to_string(), n.to_string()]).eq(expected) {
+                break;
+            }
+        }
+    }
 }

@@ -38,7 +38,7 @@ fn what_would_change_the_data_is_refused_by_name() {
     for (name, value) in [
         ("converters", "boolean"),
         ("snapshot.mode", "never"),
-        ("signal.data.collection", "shop.signals"),
+        ("signal.enabled.channels", "jmx"),
         ("gtid.source.includes", "a.*"),
         ("binlog.buffer.size", "1000"),
         ("database.server.id", "0"),

@@ -1,0 +1,258 @@
+//! Incremental snapshots: tables are read in key ranges while the stream continues, without a write to the database.
+//!
+//! A chunk is read when queries see everything that was streamed so far, so it is not older than any event. It is sent when the stream
+//! has passed the end of the log at the time of the read. A row that changes in between is dropped, because its event takes its place.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use headwater_change_events::{
+    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, now_us,
+};
+use headwater_connect_data::{ConnectError, Result, Value};
+use headwater_connector_api::Progress;
+use mysql_async::prelude::Queryable as _;
+
+use super::key_range::KeyRange;
+use super::tables::Tables;
+use crate::events::Source;
+use crate::offset::Position;
+use crate::schema::{Schemas, TableId, quoted};
+use crate::server::{Connection, driver_error};
+use crate::snapshot::cell;
+use crate::table::Table;
+use crate::task::Session;
+use crate::types::Cell;
+
+/// The table at the front of the queue.
+struct Current {
+    connection: Connection,
+    table: Arc<Table>,
+    estimated_rows: u64,
+    sent_rows: u64,
+    /// With the end of the log after its read. An error waits for the stream too: DDL before that end may explain it.
+    chunk: Option<(Result<Chunk>, Position)>,
+}
+
+#[derive(Default)]
+struct Chunk {
+    rows: Vec<Option<KeyedRow>>,
+    by_identity: HashMap<String, usize>,
+    /// None if this is the table's last chunk.
+    last_key: Option<Vec<String>>,
+}
+
+pub struct Incremental {
+    pub queue: SnapshotQueue,
+    current: Option<Current>,
+}
+
+impl Incremental {
+    pub fn new(queue: SnapshotQueue) -> Self {
+        Self { queue, current: None }
+    }
+
+    /// The row has the columns id, type and data.
+    pub async fn signal(&mut self, row: &Value, session: &Session) -> Result<()> {
+        let signal = [0, 1, 2].map(|index| {
+            row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
+        });
+        if SnapshotQueue::is_watermark(signal[1]) {
+            return Ok(());
+        }
+        let tables = Connection::open(&session.settings).await?.tables(&session.server).await?;
+        let captured = tables.iter().filter(|(id, _)| session.settings.captures(id));
+        self.queue.signal(signal, captured.map(|(id, _)| id.to_string()).collect(), &session.context);
+        self.current = None;
+        Ok(())
+    }
+
+    /// Call it between transactions.
+    pub async fn read_chunk(
+        &mut self,
+        streamed: &Position,
+        tables: &mut Tables,
+        schemas: &Schemas,
+        session: &Session,
+    ) -> Result<()> {
+        let Some(request) = self.queue.active() else { return Ok(()) };
+        let current = match &mut self.current {
+            Some(current) => current,
+            empty => match Current::open(request, tables, schemas, session).await {
+                Err(error) if !error.is_retriable() => {
+                    self.queue.abandon(&error, &session.context);
+                    return Ok(());
+                }
+                opened => empty.insert(opened?),
+            },
+        };
+        if current.chunk.is_none()
+            && let Some(locking) = locking_clause(&mut current.connection, streamed, session).await?
+        {
+            let chunk = current.query(request, self.queue.last_key(), locking, session).await;
+            current.chunk = Some((chunk, current.connection.position(&session.server).await?));
+        }
+        Ok(())
+    }
+
+    /// Where the waiting chunk has this row of the stream.
+    pub fn place(&mut self, table: &Table, row: &[Cell<'_>]) -> Result<Option<usize>> {
+        self.current
+            .take_if(|current| current.table.id == table.id && current.table.definition != table.definition);
+        match &self.current {
+            Some(Current { table: read, chunk: Some((Ok(chunk), _)), .. }) if read.id == table.id => {
+                Ok(chunk.by_identity.get(&table.identity(row)?).copied())
+            }
+            _ => Ok(None),
+        }
+    }
+
+    /// Drops rows for which the stream has an event.
+    pub fn supersede(&mut self, places: &[usize]) {
+        if let Some(Current { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
+            places.iter().for_each(|place| chunk.rows[*place] = None);
+        }
+    }
+
+    /// The range is read again.
+    pub fn table_changed(&mut self, id: &TableId) {
+        self.current.take_if(|current| current.table.id == *id || id.is_database());
+    }
+
+    /// Call it between transactions, with the place up to which the log has been read.
+    pub fn send_chunk(
+        &mut self,
+        file: &Arc<str>,
+        offset: u64,
+        session: &Session,
+        batch: &mut Batch,
+    ) -> Result<()> {
+        let Some(current) = &mut self.current else { return Ok(()) };
+        let chunk = match current.chunk.take_if(|(_, end)| end.is_reached_at(file, offset)) {
+            None => return Ok(()),
+            Some((Err(error), _)) if !error.is_retriable() => {
+                self.queue.abandon(&error, &session.context);
+                self.current = None;
+                return Ok(());
+            }
+            Some((chunk, _)) => chunk?,
+        };
+        let source = Source {
+            time_us: now_us(),
+            snapshot: Some(SnapshotMarker::Incremental),
+            file: file.clone(),
+            offset,
+            ..Source::default()
+        };
+        current.sent_rows += chunk.rows.len() as u64;
+        for (key, after) in chunk.rows.into_iter().flatten() {
+            let change = Change::new(Operation::Read, key, Value::Null, after);
+            session.events.push(&current.table, change, &source, Value::Null, &mut batch.records);
+        }
+        session.context.set_progress(Some(Progress {
+            description: format!("incremental snapshot of {}", current.table.id),
+            done: current.sent_rows,
+            total: Some(current.estimated_rows.max(current.sent_rows)),
+        }));
+        if chunk.last_key.is_none() {
+            self.current = None;
+        }
+        self.queue.advance(chunk.last_key, &session.context);
+        Ok(())
+    }
+}
+
+/// A transaction is in the log before queries see it. Returns what a query needs to see all streamed ones, or None if it is too early.
+async fn locking_clause(
+    connection: &mut Connection,
+    streamed: &Position,
+    session: &Session,
+) -> Result<Option<&'static str>> {
+    let is_visible = if session.server.is_mariadb {
+        // Outside a transaction this is the position of the last commit.
+        let (file, offset) = connection.committed_offset().await?;
+        streamed.is_reached_at(&file, offset)
+    } else if let Some(gtids) = streamed.usable_gtids(&session.settings, &session.server) {
+        connection.row::<1>(&format!("SELECT GTID_SUBSET('{gtids}', @@global.gtid_executed)")).await? == ["1"]
+    } else {
+        return Ok(Some("LOCK IN SHARE MODE"));
+    };
+    Ok(is_visible.then_some(""))
+}
+
+impl Current {
+    async fn open(
+        request: &SnapshotRequest,
+        tables: &mut Tables,
+        schemas: &Schemas,
+        session: &Session,
+    ) -> Result<Self> {
+        let mut connection = Connection::open(&session.settings).await?;
+        let mut all = connection.tables(&session.server).await?.into_iter();
+        let found = all.find(|(id, _)| id.to_string() == request.table && session.settings.captures(id));
+        let (id, estimated_rows) = found.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
+        let definition = match schemas.get(&id) {
+            Some(definition) => definition.clone(),
+            None => connection.definition(&id).await?.1,
+        };
+        // Text then arrives in its column's character set, as in the log.
+        connection.run("SET character_set_results = binary").await?;
+        connection.run("SET SESSION TRANSACTION READ ONLY").await?;
+        Ok(Self {
+            connection,
+            table: tables.table(&id, &definition, session)?,
+            estimated_rows,
+            sent_rows: 0,
+            chunk: None,
+        })
+    }
+
+    async fn query(
+        &mut self,
+        request: &SnapshotRequest,
+        last_key: Option<&[String]>,
+        locking: &str,
+        session: &Session,
+    ) -> Result<Chunk> {
+        let table = &self.table;
+        let definition = &table.definition;
+        let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
+        let size = session.settings.common.config.int("incremental.snapshot.chunk.size") as usize;
+        // The user may lack the privilege to read the other columns.
+        let columns = definition.columns.iter().enumerate().map(|(index, column)| {
+            if table.uses(index) || definition.key.contains(&column.name) {
+                quoted(&column.name)
+            } else {
+                "NULL".to_owned()
+            }
+        });
+        let sql = format!(
+            "SELECT {} FROM {} WHERE ({}) AND ({}\n) ORDER BY {} LIMIT {size} {locking}",
+            columns.chain(range.key_texts()).collect::<Vec<_>>().join(", "),
+            table.id.quoted(),
+            last_key.and_then(|key| range.after(key)).as_deref().unwrap_or("true"),
+            request.condition.as_deref().filter(|condition| !condition.is_empty()).unwrap_or("true"),
+            range.order(),
+        );
+        // With a prepared statement, because the text protocol rounds FLOAT and would allow a second statement in the condition.
+        let rows: Vec<mysql_async::Row> = self.connection.0.exec(sql, ()).await.map_err(driver_error)?;
+        let mut chunk = Chunk::default();
+        for (place, row) in rows.iter().enumerate() {
+            let cells: Vec<_> = row
+                .columns_ref()
+                .iter()
+                .enumerate()
+                .map(|(index, column)| cell(&row[index], column.column_type()))
+                .collect();
+            chunk.by_identity.insert(table.identity(&cells)?, place);
+            chunk.rows.push(Some(table.convert(&cells)?));
+        }
+        if let Some(last) = rows.get(size - 1) {
+            let key: Option<_> = (definition.columns.len()..last.len())
+                .map(|index| last.get_opt::<String, _>(index)?.ok())
+                .collect();
+            chunk.last_key = Some(key.ok_or_else(|| ConnectError::data("A row has NULL in its key."))?);
+        }
+        Ok(chunk)
+    }
+}

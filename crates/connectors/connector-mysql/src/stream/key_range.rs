@@ -1,0 +1,85 @@
+//! The SQL that orders a table by its key and continues after a row. Everything here is pure.
+
+use headwater_change_events::values::{decimal, from_hex};
+use headwater_connect_data::{ConnectError, Result};
+
+use crate::schema::{Definition, Family, quoted};
+
+/// How a column's value is stored in the offset and compared.
+#[derive(Clone, Copy)]
+enum Form {
+    /// Also ENUM, SET and BIT, which sort by their number. Text would be compared as a floating-point number.
+    Number,
+    /// In hexadecimal.
+    Bytes,
+    /// The hexadecimal of its UTF-8.
+    Text,
+}
+
+/// The quoted columns by which the rows are ordered.
+pub struct KeyRange(Vec<(String, Form)>);
+
+impl KeyRange {
+    /// The key follows a surrogate key, in case the values of that column repeat.
+    pub fn new(table: &Definition, surrogate_key: Option<&str>) -> Result<Self> {
+        let part = |name: &str| {
+            let column = &table.columns[table.position(name)?];
+            let form = match column.family() {
+                Family::Boolean
+                | Family::Integer { .. }
+                | Family::Decimal
+                | Family::Year
+                | Family::Bits
+                | Family::Enum
+                | Family::Set => Form::Number,
+                Family::Binary => Form::Bytes,
+                Family::Text
+                | Family::Date
+                | Family::Time
+                | Family::DateTime
+                | Family::Timestamp
+                | Family::Uuid
+                | Family::Address { .. } => Form::Text,
+                _ => return None,
+            };
+            column.is_required.then(|| (quoted(&column.name), form))
+        };
+        let names = surrogate_key
+            .filter(|name| !name.is_empty())
+            .into_iter()
+            .chain(table.key.iter().map(String::as_str));
+        let parts: Option<Vec<_>> = names.map(part).collect();
+        parts.filter(|_| !table.key.is_empty()).map(Self).ok_or_else(|| {
+            ConnectError::data("It needs a primary or unique key. That key and any surrogate-key must be NOT NULL, and not floating-point.")
+        })
+    }
+
+    pub fn order(&self) -> String {
+        self.0.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ")
+    }
+
+    /// The expressions whose values [`Self::after`] takes.
+    pub fn key_texts(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(name, form)| match form {
+            Form::Number => format!("CAST({name} + 0 AS CHAR)"),
+            Form::Bytes => format!("HEX({name})"),
+            Form::Text => format!("HEX(CAST({name} AS CHAR))"),
+        })
+    }
+
+    /// None if the values are not those of this key. It is written with OR, because a comparison of rows would not use the index.
+    pub fn after(&self, key: &[String]) -> Option<String> {
+        let mut condition = None;
+        for ((name, form), text) in self.0.iter().zip(key).rev() {
+            let value = match form {
+                Form::Number => decimal(text).map(|_| text.clone()),
+                Form::Bytes => from_hex(text).map(|_| format!("x'{text}'")),
+                Form::Text => from_hex(text).map(|_| format!("_utf8mb4 x'{text}'")),
+            }?;
+            let on_tie =
+                condition.map(|rest| format!(" OR {name} = {value} AND ({rest})")).unwrap_or_default();
+            condition = Some(format!("{name} > {value}{on_tie}"));
+        }
+        condition.filter(|_| key.len() == self.0.len())
+    }
+}
