@@ -1,12 +1,15 @@
-"""The worker's connector while the broker is frozen and while PostgreSQL restarts."""
+"""The worker's connector while the broker is frozen and while PostgreSQL restarts or fails over."""
 import contextlib
 import json
 import os
+import shutil
 import signal
+import subprocess
 from pathlib import Path
 
 import topics
 from harness.connect import Worker
+from promotion import promote, shut_down
 from source import source_config
 
 from harness.broker import Broker
@@ -45,15 +48,34 @@ def run(checks: Checks, database: PostgreSQL, broker: Broker, work: Path) -> Non
 
     def restarted_database() -> None:
         insert()
-        # A fast shutdown, which waits for the replication connection.
-        database.signal(signal.SIGINT)
-        database.wait()
+        shut_down(database)
         database.start()
         await_confirmation(insert())
 
+    def current_standby() -> None:
+        shut_down(database)
+        promote(database)
+        await_confirmation(insert())
+
+    def lagging_standby() -> None:
+        standby = database.directory / "standby"
+        shut_down(database)
+        subprocess.run(["cp", "-a", database.data, standby], check=True)
+        database.start()
+        await_confirmation(insert())
+        worker.stop_connector(NAME)
+        shut_down(database)
+        shutil.rmtree(database.data)
+        standby.rename(database.data)
+        promote(database)
+        while value(f"pg_current_wal_flush_lsn() - '0/0' > {worker.offset(NAME)['lsn']}") != "t":
+            insert()
+        worker.request("PUT", f"/connectors/{NAME}/resume")
+        eventually(lambda: must("left timeline 2" in worker.task(NAME).get("trace", ""), f"the task is {worker.task(NAME)}"), 120)
+
     def compare() -> None:
         ids = {json.loads(message.key() or "")["payload"]["id"] for message in topics.read(broker.bootstrap, TOPIC)[TOPIC]}
-        must(ids == {int(row[0]) for row in database.sql("SELECT id FROM items")}, f"the topic has {len(ids)} of {3 * ROWS} rows")
+        must(ids == {int(row[0]) for row in database.sql("SELECT id FROM items")}, f"the topic has {len(ids)} of {4 * ROWS} rows")
 
     database.sql("CREATE TABLE items (id serial PRIMARY KEY)")
     with contextlib.closing(Worker("headwater", broker.bootstrap, work, NAME)) as worker:
@@ -62,4 +84,6 @@ def run(checks: Checks, database: PostgreSQL, broker: Broker, work: Path) -> Non
         checks.check("started", eventually, lambda: must("lsn_commit" in worker.offset(NAME), "the stream has not started"), 120)
         checks.check("status-but-no-confirmation-while-the-broker-is-frozen", frozen_broker)
         checks.check("continues-after-a-restart-of-postgresql", restarted_database)
+        checks.check("continues-after-a-failover-to-a-current-standby", current_standby)
         checks.check("no-row-is-missing", compare)
+        checks.check("fails-after-a-failover-to-a-lagging-standby", lagging_standby)

@@ -52,13 +52,29 @@ pub struct TableEntry {
     /// Without one, PostgreSQL refuses to update or delete rows of a published table.
     pub has_identity: bool,
     pub has_toast_values: bool,
+    pub has_primary_key: bool,
+    /// The `attgenerated` of each generated column: `s` for stored, `v` for virtual.
+    pub generated: String,
+    /// Whether the primary key or the identity's index has one of them.
+    pub has_generated_key: bool,
+    /// For a partition: its parent first, and the root last.
+    pub ancestors: Vec<TableId>,
 }
 
+impl TableEntry {
+    /// The table, then its ancestors.
+    pub fn lineage(&self) -> impl DoubleEndedIterator<Item = &TableId> {
+        std::iter::once(&self.id).chain(&self.ancestors)
+    }
+}
+
+#[derive(Clone)]
 pub struct TableDefinition {
     pub id: TableId,
     pub columns: Vec<ColumnDefinition>,
-    /// The primary key, or else the first unique index.
+    /// The primary key, or else the index of the replica identity, or else the first unique index of all rows.
     pub key: Vec<String>,
+    pub has_primary_key: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -114,7 +130,11 @@ impl Catalog {
               c.relpersistence = 'p', c.relkind = 'p', c.relreplident,
               (SELECT i.relname FROM pg_index JOIN pg_class i ON i.oid = indexrelid WHERE indrelid = c.oid AND indimmediate
                  AND CASE c.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END),
-              toast.relpages > 0
+              toast.relpages > 0, EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate),
+              (SELECT string_agg(attgenerated::text, '') FROM pg_attribute WHERE attrelid = c.oid AND NOT attisdropped),
+              EXISTS (SELECT FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey)
+                WHERE indrelid = c.oid AND (indisprimary OR indisreplident) AND attgenerated <> ''),
+              (SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid AND c.relispartition)
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN pg_am am ON am.oid = c.relam
               LEFT JOIN pg_class toast ON toast.oid = c.reltoastrelid
             WHERE c.relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema'";
@@ -134,9 +154,24 @@ impl Catalog {
                 },
                 has_identity: row.text(8) == "f" || row.optional(9).is_some(),
                 has_toast_values: row.flag(10),
+                has_primary_key: row.flag(11),
+                generated: row.text(12).to_owned(),
+                has_generated_key: row.flag(13),
+                ancestors: Vec::new(),
             })
         };
-        let mut tables = self.connection.query(sql).await?.iter().map(entry).collect::<Result<Vec<_>>>()?;
+        let rows = self.connection.query(sql).await?;
+        let mut tables = rows.iter().map(entry).collect::<Result<Vec<_>>>()?;
+        let parents: HashMap<u32, (TableId, Option<u32>)> = tables
+            .iter()
+            .zip(&rows)
+            .map(|(table, row)| (table.id.oid, (table.id.clone(), row.parse(14).ok())))
+            .collect();
+        for table in &mut tables {
+            let lineage =
+                std::iter::successors(parents.get(&table.id.oid), |(_, parent)| parents.get(&(*parent)?));
+            table.ancestors = lineage.skip(1).map(|(id, _)| id.clone()).collect();
+        }
         tables.sort_by(|left, right| left.id.cmp(&right.id));
         Ok(tables)
     }
@@ -160,16 +195,18 @@ impl Catalog {
             });
         }
         let sql = format!(
-            "SELECT attname FROM (SELECT indkey, indnkeyatts FROM pg_index JOIN pg_class c ON c.oid = indexrelid
-                 WHERE indrelid = {oid} AND indisunique AND indexprs IS NULL ORDER BY indisprimary DESC, relname LIMIT 1) AS i,
+            "SELECT attname, indisprimary FROM (SELECT indisprimary, indkey, indnkeyatts FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+                 WHERE indrelid = {oid} AND indisunique AND indexprs IS NULL AND indpred IS NULL AND (indisvalid OR indisprimary)
+                 ORDER BY indisprimary DESC, indisreplident DESC, relname LIMIT 1) AS i,
                unnest(indkey) WITH ORDINALITY AS k(number, place), pg_attribute
              WHERE place <= indnkeyatts AND attrelid = {oid} AND attnum = number ORDER BY place"
         );
-        let key = self.connection.query(&sql).await?.iter().map(|row| row.text(0).to_owned()).collect();
-        Ok(TableDefinition { id, columns, key })
+        let rows = self.connection.query(&sql).await?;
+        let key = rows.iter().map(|row| row.text(0).to_owned()).collect();
+        Ok(TableDefinition { id, columns, key, has_primary_key: rows.iter().any(|row| row.flag(1)) })
     }
 
-    /// The columns and types are those of the message, because the table may have changed since. The message lacks NOT NULL,
+    /// The columns, types and key are those of the message, because the table may have changed since. The message lacks NOT NULL,
     /// defaults and the order of the key, so those are the current ones.
     pub async fn define_relation(&mut self, id: TableId, relation: &Relation<'_>) -> Result<TableDefinition> {
         let mut table = self.define(id).await?;
@@ -183,12 +220,16 @@ impl Catalog {
                 ..current.unwrap_or_default()
             });
         }
-        if table.key.is_empty()
+        let identity =
+            relation.columns.iter().filter(|column| column.is_in_identity && relation.identity != b'f');
+        let identity: Vec<String> = identity.map(|column| column.name.to_owned()).collect();
+        let was_key = !identity.is_empty() && (relation.identity == b'd' || !table.has_primary_key);
+        let is_key =
+            identity.len() == table.key.len() && identity.iter().all(|name| table.key.contains(name));
+        if (was_key && !is_key)
             || !table.key.iter().all(|name| columns.iter().any(|column| column.name == *name))
         {
-            let identity =
-                relation.columns.iter().filter(|column| column.is_in_identity && !relation.has_full_identity);
-            table.key = identity.map(|column| column.name.to_owned()).collect();
+            table.key = identity;
         }
         Ok(TableDefinition { columns, ..table })
     }
@@ -257,7 +298,9 @@ impl Catalog {
     }
 
     pub async fn drop_slot(&mut self, name: &str) -> Result<()> {
-        self.connection.query(&format!("SELECT pg_drop_replication_slot({})", literal(name))).await.map(drop)
+        self.connection.query(&format!("SELECT pg_drop_replication_slot({})", literal(name))).await?;
+        tracing::info!(slot = name, "dropped the replication slot");
+        Ok(())
     }
 
     pub async fn end_of_log(&mut self) -> Result<Lsn> {

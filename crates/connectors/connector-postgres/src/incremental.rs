@@ -4,58 +4,29 @@
 //! has passed the end of the log at the time of the read. A row that changes in between is dropped from the chunk, because its event
 //! takes its place. These two watermarks are positions in the log, so nothing is written to the database.
 
-use std::collections::{HashMap, VecDeque};
-use std::mem;
+use std::collections::HashMap;
 
-use headwater_change_events::{Batch, Change, Operation, Patterns, SnapshotMarker, now_us};
+use headwater_change_events::{
+    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, now_us,
+};
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Fields, Progress};
-use serde::{Deserialize, Serialize};
+use headwater_connector_api::Progress;
 
 use crate::catalog::TableId;
 use crate::events::Source;
+use crate::publication::published_part;
 use crate::stream::ColumnValues;
 use crate::table::{Columns, Table};
 use crate::task::Session;
 use crate::wire::{Cell, Lsn, Row, literal};
-
-/// Debezium has this field too. Its key is a serialized Java object, so after a handover the current table is read again.
-const QUEUE: &str = "incremental_snapshot_collections";
-const LAST_KEY: &str = "headwater_incremental_snapshot_key";
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Request {
-    #[serde(rename = "incremental_snapshot_collections_id")]
-    table: String,
-    #[serde(rename = "incremental_snapshot_collections_additional_condition")]
-    condition: Option<String>,
-    #[serde(rename = "incremental_snapshot_collections_surrogate_key")]
-    surrogate_key: Option<String>,
-}
-
-/// The column `data` of a signal.
-#[derive(Default, Deserialize)]
-#[serde(default, rename_all = "kebab-case")]
-struct Signal {
-    r#type: Option<String>,
-    data_collections: Vec<String>,
-    additional_conditions: Vec<Condition>,
-    additional_condition: Option<String>,
-    surrogate_key: Option<String>,
-}
-
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct Condition {
-    data_collection: String,
-    filter: String,
-}
 
 /// The table at the front of the queue.
 struct Current {
     table: Table,
     /// The columns by which it is sorted.
     order: Vec<usize>,
+    /// The publication's condition for rows.
+    row_filter: String,
     estimated_rows: u64,
     rows: u64,
 }
@@ -77,114 +48,33 @@ struct Chunk {
 
 #[derive(Default)]
 pub struct Incremental {
-    queue: VecDeque<Request>,
-    /// The rows up to this one have been sent.
-    last_key: Option<Vec<String>>,
+    pub queue: SnapshotQueue,
     current: Option<Current>,
     chunk: Option<Chunk>,
-    is_paused: bool,
-    is_modified: bool,
 }
 
 impl Incremental {
-    pub fn from_offset(offset: Option<&Fields>) -> Self {
-        let text = |name| offset.and_then(|offset| offset.text(name)).unwrap_or_default();
-        let (queue, last_key) = (serde_json::from_str(text(QUEUE)), serde_json::from_str(text(LAST_KEY)));
-        Self { queue: queue.unwrap_or_default(), last_key: last_key.unwrap_or_default(), ..Self::default() }
+    pub fn new(queue: SnapshotQueue) -> Self {
+        Self { queue, ..Self::default() }
     }
 
-    pub fn add_to_offset(&self, offset: Fields) -> Fields {
-        if self.queue.is_empty() {
-            return offset;
-        }
-        offset
-            .with(QUEUE, serde_json::json!(self.queue).to_string())
-            .with(LAST_KEY, serde_json::json!(self.last_key).to_string())
-    }
-
-    /// Whether its part of the offset has changed since the last call.
-    pub fn take_is_modified(&mut self) -> bool {
-        mem::take(&mut self.is_modified)
-    }
-
-    /// The row has the columns id, type and data. A wrong signal gives a warning: it would fail every restart of the task again.
+    /// The row has the columns id, type and data.
     pub async fn signal(&mut self, row: &[Cell<'_>], session: &mut Session) -> Result<()> {
-        let [id, kind, data] =
-            [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
-        let outcome = match kind {
-            "execute-snapshot" | "stop-snapshot" => {
-                self.change_queue(kind == "execute-snapshot", data, session).await
-            }
-            "pause-snapshot" | "resume-snapshot" => {
-                self.is_paused = kind == "pause-snapshot";
-                Ok(())
-            }
-            // Debezium's own watermarks.
-            "snapshot-window-open" | "snapshot-window-close" => Ok(()),
-            _ => Err(ConnectError::data(format!("its type {kind} is not supported"))),
-        };
-        match outcome {
-            Err(error) if !error.is_retriable() => {
-                session.context.warn(format!("The signal {id} was ignored: {error}."))
-            }
-            outcome => outcome?,
-        }
-        Ok(())
-    }
-
-    async fn change_queue(&mut self, adds: bool, data: &str, session: &mut Session) -> Result<()> {
-        let signal: Signal = serde_json::from_str(if data.is_empty() { "{}" } else { data })
-            .map_err(|error| ConnectError::data(format!("its data is invalid: {error}")))?;
-        if signal.r#type.is_some_and(|kind| !kind.eq_ignore_ascii_case("incremental")) {
-            return Err(ConnectError::data("only incremental snapshots are supported"));
-        }
-        let patterns = |names: &[String]| {
-            Patterns::new(names.iter().map(|name| name.replace('"', ""))).map_err(ConnectError::data)
-        };
-        let wanted = patterns(&signal.data_collections)?;
-        self.is_modified = true;
-        if !adds {
-            let is_stopped = |request: &Request| wanted.is_empty() || wanted.matches(&request.table);
-            if self.queue.front().is_some_and(is_stopped) {
-                self.next_table(session);
-            }
-            self.queue.retain(|request| !is_stopped(request));
+        let signal = [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
+        if SnapshotQueue::is_watermark(signal[1]) {
             return Ok(());
         }
-        let conditions = patterns(
-            &signal.additional_conditions.iter().map(|it| it.data_collection.clone()).collect::<Vec<_>>(),
-        )?;
-        let (tables, before) = (session.catalog.tables().await?, self.queue.len());
-        let names = tables
-            .iter()
-            .filter(|table| session.settings.captures(&table.id))
-            .map(|table| table.id.to_string());
-        self.queue.extend(names.filter(|name| wanted.matches(name)).map(|table| {
-            let filter =
-                conditions.position(&table).map(|index| signal.additional_conditions[index].filter.clone());
-            Request {
-                table,
-                condition: filter.or(signal.additional_condition.clone()),
-                surrogate_key: signal.surrogate_key.clone(),
-            }
-        }));
-        if self.queue.len() > before {
-            Ok(())
-        } else {
-            Err(ConnectError::data("data-collections matches no captured table"))
-        }
-    }
-
-    fn next_table(&mut self, session: &Session) {
-        self.queue.pop_front();
-        (self.last_key, self.current, self.chunk, self.is_modified) = (None, None, None, true);
-        session.context.set_progress(None);
+        let tables = session.catalog.tables().await?;
+        let captured = tables.iter().filter(|table| session.settings.captures(&table.id));
+        self.queue.signal(signal, captured.map(|table| table.id.to_string()).collect(), &session.context);
+        self.current = None;
+        self.chunk = None;
+        Ok(())
     }
 
     /// `streamed` has the latest transactions of the stream.
     pub async fn read_chunk(&mut self, session: &mut Session, streamed: &[u32]) -> Result<()> {
-        let Some(request) = self.queue.front().filter(|_| self.chunk.is_none() && !self.is_paused).cloned()
-        else {
+        let Some(request) = self.queue.active().filter(|_| self.chunk.is_none()).cloned() else {
             return Ok(());
         };
         if !session.catalog.await_visible(streamed).await? {
@@ -192,17 +82,15 @@ impl Incremental {
         }
         match self.query(&request, session).await {
             Err(error) if !error.is_retriable() => {
-                session
-                    .context
-                    .warn(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
-                self.next_table(session);
+                self.queue.abandon(&error, &session.context);
+                self.current = None;
             }
             outcome => self.chunk = Some(outcome?),
         }
         Ok(())
     }
 
-    async fn query(&mut self, request: &Request, session: &mut Session) -> Result<Chunk> {
+    async fn query(&mut self, request: &SnapshotRequest, session: &mut Session) -> Result<Chunk> {
         let current = match &mut self.current {
             Some(current) => current,
             empty => empty.insert(open(request, session).await?),
@@ -210,13 +98,14 @@ impl Incremental {
         let (table, size) =
             (&current.table, session.settings.common.config.int("incremental.snapshot.chunk.size") as usize);
         let order = table.quoted_columns(current.order.iter().copied());
-        let after = self.last_key.as_ref().map(|key| {
+        let after = self.queue.last_key().map(|key| {
             format!("({order}) > ({})", key.iter().map(|text| literal(text)).collect::<Vec<_>>().join(", "))
         });
         let sql = format!(
-            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE {} AND ({}) ORDER BY {order} LIMIT {size}",
+            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE ({}) AND {} AND ({}) ORDER BY {order} LIMIT {size}",
             table.quoted_columns(0..table.columns.len()),
             table.id.quoted(),
+            current.row_filter,
             after.as_deref().unwrap_or("true"),
             request.condition.as_deref().filter(|condition| !condition.is_empty()).unwrap_or("true"),
         );
@@ -295,24 +184,27 @@ impl Incremental {
             done: current.rows,
             total: (current.estimated_rows > 0).then(|| current.estimated_rows.max(current.rows)),
         }));
-        (self.last_key, self.is_modified) = (chunk.last_key, true);
-        if self.last_key.is_none() {
-            self.next_table(session);
+        if chunk.last_key.is_none() {
+            self.current = None;
         }
+        self.queue.advance(chunk.last_key, &session.context);
         Ok(())
     }
 }
 
-async fn open(request: &Request, session: &mut Session) -> Result<Current> {
+/// Whether the table has a key by which it can be read in ranges.
+pub async fn can_read(id: &TableId, session: &mut Session) -> Result<bool> {
+    let (table, _) = published_part(&mut session.catalog, &session.settings, id).await?;
+    Ok(!table.key.is_empty()
+        && table.columns.iter().all(|column| column.is_required || !table.key.contains(&column.name)))
+}
+
+async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<Current> {
     let is_requested = |id: &TableId| id.to_string() == request.table && session.settings.captures(id);
     let entry = session.catalog.tables().await?.into_iter().find(|entry| is_requested(&entry.id));
     let entry = entry.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
-    let table = Table::new(
-        session.catalog.define(entry.id).await?,
-        Columns::Needed,
-        &session.settings,
-        &session.context,
-    )?;
+    let (definition, row_filter) = published_part(&mut session.catalog, &session.settings, &entry.id).await?;
+    let table = Table::new(definition, Columns::Needed, &session.settings, &session.context)?;
     let order: Vec<usize> = match request.surrogate_key.as_deref().filter(|name| !name.is_empty()) {
         // The key follows, in case the values of this column repeat.
         Some(name) => {
@@ -325,5 +217,5 @@ async fn open(request: &Request, session: &mut Session) -> Result<Current> {
             "It needs a primary key, or a surrogate-key that is unique and NOT NULL.",
         ));
     }
-    Ok(Current { table, order, estimated_rows: entry.estimated_rows, rows: 0 })
+    Ok(Current { table, order, row_filter, estimated_rows: entry.estimated_rows, rows: 0 })
 }

@@ -1,30 +1,41 @@
 //! What a user should know about a database before its changes are captured. Nothing here changes it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use headwater_change_events::{list, null_default_warning};
 use headwater_connect_data::Result;
 use headwater_connector_api::Problem;
 
-use crate::catalog::{Catalog, TableEntry};
-use crate::publication;
-use crate::settings::{PublicationMode, Settings};
-use crate::wire::{Row, literal};
+use crate::catalog::Catalog;
+use crate::coverage;
+use crate::settings::Settings;
+use crate::setup::{Occasion, Setup};
+use crate::wire::Row;
 
-const MAX_LISTED: usize = 5;
+pub const TOAST_WARNING: &str =
+    "Without REPLICA IDENTITY FULL, update events have a placeholder for large unchanged values of";
 
-/// The first few names.
-pub fn list(names: &[String]) -> String {
-    match names.split_at_checked(MAX_LISTED) {
-        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
-        _ => names.join(", "),
-    }
-}
+/// Each is a setting, a query for OIDs of tables and optionally names of columns, and the text before their list.
+const CHECKS: [(&str, &str, &str); 5] = [
+("database.user", "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
+"Unless the user has BYPASSRLS, snapshots fail on tables with row-level security"),
+("message.key.columns", "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
+"Two rows can share a deferrable primary key within a transaction, and a consumer then loses one of them, in"),
+("message.key.columns", "SELECT DISTINCT indrelid, attname FROM pg_index i JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey)
+         WHERE indisunique AND indpred IS NULL AND indexprs IS NULL AND NOT attnotnull
+           AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = i.indrelid AND (indisprimary OR indisreplident))",
+"Without a primary key, events have a unique index as their key, and rows can share it if they have NULL in"),
+("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'varbit'::regtype",
+"Events do not have the length of a varbit value, so its leading zeros are lost in"),
+("table.include.list", "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = inhparent WHERE relkind = 'r'",
+"Rows of child tables are in the snapshot of their parent, but their changes go only to their own topics, for"),
+];
 
 /// The findings of a validation against the server.
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut catalog = Catalog::new(settings.connect(false).await?);
-    let tables = catalog.tables().await?;
-    let mut problems = warnings(&mut catalog, settings, &tables).await?;
+    let setup = Setup::read(&mut catalog, settings).await?;
+    let mut problems = warnings(&mut catalog, &setup).await?;
     if settings.streams() {
         if catalog.connection.query_one("SHOW wal_level").await?.text(0) != "logical" {
             problems.push(Problem::error(
@@ -39,8 +50,9 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
                 format!("Cannot open a replication connection: {error}"),
             )),
         }
-        if let Err(error) = publication::plan(&mut catalog, settings, &tables).await {
-            problems.push(Problem::error("publication.autocreate.mode", error.message()));
+        match setup.plan(Occasion::Start) {
+            Ok(plan) => problems.extend(coverage::problems(&setup, &plan.publication)),
+            Err(error) => problems.push(Problem::error("publication.autocreate.mode", error.message())),
         }
         if !settings.common.config.boolean("slot.drop.on.stop") {
             let slot = &settings.slot;
@@ -55,12 +67,11 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
 }
 
 /// Where events will not be what a user expects. Validation and the task's status both show these.
-pub async fn warnings(
-    catalog: &mut Catalog,
-    settings: &Settings,
-    tables: &[TableEntry],
-) -> Result<Vec<Problem>> {
-    let captured: Vec<_> = tables.iter().filter(|table| settings.captures(&table.id)).collect();
+pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Problem>> {
+    const DEFAULTS: &str =
+        "SELECT attrelid, attname FROM pg_attribute WHERE atthasdef AND attgenerated = '' AND NOT attnotnull";
+    let settings = setup.settings;
+    let captured: BTreeMap<_, _> = setup.captured().map(|table| (table.id.oid, &table.id)).collect();
     let mut problems = Vec::new();
     if captured.is_empty() {
         problems.push(Problem::warning(
@@ -68,76 +79,61 @@ pub async fn warnings(
             "No existing table matches the include and exclude lists.",
         ));
     }
-    let mut warn = |setting: &str, names: Vec<String>, message: &str| {
+    let mut warn = |setting: &str, mut names: Vec<String>, message: &str| {
+        names.sort();
         problems.extend(
             (!names.is_empty()).then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
         );
     };
-    let tables_where = |test: &dyn Fn(&TableEntry) -> bool| {
-        captured.iter().filter(|table| test(table)).map(|table| table.id.to_string()).collect()
+    let name = |row: &Row| {
+        let table = captured.get(&row.parse::<u32>(0).ok()?)?;
+        let Some(column) = row.optional(1) else { return Some(table.to_string()) };
+        Some(format!("{table}.{column}")).filter(|name| settings.common.columns.accepts(name))
     };
-    let sql = "SELECT attrelid, attname, attgenerated <> '' FROM pg_attribute JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
-        WHERE attgenerated <> '' OR NOT attnotnull ORDER BY attrelid, attnum";
-    let columns = catalog.connection.query(sql).await?;
-    let ids: BTreeMap<_, _> = captured.iter().map(|table| (table.id.oid, &table.id)).collect();
-    let column_name = |row: &Row| Some(format!("{}.{}", ids.get(&row.parse::<u32>(0).ok()?)?, row.text(1)));
-    let columns_where = |is_generated: bool| {
-        columns
-            .iter()
-            .filter(|row| row.flag(2) == is_generated)
-            .filter_map(column_name)
-            .filter(|name| settings.common.columns.accepts(name))
-            .collect()
-    };
-    let replaces_null = settings.common.config.string("value.converter.replace.null.with.default");
-    if !replaces_null.eq_ignore_ascii_case("false") {
-        let message = "Unless the value converter has replace.null.with.default=false, it writes the default in place of NULL for";
-        warn("value.converter", columns_where(false), message);
+    let null_warning = null_default_warning(&settings.common.config);
+    let mut checks = Vec::from(CHECKS);
+    checks.extend(null_warning.as_deref().map(|message| ("value.converter", DEFAULTS, message)));
+    if settings.streams() {
+        let sql =
+            match setup.publication.as_ref().map_or(setup.major_version >= 18, |it| it.has_generated_columns)
+            {
+                true => "SELECT attrelid, attname FROM pg_attribute WHERE attgenerated = 'v'",
+                false => "SELECT attrelid, attname FROM pg_attribute WHERE attgenerated <> ''",
+            };
+        checks.push((
+            "column.exclude.list",
+            sql,
+            "Generated columns are in snapshots, but by default PostgreSQL does not stream them",
+        ));
     }
-    if !settings.streams() {
-        return Ok(problems);
+    for (setting, sql, message) in checks {
+        warn(setting, catalog.connection.query(sql).await?.iter().filter_map(name).collect(), message);
     }
-    warn(
-        "column.exclude.list",
-        columns_where(true),
-        "Generated columns are in snapshots, but by default PostgreSQL does not stream them",
-    );
-    let toasted = tables_where(&|table| table.has_toast_values && table.replica_identity != "FULL");
-    let message =
-        "Without REPLICA IDENTITY FULL, update events have a placeholder for large unchanged values of";
-    warn("unavailable.value.placeholder", toasted, message);
-    let is_updated = settings.publication_mode == PublicationMode::Filtered;
-    let published = if is_updated || !publication::exists(catalog, settings).await? {
-        None
-    } else {
-        Some(published(catalog, settings).await?)
-    };
-    let is_missing =
-        |table: &TableEntry| published.as_ref().is_some_and(|oids| !oids.contains(&table.id.oid));
-    let silent = tables_where(&|table| !table.is_partitioned && (!table.is_logged || is_missing(table)));
-    warn(
-        "publication.name",
-        silent,
-        "No changes will arrive from tables that are unlogged or not in the publication",
-    );
-    problems.extend(failover_warning(catalog, settings).await?);
+    if settings.streams() {
+        let toasted =
+            setup.captured().filter(|table| table.has_toast_values && table.replica_identity != "FULL");
+        warn(
+            "unavailable.value.placeholder",
+            toasted.map(|table| table.id.to_string()).collect(),
+            TOAST_WARNING,
+        );
+        problems.extend(failover_warning(catalog, settings).await?);
+    }
     Ok(problems)
 }
 
 async fn failover_warning(catalog: &mut Catalog, settings: &Settings) -> Result<Option<Problem>> {
-    let sql = "SELECT current_setting('server_version_num')::int >= 170000 AND NOT pg_is_in_recovery()";
-    let has_no_effect =
-        settings.common.config.boolean("slot.failover") && !catalog.connection.query_one(sql).await?.flag(0);
-    let message = "slot.failover has no effect: it needs a primary with PostgreSQL 17 or later.";
-    Ok(has_no_effect.then(|| Problem::warning("slot.failover", message)))
-}
-
-/// With the partitions of tables that are published under their root.
-async fn published(catalog: &mut Catalog, settings: &Settings) -> Result<BTreeSet<u32>> {
-    let sql = format!(
-        "SELECT coalesce(relid::oid, c.oid) FROM pg_publication_tables JOIN pg_namespace n ON nspname = schemaname
-           JOIN pg_class c ON relnamespace = n.oid AND relname = tablename LEFT JOIN pg_partition_tree(c.oid) ON true WHERE pubname = {}",
-        literal(&settings.publication)
-    );
-    catalog.connection.query(&sql).await?.iter().map(|row| row.parse(0)).collect()
+    if !settings.common.config.boolean("slot.failover") {
+        return Ok(None);
+    }
+    let sql = "SELECT pg_is_in_recovery(), current_setting('synchronized_standby_slots', true)";
+    let row = catalog.connection.query_one(sql).await?;
+    let message = match row.optional(1).filter(|_| !row.flag(0)) {
+        None => "slot.failover has no effect: it needs a primary with PostgreSQL 17 or later.",
+        Some("") => {
+            "The server has no synchronized_standby_slots, so the connector can be ahead of a standby, and then fails after a failover."
+        }
+        Some(_) => return Ok(None),
+    };
+    Ok(Some(Problem::warning("slot.failover", message)))
 }

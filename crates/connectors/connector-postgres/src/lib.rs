@@ -1,7 +1,8 @@
 //! PostgreSQL change data capture, as `io.debezium.connector.postgresql.PostgresConnector`: a snapshot, then logical replication.
 //!
 //! `wire` speaks the protocol, `types` and `table` turn text into values, and `events` puts them into the envelope of `change-events`. `startup`
-//! decides from the stored `offset` and the slot what a `task` does: a `snapshot`, a `stream`, or one after the other.
+//! decides from the stored `offset` and the slot what a `task` does: a `snapshot`, a `stream`, or one after the other. `setup` creates or
+//! repairs the `publication`, and `coverage` checks that it delivers each captured table.
 //!
 //! Invariants
 //! - The slot is confirmed only up to an offset that is stored in Kafka. So a slot that is ahead of the offset means lost changes.
@@ -13,17 +14,20 @@
 
 mod catalog;
 mod connector;
+mod coverage;
 mod events;
 mod incremental;
 mod inspection;
 mod offset;
 mod publication;
 mod settings;
+mod setup;
 mod snapshot;
 mod startup;
 mod stream;
 mod table;
 mod task;
+mod timeline;
 mod types;
 mod wire;
 

@@ -142,6 +142,13 @@ pub fn snapshot_fields(lsn: Lsn, time_us: i64, cursor: Option<&SnapshotCursor>) 
 }
 
 impl Offset {
+    pub fn lsn(&self) -> Lsn {
+        match self {
+            Self::Snapshot { lsn, .. } => *lsn,
+            Self::Stream(position) => position.end(),
+        }
+    }
+
     pub fn parse(fields: &Fields) -> Result<Self> {
         let lsn_of = |name| fields.integer(name).map(|lsn| Lsn(lsn.cast_unsigned()));
         let is_true = |name| fields.get(name).is_some_and(|value| *value == true);

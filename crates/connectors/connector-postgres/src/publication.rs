@@ -1,147 +1,180 @@
-//! Creates or updates the publication, and sets replica identities, without breaking the application's own statements.
+//! A publication as the catalog has it, and how it delivers a table's changes.
+//!
+//! The view `pg_publication_tables` is not used: it locks the tables, so a long migration would stall the stream.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::Result;
 
-use crate::catalog::{Catalog, TableEntry};
-use crate::inspection::list;
+use crate::catalog::{Catalog, TableDefinition, TableEntry, TableId};
 use crate::settings::{PublicationMode, Settings};
-use crate::wire::{identifier, literal};
+use crate::wire::literal;
 
-struct Publication {
-    has_all_tables: bool,
-    /// Those that were added by name.
-    tables: BTreeSet<u32>,
+/// The comment on a publication that a connector has created.
+pub const CREATED_BY_CONNECTOR: &str = "Managed by Headwater Connect";
+
+/// The codes of `skipped.operations`, and the names of the option `publish`.
+pub const OPERATIONS: [(char, &str); 4] =
+    [('c', "insert"), ('u', "update"), ('d', "delete"), ('t', "truncate")];
+
+#[derive(Clone, Default)]
+pub struct Publication {
+    pub oid: u32,
+    pub has_all_tables: bool,
+    pub is_via_root: bool,
+    pub has_generated_columns: bool,
+    pub operations: Vec<&'static str>,
+    pub is_created_by_connector: bool,
+    /// The database has another logical slot, whose consumer may use this publication.
+    pub may_be_shared: bool,
+    /// Those that were added by name, by their OID.
+    pub tables: BTreeMap<u32, Member>,
+    /// With the OID of the row in `pg_publication_namespace`.
+    pub schemas: BTreeMap<String, u32>,
 }
 
-async fn find(catalog: &mut Catalog, name: &str) -> Result<Option<Publication>> {
-    let sql = format!(
-        "SELECT puballtables, prrelid FROM pg_publication p LEFT JOIN pg_publication_rel ON prpubid = p.oid WHERE pubname = {}",
-        literal(name)
-    );
-    let rows = catalog.connection.query(&sql).await?;
-    let tables = rows.iter().filter_map(|row| row.parse(1).ok()).collect();
-    Ok(rows.first().map(|row| Publication { has_all_tables: row.flag(0), tables }))
+/// A row of `pg_publication_rel`.
+#[derive(Clone, Copy, Default)]
+pub struct Member {
+    pub oid: u32,
+    pub has_column_list: bool,
 }
 
-pub async fn exists(catalog: &mut Catalog, settings: &Settings) -> Result<bool> {
-    Ok(find(catalog, &settings.publication).await?.is_some())
+pub struct Delivery<'a> {
+    /// The table under whose name the changes arrive.
+    pub table: &'a TableId,
+    /// The OID of the oldest catalog row that publishes them. It changes if the table is removed and added again.
+    pub since: u32,
 }
 
-/// The statements that a start would run. It changes nothing, so validation uses it too.
-pub async fn plan(catalog: &mut Catalog, settings: &Settings, tables: &[TableEntry]) -> Result<Vec<String>> {
-    let (name, quoted) = (&settings.publication, identifier(&settings.publication));
-    let captured = || tables.iter().filter(|table| table.is_logged && settings.captures(&table.id));
-    let names =
-        || captured().map(|table| format!("ONLY {}", table.id.quoted())).collect::<Vec<_>>().join(", ");
-    let mut statements: Vec<String> = captured()
-        .filter_map(|table| {
-            let identity =
-                wanted_identity(settings, table).filter(|identity| *identity != table.replica_identity)?;
-            Some(format!("ALTER TABLE {} REPLICA IDENTITY {identity}", table.id.quoted()))
-        })
-        .collect();
-    let create = |tables: &str| format!("CREATE PUBLICATION {quoted} {tables} WITH ({})", options(settings));
-    match (settings.publication_mode, find(catalog, name).await?) {
-        (PublicationMode::Disabled, None) => {
-            return Err(ConnectError::fatal(format!(
-                "The publication {name} does not exist, and publication.autocreate.mode is disabled."
-            )));
+impl Publication {
+    pub async fn find(catalog: &mut Catalog, settings: &Settings) -> Result<Option<Self>> {
+        // `to_jsonb` reads the columns that older versions lack.
+        let sql = format!(
+            "SELECT pubinsert, pubupdate, pubdelete, pubtruncate, oid, puballtables, to_jsonb(p) ->> 'pubviaroot' = 'true',
+               to_jsonb(p) ->> 'pubgencols' = 's', obj_description(oid, 'pg_publication'),
+               EXISTS (SELECT FROM pg_replication_slots WHERE database = current_database() AND slot_name <> {})
+             FROM pg_publication p WHERE pubname = {}",
+            literal(&settings.slot),
+            literal(&settings.publication)
+        );
+        let Some(row) = catalog.connection.query(&sql).await?.pop() else { return Ok(None) };
+        let oid = row.parse(4)?;
+        let mut publication = Self {
+            operations: (0..OPERATIONS.len())
+                .filter(|index| row.flag(*index))
+                .map(|index| OPERATIONS[index].1)
+                .collect(),
+            oid,
+            has_all_tables: row.flag(5),
+            is_via_root: row.flag(6),
+            has_generated_columns: row.flag(7),
+            is_created_by_connector: row.text(8) == CREATED_BY_CONNECTOR,
+            may_be_shared: row.flag(9),
+            ..Self::default()
+        };
+        let sql = format!(
+            "SELECT prrelid, oid, to_jsonb(r) ->> 'prattrs' IS NOT NULL FROM pg_publication_rel r WHERE prpubid = {oid}"
+        );
+        for row in catalog.connection.query(&sql).await? {
+            publication
+                .tables
+                .insert(row.parse(0)?, Member { oid: row.parse(1)?, has_column_list: row.flag(2) });
         }
-        (PublicationMode::NoTables, None) => statements.push(create("")),
-        (PublicationMode::AllTables, None) => {
-            require_identities(settings, tables.iter().filter(|table| table.is_logged))?;
-            statements.push(create("FOR ALL TABLES"));
-        }
-        (PublicationMode::Filtered, Some(Publication { has_all_tables: true, .. })) => {
-            return Err(ConnectError::fatal(format!(
-                "The publication {name} is for all tables, so publication.autocreate.mode=filtered cannot change it. Choose another publication.name."
-            )));
-        }
-        (PublicationMode::Filtered, None) if captured().next().is_none() => {
-            return Err(ConnectError::fatal(format!(
-                "No table matches the include lists, so the publication {name} cannot be created."
-            )));
-        }
-        (PublicationMode::Filtered, None) => {
-            require_identities(settings, captured())?;
-            statements.push(create(&format!("FOR TABLE {}", names())));
-        }
-        (PublicationMode::Filtered, Some(existing)) => {
-            let wanted: BTreeSet<u32> = captured().map(|table| table.id.oid).collect();
-            if !wanted.is_empty() && wanted != existing.tables {
-                require_identities(
-                    settings,
-                    captured().filter(|table| !existing.tables.contains(&table.id.oid)),
-                )?;
-                statements.push(format!("ALTER PUBLICATION {quoted} SET TABLE {}", names()));
+        if catalog.connection.major_version() >= 15 {
+            let sql = format!(
+                "SELECT nspname, p.oid FROM pg_publication_namespace p JOIN pg_namespace n ON n.oid = pnnspid WHERE pnpubid = {oid}"
+            );
+            for row in catalog.connection.query(&sql).await? {
+                publication.schemas.insert(row.text(0).to_owned(), row.parse(1)?);
             }
         }
-        (_, Some(_)) => {}
+        Ok(Some(publication))
     }
-    Ok(statements)
-}
 
-pub async fn prepare(catalog: &mut Catalog, settings: &Settings, tables: &[TableEntry]) -> Result<()> {
-    let statements = plan(catalog, settings, tables).await?;
-    if statements.is_empty() {
-        return Ok(());
+    /// None if the table is not published.
+    pub fn delivery<'a>(&self, table: &'a TableEntry) -> Option<Delivery<'a>> {
+        let since = |id: &TableId| {
+            let by_name = self.tables.get(&id.oid).map(|member| member.oid);
+            let by_schema = self.schemas.get(&*id.schema).copied();
+            [self.has_all_tables.then_some(self.oid), by_name, by_schema].into_iter().flatten().min()
+        };
+        let topmost = table.lineage().rfind(|id| since(id).is_some()).filter(|_| table.is_logged)?;
+        Some(Delivery {
+            table: if self.is_via_root { topmost } else { &table.id },
+            since: table.lineage().filter_map(since).min()?,
+        })
     }
-    // One transaction. While it waits for a lock, the application's statements would queue behind it.
-    let outcome =
-        catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {}", statements.join("; "))).await;
-    match outcome {
-        // Another connector may have done the same at the same time.
-        Err(error) if error.is_retriable() || plan(catalog, settings, tables).await? == statements => {
-            Err(error.context(format_args!("Cannot prepare the publication {}", settings.publication)))
+
+    /// Whether the table's rows and changes belong to the topic of a captured ancestor.
+    pub fn is_part_of_captured(&self, table: &TableEntry, settings: &Settings) -> bool {
+        self.delivery(table).is_some_and(|it| *it.table != table.id && settings.captures(it.table))
+    }
+
+    /// Whether the connector adds its captured tables.
+    pub fn is_managed(&self, settings: &Settings) -> bool {
+        let is_fallback =
+            self.is_created_by_connector && !settings.common.config.is_set("publication.autocreate.mode");
+        !self.has_all_tables && (settings.publication_mode == PublicationMode::Filtered || is_fallback)
+    }
+
+    /// The operations that it must publish: its present ones, and those that the connector does not skip.
+    pub fn required_operations(&self, settings: &Settings) -> Vec<&'static str> {
+        let is_required =
+            |(code, name): &(char, &str)| self.operations.contains(name) || !settings.common.skips(*code);
+        OPERATIONS.into_iter().filter(is_required).map(|(_, name)| name).collect()
+    }
+
+    /// Whether PostgreSQL refuses to update or delete rows of the table, given what follows its REPLICA IDENTITY.
+    pub fn blocks_writes(&self, table: &TableEntry, identity: &str, major_version: u32) -> bool {
+        let needs_identity = self.operations.iter().any(|name| ["update", "delete"].contains(name));
+        let Some(delivery) = self.delivery(table).filter(|_| needs_identity && !table.is_partitioned) else {
+            return false;
+        };
+        let has_column_list =
+            self.tables.get(&delivery.table.oid).is_some_and(|member| member.has_column_list);
+        let omits_stored = major_version >= 18 && !self.has_generated_columns && !has_column_list;
+        match identity {
+            "NOTHING" => true,
+            "FULL" => {
+                has_column_list
+                    || table.generated.contains('v')
+                    || (omits_stored && table.generated.contains('s'))
+            }
+            "DEFAULT" if !table.has_primary_key => true,
+            _ => {
+                (identity == table.replica_identity && !table.has_identity)
+                    || (omits_stored && table.has_generated_key)
+            }
         }
-        Err(error) => Err(ConnectError::retriable(error.message())),
-        Ok(_) => Ok(()),
     }
 }
 
-fn wanted_identity<'a>(settings: &'a Settings, table: &TableEntry) -> Option<&'a str> {
-    let matching = settings.replica_identities.iter().find(|(names, _)| names.matches(&table.id.to_string()));
-    matching.filter(|_| settings.captures(&table.id)).map(|(_, identity)| identity.as_str())
-}
-
-fn options(settings: &Settings) -> String {
-    // By default TRUNCATE is published but skipped, as in Debezium.
-    let is_published = |(code, _): &(char, &str)| {
-        !settings.common.config.is_set("skipped.operations") || !settings.common.skips(*code)
-    };
-    let operations = [('c', "insert"), ('u', "update"), ('d', "delete"), ('t', "truncate")];
-    let names: Vec<_> = operations.into_iter().filter(is_published).map(|(_, name)| name).collect();
-    let via_root = settings
-        .common
-        .config
-        .boolean("publish.via.partition.root")
-        .then_some(", publish_via_partition_root = true");
-    format!("publish = '{}'{}", names.join(","), via_root.unwrap_or_default())
-}
-
-fn require_identities<'a>(
+/// The table without the columns that the publication leaves out, and the condition for its published rows.
+pub async fn published_part(
+    catalog: &mut Catalog,
     settings: &Settings,
-    published: impl Iterator<Item = &'a TableEntry>,
-) -> Result<()> {
-    let lacks_identity = |table: &&TableEntry| match wanted_identity(settings, table) {
-        Some("NOTHING") => true,
-        Some("DEFAULT") | None => !table.has_identity,
-        Some(_) => false,
-    };
-    let lacking: Vec<_> = published
-        .filter(|table| !table.is_partitioned)
-        .filter(lacks_identity)
-        .map(|table| table.id.to_string())
-        .collect();
-    if lacking.is_empty() || (settings.common.skips('u') && settings.common.skips('d')) {
-        return Ok(());
+    id: &TableId,
+) -> Result<(TableDefinition, String)> {
+    let mut definition = catalog.define(id.clone()).await?;
+    let mut rows = Vec::new();
+    if settings.streams() && catalog.connection.major_version() >= 15 {
+        // A row filter does not apply if the table's schema is published too.
+        let sql = format!(
+            "SELECT pg_get_expr(prqual, prrelid), attname
+             FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid JOIN pg_class c ON c.oid = prrelid
+               LEFT JOIN pg_attribute ON attrelid = prrelid AND attnum <> ALL(prattrs)
+             WHERE pubname = {} AND prrelid = {}
+               AND NOT EXISTS (SELECT FROM pg_publication_namespace WHERE pnpubid = prpubid AND pnnspid = relnamespace)",
+            literal(&settings.publication),
+            id.oid
+        );
+        rows = catalog.connection.query(&sql).await?;
     }
-    Err(ConnectError::fatal(format!(
-        "The publication {} would make UPDATE and DELETE fail on tables without a primary key or replica identity: {}. Give them one \
-         (replica.identity.autoset.values), leave them out with publication.autocreate.mode=filtered, or create the publication yourself.",
-        settings.publication,
-        list(&lacking)
-    )))
+    let is_left_out = |name: &str| rows.iter().any(|row| row.text(1) == name);
+    definition.columns.retain(|column| !is_left_out(&column.name));
+    if definition.key.iter().any(|name| is_left_out(name)) {
+        definition.key.clear();
+    }
+    Ok((definition, rows.first().and_then(|row| row.optional(0)).unwrap_or("true").to_owned()))
 }

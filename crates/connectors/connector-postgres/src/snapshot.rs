@@ -12,13 +12,15 @@ use headwater_change_events::{Batch, Change, Operation, SnapshotMarker, now_us};
 use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Context, Fields, Progress};
 use md5::{Digest as _, Md5};
+use tracing::info;
 
-use crate::catalog::{Catalog, TableEntry};
+use crate::catalog::{Catalog, TableEntry, TableId};
 use crate::events::{Events, Source};
 use crate::offset::{RowAddress, SnapshotCursor, snapshot_fields};
+use crate::publication::{Publication, published_part};
 use crate::settings::Settings;
 use crate::table::{Columns, Table};
-use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row};
+use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal};
 
 /// The query of one table.
 struct Scan {
@@ -69,10 +71,19 @@ impl Snapshot {
             SELECT txid_snapshot_xmin(txid_current_snapshot()), txid_snapshot_xmax(txid_current_snapshot()) - 1";
         let ids = catalog.connection.query_one(sql).await?;
         let mut tables = catalog.tables().await?;
-        let is_wanted = |name: &str| {
-            settings.common.snapshot_tables.is_empty() || settings.common.snapshot_tables.matches(name)
+        let publication = match settings.streams() {
+            true => Publication::find(&mut catalog, &settings).await?.unwrap_or_default(),
+            false => Publication {
+                has_all_tables: true,
+                is_via_root: settings.common.config.boolean("publish.via.partition.root"),
+                ..Publication::default()
+            },
         };
-        tables.retain(|table| settings.captures(&table.id) && is_wanted(&table.id.to_string()));
+        let is_wanted = |id: &TableId| settings.captures(id) && settings.snapshots(id);
+        let is_read_with_root = |table: &TableEntry| {
+            publication.delivery(table).is_some_and(|it| *it.table != table.id && is_wanted(it.table))
+        };
+        tables.retain(|table| is_wanted(&table.id) && !is_read_with_root(table));
         tables.sort_by_cached_key(|table| {
             settings.common.tables.include.position(&table.id.to_string()).unwrap_or(usize::MAX)
         });
@@ -94,6 +105,7 @@ impl Snapshot {
         let source =
             Source { time_us: now_us(), lsn: Some(lsn), xid: Some(ids.parse(1)?), ..Source::default() };
         let next_table = cursor.table;
+        info!(connector = context.connector_name(), %lsn, tables = tables.len(), completed_tables = next_table, "starting the snapshot");
         Ok(Self {
             catalog,
             settings,
@@ -158,16 +170,24 @@ impl Snapshot {
                 self.convert(&last, SnapshotMarker::Last, true, events, batch)?;
             }
             self.is_complete = true;
+            info!(connector = self.context.connector_name(), rows = self.rows, "the snapshot is complete");
             return self.catalog.connection.query("COMMIT").await.map(drop);
         };
-        let definition = self.catalog.define(entry.id.clone()).await?;
-        let table = Table::new(definition, Columns::Needed, &self.settings, &self.context)?;
+        info!(connector = self.context.connector_name(), table = %entry.id, "reading a table for the snapshot");
         let own_query = self.settings.common.snapshot_queries.get(&entry.id.to_string());
-        let has_addresses = entry.has_row_addresses && own_query.is_none() && !table.columns.is_empty();
+        if own_query.is_none() {
+            lock(&mut self.catalog.connection, &entry.id).await?;
+        }
+        check_unchanged(&mut self.catalog.connection, &entry.id).await?;
+        let (definition, filter) = published_part(&mut self.catalog, &self.settings, &entry.id).await?;
+        let table = Table::new(definition, Columns::Needed, &self.settings, &self.context)?;
+        // With a row filter the server may use an index, and then returns rows in another order.
+        let has_addresses =
+            entry.has_row_addresses && filter == "true" && own_query.is_none() && !table.columns.is_empty();
         let (columns, name) = (table.quoted_columns(0..table.columns.len()), entry.id.quoted());
         let sql = match (own_query, self.cursor.row) {
             (Some(query), _) => query.clone(),
-            _ if !has_addresses => format!("SELECT {columns} FROM {name}"),
+            _ if !has_addresses => format!("SELECT {columns} FROM {name} WHERE {filter}"),
             (_, Some((file, (page, item)))) if self.cursor.table == index && file == entry.file => format!(
                 "SELECT {columns}, ctid FROM {name} WHERE ctid > '({page},{item})' OR age(xmin) <= age('{}'::xid)",
                 self.cursor.xmin
@@ -190,19 +210,9 @@ impl Snapshot {
         }
     }
 
-    /// A table that was rewritten after the transaction began can appear empty to it.
+    /// A user's own query has taken its locks only now.
     async fn end_scan(&mut self) -> Result<()> {
-        let TableEntry { id, .. } = &self.tables[self.next_table];
-        let sql = format!(
-            "SELECT FROM pg_class WHERE (oid = {0} OR oid IN (SELECT relid FROM pg_partition_tree({0}::regclass)))
-               AND relfilenode <> pg_relation_filenode(oid)",
-            id.oid
-        );
-        if !self.catalog.connection.query(&sql).await?.is_empty() {
-            return Err(ConnectError::retriable(format!(
-                "The table {id} was rewritten during the snapshot, and is read again."
-            )));
-        }
+        check_unchanged(&mut self.catalog.connection, &self.tables[self.next_table].id).await?;
         (self.scan, self.next_table) = (None, self.next_table + 1);
         Ok(())
     }
@@ -264,6 +274,37 @@ impl Snapshot {
             total: (estimate > 0).then(|| estimate.max(self.rows)),
         })
     }
+}
+
+/// Unlike LOCK, a query needs a privilege on only one column. Its lock also lasts until the transaction ends.
+async fn lock(connection: &mut Connection, id: &TableId) -> Result<()> {
+    let Err(error) = connection
+        .query(&format!("SAVEPOINT locking; SELECT FROM {} LIMIT 0; RELEASE locking", id.quoted()))
+        .await
+    else {
+        return Ok(());
+    };
+    connection.query("ROLLBACK TO locking").await?;
+    check_unchanged(connection, id).await?;
+    Err(error.context(format_args!("Cannot read {id}")))
+}
+
+/// Names are resolved in the present, but rows are read as of the transaction's start. So a table that was rewritten or swapped since
+/// then can appear empty, and a swapped column NULL. The catalog's tables show the start, and its functions the present.
+async fn check_unchanged(connection: &mut Connection, id: &TableId) -> Result<()> {
+    let sql = format!(
+"SELECT CASE WHEN to_regclass({name})::oid IS DISTINCT FROM {oid} THEN true ELSE
+           EXISTS (SELECT FROM pg_class WHERE oid IN (SELECT {oid}::oid UNION SELECT relid::oid FROM pg_partition_tree({oid}::regclass))
+             AND relfilenode <> pg_relation_filenode(oid))
+           OR EXISTS (SELECT FROM pg_attribute, pg_identify_object_as_address('pg_class'::regclass, attrelid, attnum)
+             WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped AND object_names[3] IS DISTINCT FROM attname::text) END",
+name = literal(&id.quoted()), oid = id.oid);
+    if connection.query_one(&sql).await?.flag(0) {
+        return Err(ConnectError::retriable(format!(
+            "The table {id} was rewritten, replaced or altered during the snapshot, and is read again."
+        )));
+    }
+    Ok(())
 }
 
 fn row_address(ctid: &str) -> Option<RowAddress> {

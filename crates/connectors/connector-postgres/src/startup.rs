@@ -1,6 +1,7 @@
 //! Decides from the stored offset and the slot how a task starts. It stops where it would otherwise skip changes.
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::Context;
 
 use crate::catalog::Slot;
 use crate::offset::{Offset, Position, SnapshotCursor};
@@ -23,16 +24,21 @@ pub enum Start {
     Finished,
 }
 
+/// `divergence` says why the offset does not belong to the server's log.
 pub fn decide(
     settings: &Settings,
     offset: Option<Offset>,
     slot: Option<&Slot>,
     end_of_log: Lsn,
+    divergence: Option<String>,
+    context: &Context,
 ) -> Result<Start> {
     let mode = settings.snapshot_mode;
     let (position, cursor) = match offset {
         Some(Offset::Stream(position)) => (Some(position), None),
-        Some(Offset::Snapshot { lsn, cursor }) => (None, cursor.map(|cursor| (lsn, cursor))),
+        Some(Offset::Snapshot { lsn, cursor }) => {
+            (None, cursor.filter(|_| divergence.is_none()).map(|cursor| (lsn, cursor)))
+        }
         None => (None, None),
     };
     if !settings.streams() {
@@ -49,26 +55,21 @@ pub fn decide(
         }
     };
     let Some(position) = position else { return Ok(from_slot(mode != SnapshotMode::NoData)) };
-    let (name, end) = (&settings.slot, position.end());
-    let gap = match slot {
-        None => format!("The replication slot {name} does not exist"),
-        Some(slot) if slot.is_lost => {
-            format!("PostgreSQL has invalidated the replication slot {name} (see max_slot_wal_keep_size)")
-        }
-        Some(_) if end > end_of_log => format!(
-            "The server's log ends at {end_of_log}, as after a restore or a failover to a lagging standby"
-        ),
-        Some(slot) if slot.confirmed > end => format!("The replication slot {name} is at {}", slot.confirmed),
-        Some(_) if mode == SnapshotMode::Always => {
-            return Ok(Start::Snapshot { lsn: position.complete, cursor: None });
-        }
-        Some(_) => return Ok(Start::Stream(position)),
+    let end = position.end();
+    let Some(gap) = divergence.or_else(|| gap(&settings.slot, slot, end, end_of_log)) else {
+        return Ok(match mode {
+            SnapshotMode::Always => Start::Snapshot { lsn: position.complete, cursor: None },
+            _ => Start::Stream(position),
+        });
     };
     let accepts_loss = if usable.is_some() {
         settings.trusts_slot()
     } else {
         settings.common.config.boolean("slot.drop.on.stop")
     };
+    if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
+        context.warn(format!("{gap}. The task does not continue from its offset {end}, so its topics may keep rows that no longer exist or lack changes."));
+    }
     match mode {
         SnapshotMode::Always => Ok(from_slot(true)),
         _ if accepts_loss => Ok(from_slot(false)),
@@ -83,6 +84,21 @@ pub fn decide(
             }
         ))),
     }
+}
+
+/// Why the slot cannot continue at `end`.
+fn gap(name: &str, slot: Option<&Slot>, end: Lsn, end_of_log: Lsn) -> Option<String> {
+    Some(match slot {
+        None => format!("The replication slot {name} does not exist"),
+        Some(slot) if slot.is_lost => {
+            format!("PostgreSQL has invalidated the replication slot {name} (see max_slot_wal_keep_size)")
+        }
+        Some(_) if end > end_of_log => format!(
+            "The server's log ends at {end_of_log}, as after a restore or a failover to a lagging standby"
+        ),
+        Some(slot) if slot.confirmed > end => format!("The replication slot {name} is at {}", slot.confirmed),
+        Some(_) => return None,
+    })
 }
 
 fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {

@@ -56,7 +56,7 @@ impl Table {
         settings: &Settings,
         context: &Context,
     ) -> Result<Self> {
-        let TableDefinition { id, mut columns, key } = definition;
+        let TableDefinition { id, mut columns, key, .. } = definition;
         let is_included =
             |column: &ColumnDefinition| settings.common.columns.accepts(&format!("{id}.{}", column.name));
         let names: Vec<_> = columns.iter().map(|column| column.name.as_str()).collect();

@@ -4,22 +4,27 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_change_events::{Batch, POLL_WAIT, Timer, partition};
-use headwater_connect_data::Result;
+use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, partition};
+use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
     Boundary, Context, Fields, SourceBatch, SourceOffsets, SourceTask, async_trait,
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tracing::info;
 
 use crate::catalog::Catalog;
+use crate::coverage::Monitor;
 use crate::events::Events;
 use crate::incremental::Incremental;
+use crate::inspection;
 use crate::offset::{Offset, Position};
 use crate::settings::Settings;
+use crate::setup::{Occasion, Setup};
 use crate::snapshot::Snapshot;
 use crate::startup::{self, Start};
 use crate::stream::Stream;
-use crate::{inspection, publication};
+use crate::timeline::Timeline;
+use crate::wire::Connection;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -43,6 +48,12 @@ pub struct Task {
     partition: Fields,
     phase: Phase,
     gauges: Timer,
+    coverage: Monitor,
+    /// Returned by the next poll, after the worker has stored the offset that records its cause.
+    failure: Option<ConnectError>,
+    timeline: Timeline,
+    /// A standby can change its timeline while it streams, so a second replication connection follows it.
+    standby: Option<Connection>,
     next_poll: Option<Instant>,
     /// The worker also stops a task after an outage, and then the slot must stay.
     has_failed: bool,
@@ -54,30 +65,80 @@ impl Task {
         let stored = offsets.get(&partition);
         let mut catalog = Catalog::new(settings.connect(false).await?);
         let slot = catalog.slot(&settings.slot).await?;
+        let mut connection = settings.connect(settings.streams()).await?;
+        let mut timeline = Timeline::default();
+        let mut standby = None;
+        if settings.streams() {
+            if connection.query_one("SELECT pg_is_in_recovery()").await?.flag(0) {
+                standby = Some(settings.connect(true).await?);
+            }
+            timeline.refresh(&mut connection).await?;
+        }
+        let offset = stored.map(Offset::parse).transpose()?;
+        let divergence = stored
+            .zip(offset.as_ref())
+            .and_then(|(fields, offset)| timeline.divergence(fields, offset.lsn()));
         let start = startup::decide(
             &settings,
-            stored.map(Offset::parse).transpose()?,
+            offset,
             slot.as_ref(),
             catalog.end_of_log().await?,
+            divergence,
+            &context,
         )?;
-        let tables = catalog.tables().await?;
-        if settings.streams() {
-            // It must exist before the slot does, because the plugin looks it up as of each change.
-            publication::prepare(&mut catalog, &settings, &tables).await?;
+        let continued =
+            stored.filter(|_| matches!(start, Start::Stream(_) | Start::Snapshot { cursor: Some(_), .. }));
+        let mut coverage = Monitor::new(&settings, continued);
+        let mut session = Session { events: Events::new(&settings, &context), settings, context, catalog };
+        match start {
+            _ if !session.settings.streams() => {}
+            Start::Stream(_) if continued.is_some() => coverage.check(&mut session, Occasion::Start).await?,
+            // The publication must exist before the slot does, because the plugin looks it up as of each change.
+            _ => coverage.prepare(&mut session).await?,
         }
-        for warning in inspection::warnings(&mut catalog, &settings, &tables).await? {
+        let Session { settings, context, catalog, .. } = &mut session;
+        let setup = Setup::read(catalog, settings).await?;
+        for warning in inspection::warnings(catalog, &setup).await? {
             context.warn(warning.message);
         }
         if slot.is_some() && matches!(start, Start::NewSlot { .. }) {
             catalog.drop_slot(&settings.slot).await?;
         }
         let gauges = Timer::new(settings.common.duration("status.update.interval.ms"));
-        let session = Session { events: Events::new(&settings, &context), settings, context, catalog };
-        let phase = first_phase(start, &session, Incremental::from_offset(stored)).await?;
-        Ok(Self { session, partition, phase, gauges, next_poll: None, has_failed: false })
+        let incremental = Incremental::new(stored.map(SnapshotQueue::from_offset).unwrap_or_default());
+        let phase = first_phase(start, connection, &session, incremental).await?;
+        Ok(Self {
+            session,
+            partition,
+            phase,
+            gauges,
+            coverage,
+            failure: None,
+            timeline,
+            standby,
+            next_poll: None,
+            has_failed: false,
+        })
+    }
+
+    /// Adds the identities of the log and of the tables.
+    async fn offsets(&mut self, offset: Option<Fields>) -> Result<SourceOffsets> {
+        let mut offsets = SourceOffsets::new();
+        let Some(mut offset) = offset else { return Ok(offsets) };
+        if let Some(connection) = &mut self.standby {
+            self.timeline.refresh(connection).await?;
+        }
+        if self.session.settings.streams() {
+            offset = self.coverage.add_to_offset(self.timeline.add_to_offset(offset));
+        }
+        offsets.set(self.partition.clone(), offset);
+        Ok(offsets)
     }
 
     async fn next_batch(&mut self) -> Result<SourceBatch> {
+        if let Some(error) = self.failure.take() {
+            return Err(error);
+        }
         if let Some(time) = self.next_poll.take() {
             sleep_until(time).await;
         }
@@ -87,7 +148,15 @@ impl Task {
         let (offset, is_in_transaction) = match &mut self.phase {
             Phase::Snapshot(snapshot) => (snapshot.poll(&mut self.session.events, &mut batch).await?, false),
             Phase::Stream(stream) => {
-                (stream.poll(&mut self.session, &mut batch).await?, stream.is_in_transaction())
+                let offset = match self.coverage.poll(&mut self.session, stream.is_in_transaction()).await? {
+                    Some(outcome) => {
+                        self.failure = outcome.failure;
+                        stream.request_snapshots(outcome.snapshots, &self.session);
+                        Some(stream.offset())
+                    }
+                    None => stream.poll(&mut self.session, &mut batch).await?,
+                };
+                (offset, stream.is_in_transaction())
             }
             Phase::Finished => {
                 sleep(POLL_WAIT).await;
@@ -95,12 +164,9 @@ impl Task {
             }
         };
         self.next_poll = batch.next_poll();
-        let mut offsets = SourceOffsets::new();
-        if let Some(offset) = offset {
-            offsets.set(self.partition.clone(), offset);
-        }
+        let offsets = self.offsets(offset).await?;
         let boundary = if is_in_transaction { Boundary::Continue } else { Boundary::Commit };
-        Ok(SourceBatch { records: batch.records, offsets, boundary, ..SourceBatch::default() })
+        Ok(SourceBatch { records: batch.records, offsets, boundary, confirm: self.failure.is_some() })
     }
 
     async fn leave_complete_snapshot(&mut self) -> Result<()> {
@@ -156,26 +222,35 @@ impl Task {
     }
 }
 
-async fn first_phase(start: Start, session: &Session, incremental: Incremental) -> Result<Phase> {
+async fn first_phase(
+    start: Start,
+    mut connection: Connection,
+    session: &Session,
+    incremental: Incremental,
+) -> Result<Phase> {
     let settings = &session.settings;
-    let connect = || settings.connect(settings.streams());
     let snapshot = async |connection, lsn, cursor| {
         let snapshot = Snapshot::start(connection, settings.clone(), session.context.clone(), lsn, cursor);
         Ok(Phase::Snapshot(Box::new(snapshot.await?)))
     };
-    let (connection, position) = match start {
+    let position = match start {
         Start::Finished => return Ok(Phase::Finished),
-        Start::Stream(position) => (connect().await?, position),
+        Start::Stream(position) => position,
         Start::NewSlot { with_snapshot } => {
-            let mut connection = connect().await?;
+            let connector = session.context.connector_name();
+            info!(
+                connector,
+                slot = settings.slot,
+                "creating the replication slot, which waits for open transactions"
+            );
             let lsn = startup::create_slot(&mut connection, settings, with_snapshot).await?;
+            info!(connector, slot = settings.slot, %lsn, "created the replication slot");
             if with_snapshot {
                 return snapshot(connection, lsn, None).await;
             }
-            (connection, Position::after_snapshot(lsn))
+            Position::after_snapshot(lsn)
         }
         Start::Snapshot { lsn, cursor } => {
-            let mut connection = connect().await?;
             startup::begin_snapshot(&mut connection).await?;
             return snapshot(connection, lsn, cursor).await;
         }

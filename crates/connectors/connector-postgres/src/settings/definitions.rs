@@ -108,7 +108,7 @@ fn slot_position(def: ConfigDef) -> ConfigDef {
             .default(10_000)
             .at_least(1)
             .low()
-            .doc("How often the position is reported to the server, and an idle position is stored."),
+            .doc("How often the position is reported to the server, an idle position is stored, and the publication is checked."),
     )
     .define(
         choice(
@@ -292,6 +292,7 @@ fn values(def: ConfigDef) -> ConfigDef {
 /// These tune the Java implementation, or have no effect in Debezium's PostgreSQL connector either.
 const IGNORED: &str = "connection.validation.timeout.ms custom.metric.tags custom.sanitize.pattern database.ApplicationName \
     database.connectTimeout database.exclude.list database.history* database.include.list database.loginTimeout \
+    database.names database.serverTimezone database.whitelist \
     database.query.timeout.ms database.server.id database.server.name database.socketTimeout database.tcpKeepAlive \
     driver.ApplicationName driver.connectTimeout driver.loginTimeout driver.socketTimeout driver.tcpKeepAlive errors.max.retries \
     event.processing.failure.handling.mode executor.shutdown.timeout.ms guardrail.collections.max heartbeat.topics.prefix \

@@ -3,8 +3,8 @@
 mod definitions;
 
 use headwater_change_events::time::TimeMode;
-use headwater_change_events::values::{BinaryMode, DecimalMode, from_hex};
-use headwater_change_events::{CommonSettings, Filter, Patterns, filter, invalid};
+use headwater_change_events::values::{BinaryMode, DecimalMode};
+use headwater_change_events::{CommonSettings, Filter, Patterns, UnavailableValue, filter, invalid};
 use headwater_connect_data::{Config, ConnectError, Properties, Result};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Address, Password, ServerSettings, TlsSettings};
@@ -45,7 +45,7 @@ pub struct Settings {
     pub schemas: Filter,
     pub message_prefixes: Filter,
     pub modes: Modes,
-    pub placeholder: Vec<u8>,
+    pub placeholder: UnavailableValue,
 }
 
 impl Settings {
@@ -103,12 +103,12 @@ impl Settings {
             &*table.name == "spatial_ref_sys" && self.common.config.boolean("table.ignore.builtin");
         let is_selected =
             self.schemas.accepts(&table.schema) && self.common.tables.accepts(&table.to_string());
-        (is_selected && !is_builtin) || self.is_signal_table(table)
+        (is_selected && !is_builtin) || self.common.is_signal_table(table)
     }
 
-    pub fn is_signal_table(&self, table: &TableId) -> bool {
-        let names = self.common.config.list("signal.data.collection");
-        names.iter().any(|name| name.replace('"', "").eq_ignore_ascii_case(&table.to_string()))
+    /// Whether `snapshot.include.collection.list` allows reading the table.
+    pub fn snapshots(&self, table: &TableId) -> bool {
+        self.common.snapshot_tables.is_empty() || self.common.snapshot_tables.matches(&table.to_string())
     }
 
     pub fn advances_slot(&self) -> bool {
@@ -163,14 +163,10 @@ fn modes(config: &Config) -> Modes {
     }
 }
 
-fn placeholder(config: &Config) -> Result<Vec<u8>, Problem> {
+fn placeholder(config: &Config) -> Result<UnavailableValue, Problem> {
     const NAME: &str = "unavailable.value.placeholder";
-    match config.string(NAME).strip_prefix("hex:") {
-        Some(digits) => {
-            from_hex(digits).ok_or_else(|| invalid(NAME, "Pairs of hexadecimal digits must follow hex:"))
-        }
-        None => Ok(config.string(NAME).into()),
-    }
+    UnavailableValue::parse(config.string(NAME))
+        .ok_or_else(|| invalid(NAME, "Pairs of hexadecimal digits must follow hex:"))
 }
 
 fn replica_identities(config: &Config) -> Result<Vec<(Patterns, String)>, Problem> {

@@ -7,9 +7,10 @@ use headwater_change_events::{Batch, Change, Operation, now_us};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 
 use super::rows::{complete_from_old, reread_unchanged};
-use crate::catalog::TableId;
+use crate::catalog::{TableDefinition, TableId};
 use crate::events::{Source, transaction_block};
 use crate::incremental::Incremental;
+use crate::inspection::TOAST_WARNING;
 use crate::offset::{Position, Step, Transaction};
 use crate::settings::Settings;
 use crate::table::{Columns, Table};
@@ -22,7 +23,30 @@ const RECENT_TRANSACTIONS: usize = 4096;
 
 struct Captured {
     table: Table,
+    definition: TableDefinition,
     is_signal_table: bool,
+    has_full_identity: bool,
+}
+
+impl Captured {
+    /// NOT NULL comes from the present catalog. If a whole row has NULL in such a column, this is the table without that constraint.
+    fn relaxed(&self, (old, new): Rows<'_>, session: &Session) -> Result<Option<Self>> {
+        let mut definition = None;
+        for row in new.into_iter().chain(old.filter(|_| self.has_full_identity)) {
+            for (index, (cell, column)) in row.iter().zip(&self.table.columns).enumerate() {
+                if column.is_required && *cell == Cell::Null {
+                    let column =
+                        &mut definition.get_or_insert_with(|| self.definition.clone()).columns[index];
+                    column.is_required = false;
+                    // A converter would write it in place of NULL.
+                    column.default = None;
+                }
+            }
+        }
+        let Some(definition) = definition else { return Ok(None) };
+        let table = Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
+        Ok(Some(Self { table, definition, ..*self }))
+    }
 }
 
 pub struct Changes {
@@ -35,6 +59,7 @@ pub struct Changes {
     source: Source,
     recent_xids: VecDeque<u32>,
     has_metadata: bool,
+    has_warned_of_toast: bool,
 }
 
 impl Changes {
@@ -49,6 +74,7 @@ impl Changes {
             relations: HashMap::new(),
             step: Step::default(),
             recent_xids: VecDeque::new(),
+            has_warned_of_toast: false,
             has_metadata: settings.common.config.boolean("provide.transaction.metadata"),
         }
     }
@@ -150,7 +176,7 @@ impl Changes {
             // This transaction may be the one that created the table.
             session.catalog.await_visible(self.recent_xids.back().copied().as_slice()).await?;
             let definition = session.catalog.define_relation(id, relation).await?;
-            let table = Table::new(definition, Columns::All, &session.settings, &session.context)?;
+            let table = Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
             let has_identity = relation.columns.iter().any(|column| column.is_in_identity);
             if has_identity && table.key_columns().any(|index| !relation.columns[index].is_in_identity) {
                 session.context.warn(format!(
@@ -159,7 +185,9 @@ impl Changes {
                 ));
             }
             captured = Some(Arc::new(Captured {
-                is_signal_table: session.settings.is_signal_table(&table.id),
+                is_signal_table: session.settings.common.is_signal_table(&table.id),
+                has_full_identity: relation.identity == b'f',
+                definition,
                 table,
             }));
         }
@@ -204,7 +232,11 @@ impl Changes {
         let RowChange { relation, operation, old, new } = change;
         self.step = self.step.next_row(lsn);
         let is_new = self.advance(["INSERT", "UPDATE", "DELETE"][operation as usize])?;
-        let Some(captured) = self.captured(relation)?.filter(|_| is_new) else { return Ok(()) };
+        let Some(mut captured) = self.captured(relation)?.filter(|_| is_new) else { return Ok(()) };
+        if let Some(relaxed) = captured.relaxed((old.as_deref(), new.as_deref()), session)? {
+            captured = Arc::new(relaxed);
+            self.relations.insert(relation, Some(captured.clone()));
+        }
         let table = &captured.table;
         if old.iter().chain(&new).any(|row| row.len() != table.columns.len()) {
             return Err(ConnectError::fatal(format!(
@@ -224,6 +256,10 @@ impl Changes {
             });
             for (index, value) in &missing {
                 new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
+            }
+            if !self.has_warned_of_toast && table.unchanged_columns(new).next().is_some() {
+                self.has_warned_of_toast = true;
+                session.context.warn(format!("{TOAST_WARNING}: {}.", table.id));
             }
         }
         if let Some(signal) =

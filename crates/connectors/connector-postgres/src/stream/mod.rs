@@ -5,7 +5,7 @@ mod rows;
 
 use std::time::Duration;
 
-use headwater_change_events::{Batch, Timer, now_us};
+use headwater_change_events::{Batch, SnapshotRequest, Timer, now_us};
 use headwater_connect_data::Result;
 use headwater_connector_api::Fields;
 
@@ -55,6 +55,7 @@ impl Stream {
             .filter_map(|pair| pair.split_once('='));
         options.extend(extra.map(|(name, value)| (name.trim(), value.trim().to_owned())));
         let replication = Replication::start(connection, &settings.slot, position.end(), &options).await?;
+        tracing::info!(connector = session.context.connector_name(), slot = settings.slot, lsn = %position.end(), "streaming changes");
         Ok(Self {
             replication,
             changes: Changes::new(settings, position, incremental),
@@ -110,7 +111,7 @@ impl Stream {
         let Position { complete, .. } = self.changes.position;
         // While only other tables or databases change, the position is stored at intervals, so that the slot can follow.
         let is_due = !batch.is_empty()
-            || self.changes.incremental.take_is_modified()
+            || self.changes.incremental.queue.take_is_modified()
             || (self.reported != Some(complete)
                 && (was_in_transaction || self.wants_reply || self.idle_offsets.fires()));
         self.keep_alive().await?;
@@ -118,7 +119,17 @@ impl Stream {
             return Ok(None);
         }
         self.reported = Some(complete);
-        Ok(Some(self.changes.incremental.add_to_offset(self.changes.position.to_fields(now_us()))))
+        Ok(Some(self.offset()))
+    }
+
+    pub fn offset(&self) -> Fields {
+        self.changes.incremental.queue.add_to_offset(self.changes.position.to_fields(now_us()))
+    }
+
+    pub fn request_snapshots(&mut self, requests: Vec<SnapshotRequest>, session: &Session) {
+        for request in requests {
+            self.changes.incremental.queue.push(request, &session.context);
+        }
     }
 
     async fn heartbeat(&mut self, session: &mut Session, batch: &mut Batch) -> Result<()> {

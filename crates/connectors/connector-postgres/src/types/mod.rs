@@ -9,12 +9,10 @@ mod temporal;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
-
+use headwater_change_events::UnavailableValue;
 use headwater_change_events::time::TimeMode;
-use headwater_change_events::values::{BinaryMode, DecimalMode, from_hex, named, uuid_text};
+use headwater_change_events::values::{BinaryMode, DecimalMode, from_hex, named};
 use headwater_connect_data::{Schema, SchemaBuilder, SchemaType, Value};
-use md5::{Digest as _, Md5};
 
 pub use defaults::default_value;
 use geometry::Shape;
@@ -205,17 +203,18 @@ impl Kind {
     }
 
     /// What stands for an unchanged TOAST value. None if this kind has no value that a consumer could recognize.
-    pub fn placeholder(&self, placeholder: &[u8]) -> Option<Value> {
-        let text: Arc<str> = String::from_utf8_lossy(placeholder).into();
-        let signed = placeholder.iter().map(|byte| byte.cast_signed());
+    pub fn placeholder(&self, placeholder: &UnavailableValue) -> Option<Value> {
+        let text = Value::from(placeholder.text.clone());
+        let signed = placeholder.numbers();
         Some(match self {
-            Self::Bytea(BinaryMode::Bytes) | Self::Unknown(BinaryMode::Bytes) => placeholder.into(),
-            Self::Text(_) | Self::Bytea(_) | Self::Unknown(_) => text.into(),
-            Self::Hstore { as_map } => {
-                hstore_value(vec![(text.to_string(), Some(text.to_string()))], *as_map)
+            Self::Bytea(BinaryMode::Bytes) | Self::Unknown(BinaryMode::Bytes) => {
+                placeholder.bytes.clone().into()
             }
+            Self::Text(_) | Self::Bytea(_) | Self::Unknown(_) => text,
+            Self::Hstore { as_map: true } => Value::Map(vec![(text.clone(), text)]),
+            Self::Hstore { as_map: false } => placeholder.json_object.clone().into(),
             Self::Array { element, .. } => Value::Array(match **element {
-                Self::Text(Some(UUID)) => vec![name_based_uuid(placeholder).into()],
+                Self::Text(Some(UUID)) => vec![placeholder.uuid.clone().into()],
                 Self::Int32 | Self::Temporal(Temporal::EPOCH_DAYS) => {
                     signed.map(i32::from).map(Value::from).collect()
                 }
@@ -235,9 +234,4 @@ fn hstore_value(pairs: Vec<(String, Option<String>)>, as_map: bool) -> Value {
         format!("{}:{}", serde_json::Value::from(key), serde_json::Value::from(value))
     };
     format!("{{{}}}", pairs.into_iter().map(member).collect::<Vec<_>>().join(",")).into()
-}
-
-/// As Java's `UUID.nameUUIDFromBytes`.
-fn name_based_uuid(name: &[u8]) -> String {
-    uuid_text(Md5::digest(name).into(), 3)
 }

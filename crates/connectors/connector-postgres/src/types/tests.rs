@@ -92,7 +92,7 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
             text = format!("{{{},NULL}}", quote(sample));
         }
         let mut values = vec![kind.parse(&text, &schema).expect(sample), kind.zero(&schema)];
-        values.extend(kind.placeholder(b"unavailable"));
+        values.extend(kind.placeholder(&UnavailableValue::new(b"unavailable".to_vec())));
         for _ in 0..3 {
             let start = text.floor_char_boundary(random.below(text.len() + 1));
             let end = text.floor_char_boundary(start + random.below(4));

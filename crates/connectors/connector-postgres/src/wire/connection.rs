@@ -25,7 +25,7 @@ const MAX_MESSAGE_BYTES: usize = 1 << 30;
 const OLDEST_VERSION: u32 = 12;
 
 /// These override the defaults of the role and the database. The parsers depend on the formats.
-const SESSION: [(&str, &str); 9] = [
+const SESSION: [(&str, &str); 10] = [
     ("client_encoding", "UTF8"),
     ("DateStyle", "ISO"),
     ("IntervalStyle", "postgres"),
@@ -33,6 +33,8 @@ const SESSION: [(&str, &str); 9] = [
     ("extra_float_digits", "3"),
     ("bytea_output", "hex"),
     ("standard_conforming_strings", "on"),
+    // A query that row-level security would filter fails instead, because the stream has all rows.
+    ("row_security", "off"),
     ("statement_timeout", "0"),
     ("idle_in_transaction_session_timeout", "0"),
 ];
@@ -110,6 +112,9 @@ impl Connection {
         started.map_err(|_| {
             ConnectError::retriable("PostgreSQL did not complete the authentication in time.")
         })??;
+        if connection.major_version >= 17 {
+            connection.query("SET transaction_timeout = 0").await?;
+        }
         match connection.major_version {
             OLDEST_VERSION.. => Ok(connection),
             version => Err(ConnectError::fatal(format!(

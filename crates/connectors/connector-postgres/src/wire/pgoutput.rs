@@ -56,7 +56,8 @@ pub struct Relation<'a> {
     pub oid: u32,
     pub schema: &'a str,
     pub name: &'a str,
-    pub has_full_identity: bool,
+    /// `relreplident`: `d` for the primary key, `i` for an index, `f` for all columns, `n` for none.
+    pub identity: u8,
     pub columns: Vec<RelationColumn<'a>>,
 }
 
@@ -112,7 +113,7 @@ fn relation<'a>(reader: &mut Reader<'a>) -> Result<Relation<'a>> {
         oid: reader.u32()?,
         schema: reader.c_string()?,
         name: reader.c_string()?,
-        has_full_identity: reader.u8()? == b'f',
+        identity: reader.u8()?,
         columns: reader.list(column)?,
     })
 }
@@ -208,7 +209,7 @@ mod tests {
             }
         };
         let columns = (0..count).map(column).collect();
-        Message::Relation(Relation { oid, schema, name, has_full_identity: identity == b'f', columns })
+        Message::Relation(Relation { oid, schema, name, identity, columns })
     }
 
     /// A message and its bytes, as the protocol's documentation lays them out.

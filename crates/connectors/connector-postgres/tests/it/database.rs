@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{Properties, Record, Result, Value};
+use headwater_connect_data::{ConnectError, Properties, Record, Result, Value};
 use headwater_connector_api::{Context, FileAccess, SourceConnector as _, SourceOffsets, SourceTask};
 use headwater_connector_postgres::PostgresConnector;
 use headwater_database::{Address, ServerSettings, postgres};
@@ -157,6 +157,17 @@ impl Running {
         }
         records.retain(|record| &*record.topic != "p.message");
         records
+    }
+
+    /// Polls and commits until a poll fails.
+    pub async fn error(&mut self, database: &mut Database) -> ConnectError {
+        loop {
+            assert!(Instant::now() < self.deadline, "the task fails: {:?}", self.context.report());
+            match self.task.poll().await {
+                Ok(batch) => database.offsets.merge(batch.offsets),
+                Err(error) => return error,
+            }
+        }
     }
 
     pub fn warnings(&self) -> String {

@@ -1,7 +1,9 @@
 //! The connector without a worker. The ignored tests need the server that `conformance/services/postgres/run connector` starts.
 
 mod connections;
+mod coverage;
 mod database;
+mod definitions;
 mod settings;
 mod slots;
 mod snapshots;

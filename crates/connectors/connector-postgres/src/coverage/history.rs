@@ -1,0 +1,120 @@
+//! The identity of each captured table at the last check. It is stored in the offset, so that a gap is found after a restart too.
+
+use std::collections::BTreeMap;
+
+use md5::{Digest as _, Md5};
+
+use super::{Fault, assess};
+use crate::catalog::TableEntry;
+use crate::setup::Setup;
+
+/// Every offset repeats the history, with 21 bytes for each table.
+pub const MAX_STORED_TABLES: usize = 1024;
+
+/// So many names are remembered after their table is gone, in case it is created again.
+const MAX_ABSENT_TABLES: usize = 32;
+
+/// In place of an identity: the table's changes are not delivered.
+const INTERRUPTED: u64 = 0;
+/// The same, since the table was created.
+const NEVER_DELIVERED: u64 = 1;
+
+/// Why a table's topic may lack changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Gap {
+    /// Its changes were not published for a time.
+    Interrupted,
+    /// Its first changes were not published.
+    Created,
+    /// Another table has its name now, and was published from its creation.
+    Replaced,
+    /// The user has added an existing table.
+    Added,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct History {
+    /// The highest OID of any table; 0 before the first check.
+    newest_table: u32,
+    /// From a hash of the name to a hash of the OIDs of the table and of what publishes it.
+    identities: BTreeMap<u64, u64>,
+}
+
+impl History {
+    /// `NEWEST_TABLE,NAME:IDENTITY,…`, all in hexadecimal.
+    pub fn parse(text: &str) -> Option<Self> {
+        let mut parts = text.split(',');
+        let newest_table = u32::from_str_radix(parts.next()?, 16).ok()?;
+        let entry = |part: &str| {
+            let (name, identity) = part.split_once(':')?;
+            u64::from_str_radix(name, 16).ok().zip(u64::from_str_radix(identity, 16).ok())
+        };
+        Some(Self { newest_table, identities: parts.map(entry).collect::<Option<_>>()? })
+    }
+
+    /// None if there are too many tables.
+    pub fn to_text(&self) -> Option<String> {
+        let mut text = format!("{:x}", self.newest_table);
+        text.extend(self.identities.iter().map(|(name, identity)| format!(",{name:x}:{identity:x}")));
+        (self.identities.len() <= MAX_STORED_TABLES).then_some(text)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.newest_table == 0
+    }
+
+    /// Records the present state, and returns the tables that are delivered now after a gap.
+    pub fn observe<'a>(&mut self, setup: &'a Setup<'_>) -> Vec<(&'a TableEntry, Gap)> {
+        let Some(publication) = &setup.publication else { return Vec::new() };
+        let is_managed = publication.is_managed(setup.settings);
+        let mut previous = std::mem::take(&mut self.identities);
+        let mut gaps = Vec::new();
+        for (table, status) in assess(setup, publication) {
+            let name = hash(&table.id.quoted(), 44);
+            let known = previous.remove(&name);
+            let is_new = table.id.oid > self.newest_table;
+            let identity = match (status, known) {
+                (Ok(since), _) => hash(&format!("{} {since}", table.id.oid), 32).max(NEVER_DELIVERED + 1),
+                (Err(Fault::UnderCapturedPartitions), _) => continue,
+                (Err(fault), None) if !(is_new && (is_managed || fault.is_error(setup.settings))) => continue,
+                (Err(_), None | Some(NEVER_DELIVERED)) if !self.is_empty() => NEVER_DELIVERED,
+                (Err(_), _) => INTERRUPTED,
+            };
+            self.identities.insert(name, identity);
+            let Ok(since) = status else { continue };
+            let is_published_from_creation = since < table.id.oid;
+            let gap = match known {
+                Some(known) if known == identity => continue,
+                Some(NEVER_DELIVERED) => Gap::Created,
+                Some(known) if known != INTERRUPTED && is_published_from_creation => Gap::Replaced,
+                Some(_) => Gap::Interrupted,
+                None if self.is_empty() || (is_new && is_published_from_creation) => continue,
+                None if is_new && is_managed => Gap::Created,
+                None => Gap::Added,
+            };
+            gaps.push((table, gap));
+        }
+        self.identities.extend(previous.into_iter().take(MAX_ABSENT_TABLES));
+        self.newest_table = setup.tables.iter().map(|table| table.id.oid).max().unwrap_or(1);
+        gaps
+    }
+}
+
+fn hash(text: &str, bits: u32) -> u64 {
+    (u128::from_be_bytes(Md5::digest(text).into()) >> (u128::BITS - bits)) as u64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_format_is_read_and_written() {
+        let stored = "4001,e3dd7acc5c5:0";
+        let identities = BTreeMap::from([(hash(r#""public"."items""#, 44), INTERRUPTED)]);
+        let history = History { newest_table: 16_385, identities };
+        assert_eq!(history.to_text().as_deref(), Some(stored));
+        assert_eq!(History::parse(stored), Some(history));
+        assert_eq!(["", "1,", "1,2", "1,2:x"].map(History::parse), [None, None, None, None]);
+    }
+}

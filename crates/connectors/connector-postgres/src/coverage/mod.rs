@@ -1,0 +1,135 @@
+//! Whether the server delivers the changes of each captured table. `monitor` checks it at intervals, and `history` finds the gaps.
+
+mod history;
+mod monitor;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_change_events::list;
+use headwater_connector_api::Problem;
+
+use crate::catalog::TableEntry;
+use crate::publication::Publication;
+use crate::settings::{PublicationMode, Settings};
+use crate::setup::{Setup, table_list};
+use crate::wire::identifier;
+pub use monitor::Monitor;
+
+/// Why changes of a captured table do not reach its topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Fault {
+    Unlogged,
+    Unpublished,
+    /// They arrive under the names of its partitions, and none of those is captured.
+    UnderUncapturedPartitions,
+    UnderCapturedPartitions,
+    UnderUncapturedRoot,
+    MissingOperations,
+}
+
+impl Fault {
+    /// Where no list names the tables, the publication selects them.
+    fn is_error(self, settings: &Settings) -> bool {
+        match self {
+            Self::Unlogged | Self::Unpublished => {
+                !settings.common.tables.include.is_empty()
+                    && settings.publication_mode != PublicationMode::NoTables
+            }
+            Self::UnderCapturedPartitions => false,
+            Self::UnderUncapturedPartitions | Self::UnderUncapturedRoot | Self::MissingOperations => true,
+        }
+    }
+
+    fn message(self, tables: &[&TableEntry], publication: &Publication, settings: &Settings) -> String {
+        let names = list(&tables.iter().map(|table| table.id.to_string()).collect::<Vec<_>>());
+        let alter = format!("ALTER PUBLICATION {}", identifier(&settings.publication));
+        match self {
+            Self::Unlogged => format!(
+                "No changes will arrive from unlogged tables: {names}. Exclude them, or for each run: ALTER TABLE {} SET LOGGED",
+                tables[0].id.quoted()
+            ),
+            Self::Unpublished => {
+                let sql = table_list(tables.iter().copied()).filter(|_| self.is_error(settings));
+                let advice = sql
+                    .map(|tables| format!(" Exclude them, or run: {alter} ADD TABLE {tables}"))
+                    .unwrap_or_default();
+                format!(
+                    "No changes will arrive from tables that are not in the publication: {names}.{advice}"
+                )
+            }
+            Self::UnderUncapturedPartitions => format!(
+                "Changes of {names} are published under the names of partitions that are not captured. Capture those, or run: {alter} SET (publish_via_partition_root = true)"
+            ),
+            Self::UnderCapturedPartitions => format!(
+                "Changes of {names} go only to the topics of captured partitions, because the publication lacks publish_via_partition_root."
+            ),
+            Self::UnderUncapturedRoot => format!(
+                "Changes of {names} are published under a root table that is not captured. Capture it, or run: {alter} SET (publish_via_partition_root = false)"
+            ),
+            Self::MissingOperations => format!(
+                "The publication has only the operations '{}' of {names}. List the others in skipped.operations, choose another publication.name, or run: {alter} SET (publish = '{}')",
+                publication.operations.join(","),
+                publication.required_operations(settings).join(",")
+            ),
+        }
+    }
+}
+
+/// Each captured table that has a topic of its own, with [`Delivery::since`](crate::publication::Delivery::since) or its fault.
+fn assess<'a>(setup: &'a Setup<'_>, publication: &Publication) -> Vec<(&'a TableEntry, Result<u32, Fault>)> {
+    let with_partitions: BTreeSet<_> = setup.tables.iter().flat_map(|table| &table.ancestors).collect();
+    let with_captured_partitions: BTreeSet<_> = setup.captured().flat_map(|table| &table.ancestors).collect();
+    let has_operations = publication.required_operations(setup.settings) == publication.operations;
+    let status = |table: &TableEntry| {
+        let delivery = publication.delivery(table);
+        let is_split =
+            with_partitions.contains(&table.id) && (!publication.is_via_root || delivery.is_none());
+        match delivery {
+            _ if is_split && with_captured_partitions.contains(&table.id) => {
+                Err(Fault::UnderCapturedPartitions)
+            }
+            None if !table.is_logged => Err(Fault::Unlogged),
+            None => Err(Fault::Unpublished),
+            Some(_) if is_split => Err(Fault::UnderUncapturedPartitions),
+            Some(delivery) if *delivery.table != table.id => Err(Fault::UnderUncapturedRoot),
+            Some(_) if !has_operations => Err(Fault::MissingOperations),
+            Some(delivery) => Ok(delivery.since),
+        }
+    };
+    let tables = setup.captured().filter(|table| !publication.is_part_of_captured(table, setup.settings));
+    tables.map(|table| (table, status(table))).collect()
+}
+
+/// `publication` is the present one, or the one that a start would leave.
+pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
+    const SETTING: &str = "publication.name";
+    let mut faults: BTreeMap<Fault, Vec<&TableEntry>> = BTreeMap::new();
+    for (table, status) in assess(setup, publication) {
+        if let Err(fault) = status {
+            faults.entry(fault).or_default().push(table);
+        }
+    }
+    let problem = |(fault, tables): (Fault, Vec<&TableEntry>)| {
+        let message = fault.message(&tables, publication, setup.settings);
+        if fault.is_error(setup.settings) {
+            Problem::error(SETTING, message)
+        } else {
+            Problem::warning(SETTING, message)
+        }
+    };
+    let mut problems: Vec<_> = faults.into_iter().map(problem).collect();
+    let blocked: Vec<_> = setup
+        .tables
+        .iter()
+        .filter(|table| setup.is_blocked(table))
+        .map(|table| table.id.to_string())
+        .collect();
+    if !blocked.is_empty() {
+        let message = format!(
+            "PostgreSQL refuses UPDATE and DELETE on published tables without a usable replica identity: {}.",
+            list(&blocked)
+        );
+        problems.push(Problem::warning(SETTING, message));
+    }
+    problems
+}

@@ -1,0 +1,239 @@
+//! Creates or repairs the publication, and sets replica identities, without breaking the application's own statements.
+
+use headwater_change_events::list;
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::Context;
+use tracing::info;
+
+use crate::catalog::{Catalog, TableEntry};
+use crate::publication::{CREATED_BY_CONNECTOR, Member, Publication};
+use crate::settings::{PublicationMode, Settings};
+use crate::wire::{identifier, literal};
+
+/// The database as it is now.
+pub struct Setup<'a> {
+    pub settings: &'a Settings,
+    pub tables: Vec<TableEntry>,
+    pub publication: Option<Publication>,
+    pub major_version: u32,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Occasion {
+    Start,
+    /// A running task removes no table, and alters only those that it adds.
+    Interval,
+}
+
+pub struct Plan {
+    statements: Vec<String>,
+    /// The publication after them.
+    pub publication: Publication,
+}
+
+impl<'a> Setup<'a> {
+    pub async fn read(catalog: &mut Catalog, settings: &'a Settings) -> Result<Self> {
+        // One view of both, or a migration in between would look like a table that is not published.
+        catalog
+            .connection
+            .query("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ; SET LOCAL jit = off")
+            .await?;
+        let tables = catalog.tables().await?;
+        let publication = Publication::find(catalog, settings).await?;
+        catalog.connection.query("COMMIT").await?;
+        Ok(Self { settings, tables, publication, major_version: catalog.connection.major_version() })
+    }
+
+    pub fn captured(&self) -> impl Iterator<Item = &TableEntry> {
+        self.tables.iter().filter(|table| self.settings.captures(&table.id))
+    }
+
+    /// Runs the plan, and reads the result.
+    pub async fn apply(
+        &mut self,
+        catalog: &mut Catalog,
+        occasion: Occasion,
+        context: &Context,
+    ) -> Result<()> {
+        let statements = self.plan(occasion)?.statements;
+        if statements.is_empty() {
+            return Ok(());
+        }
+        // One transaction. While it waits for a lock, the application's statements would queue after it.
+        let sql = statements.join("; ");
+        let outcome = catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await;
+        *self = Self::read(catalog, self.settings).await?;
+        match outcome {
+            Ok(_) => info!(connector = context.connector_name(), sql, "changed the source database"),
+            Err(error) if self.plan(occasion)?.statements == statements => {
+                return Err(error.context(format_args!(
+                    "Cannot prepare the publication {} with {sql}",
+                    self.settings.publication
+                )));
+            }
+            // Another connector has done the same at the same time.
+            Err(error) => return Err(ConnectError::retriable(error.message())),
+        }
+        Ok(())
+    }
+
+    /// It changes nothing, so validation uses it too.
+    pub fn plan(&self, occasion: Occasion) -> Result<Plan> {
+        let mut plan = match &self.publication {
+            None => self.create(occasion)?,
+            Some(existing) => self.repair(existing, occasion)?,
+        };
+        let blocked: Vec<_> =
+            self.newly_blocked(&plan.publication, occasion).map(|table| table.id.to_string()).collect();
+        if !blocked.is_empty() {
+            return Err(ConnectError::fatal(format!(
+                "The publication {} would make UPDATE and DELETE fail on tables without a usable replica identity: {}. Give them a primary key \
+                 or an identity (replica.identity.autoset.values) whose columns are all published, leave them out with \
+                 publication.autocreate.mode=filtered, or create the publication yourself.",
+                self.settings.publication,
+                list(&blocked)
+            )));
+        }
+        for table in &self.tables {
+            let identity = self.identity(table, &plan.publication, occasion);
+            if identity != table.replica_identity {
+                plan.statements
+                    .push(format!("ALTER TABLE {} REPLICA IDENTITY {identity}", table.id.quoted()));
+            }
+        }
+        Ok(plan)
+    }
+
+    fn create(&self, occasion: Occasion) -> Result<Plan> {
+        let Settings { publication: name, publication_mode: mode, common, .. } = self.settings;
+        let mut publication = Publication {
+            has_all_tables: *mode == PublicationMode::AllTables,
+            is_via_root: self.wants_root(),
+            has_generated_columns: self.major_version >= 18,
+            // By default TRUNCATE is published but skipped, as in Debezium.
+            operations: Vec::from_iter((!common.config.is_set("skipped.operations")).then_some("truncate")),
+            is_created_by_connector: true,
+            ..Publication::default()
+        };
+        publication.operations = publication.required_operations(self.settings);
+        if !common.config.is_set("publication.autocreate.mode") {
+            let blocks_none = self.newly_blocked(&publication, occasion).next().is_none();
+            publication.has_all_tables = blocks_none;
+        }
+        let tables = match (mode, self.add_captured(&mut publication)) {
+            (PublicationMode::Disabled, _) => {
+                return Err(ConnectError::fatal(format!(
+                    "The publication {name} does not exist, and publication.autocreate.mode is disabled."
+                )));
+            }
+            (PublicationMode::Filtered, None) => {
+                return Err(ConnectError::fatal(format!(
+                    "No table matches the include lists, so the publication {name} cannot be created."
+                )));
+            }
+            (_, Some(names)) => format!("FOR TABLE {names}"),
+            (_, None) if publication.has_all_tables => "FOR ALL TABLES".to_owned(),
+            (_, None) => String::new(),
+        };
+        let name = identifier(name);
+        let statements = vec![
+            format!("CREATE PUBLICATION {name} {tables} WITH ({})", options(&publication)),
+            format!("COMMENT ON PUBLICATION {name} IS {}", literal(CREATED_BY_CONNECTOR)),
+        ];
+        Ok(Plan { statements, publication })
+    }
+
+    fn repair(&self, existing: &Publication, occasion: Occasion) -> Result<Plan> {
+        let Settings { publication: name, publication_mode: mode, .. } = self.settings;
+        if *mode == PublicationMode::Filtered && existing.has_all_tables {
+            return Err(ConnectError::fatal(format!(
+                "The publication {name} is for all tables, so publication.autocreate.mode=filtered cannot change it. Choose another publication.name."
+            )));
+        }
+        let mut publication = existing.clone();
+        let mut clauses = Vec::new();
+        if existing.is_created_by_connector && !existing.may_be_shared && *mode != PublicationMode::Disabled {
+            publication.operations = existing.required_operations(self.settings);
+            publication.is_via_root |= self.wants_root();
+            if options(&publication) != options(existing) {
+                clauses.push(format!("SET ({})", options(&publication)));
+            }
+        }
+        if occasion == Occasion::Start
+            && existing.is_managed(self.settings)
+            && !existing.may_be_shared
+            && self.captured().next().is_some()
+        {
+            let unused = self.tables.iter().filter(|it| {
+                !self.settings.captures(&it.id) && publication.tables.remove(&it.id.oid).is_some()
+            });
+            clauses.extend(table_list(unused).map(|names| format!("DROP TABLE {names}")));
+        }
+        clauses.extend(self.add_captured(&mut publication).map(|names| format!("ADD TABLE {names}")));
+        let statements =
+            clauses.iter().map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name))).collect();
+        Ok(Plan { statements, publication })
+    }
+
+    /// Adds the captured tables that a managed publication lacks, and returns their list.
+    fn add_captured(&self, publication: &mut Publication) -> Option<String> {
+        if !publication.is_managed(self.settings) {
+            return None;
+        }
+        let missing: Vec<_> =
+            self.captured().filter(|it| it.is_logged && publication.delivery(it).is_none()).collect();
+        publication.tables.extend(missing.iter().map(|table| (table.id.oid, Member::default())));
+        table_list(missing)
+    }
+
+    /// Without the setting, partitions are published under their root if only roots are captured.
+    fn wants_root(&self) -> bool {
+        const SETTING: &str = "publish.via.partition.root";
+        let config = &self.settings.common.config;
+        if config.is_set(SETTING) || self.major_version < 13 {
+            return config.boolean(SETTING);
+        }
+        self.captured().all(|table| table.ancestors.is_empty())
+            && self.tables.iter().flat_map(|table| &table.ancestors).any(|id| self.settings.captures(id))
+    }
+
+    /// What will follow the table's REPLICA IDENTITY. PostgreSQL does not pass it on to partitions, so this does.
+    fn identity<'t>(&'t self, table: &'t TableEntry, planned: &Publication, occasion: Occasion) -> &'t str {
+        let is_added = planned.delivery(table).is_some()
+            && self.publication.as_ref().is_none_or(|it| it.delivery(table).is_none());
+        let wanted = table.lineage().find_map(|id| {
+            let (_, identity) =
+                self.settings.replica_identities.iter().find(|(names, _)| names.matches(&id.to_string()))?;
+            (self.settings.captures(id) && (*id == table.id || !identity.starts_with("USING")))
+                .then_some(identity)
+        });
+        wanted
+            .filter(|_| table.is_logged && (occasion == Occasion::Start || is_added))
+            .unwrap_or(&table.replica_identity)
+    }
+
+    pub fn is_blocked(&self, table: &TableEntry) -> bool {
+        self.publication
+            .as_ref()
+            .is_some_and(|it| it.blocks_writes(table, &table.replica_identity, self.major_version))
+    }
+
+    fn newly_blocked(&self, planned: &Publication, occasion: Occasion) -> impl Iterator<Item = &TableEntry> {
+        self.tables.iter().filter(move |table| {
+            planned.blocks_writes(table, self.identity(table, planned, occasion), self.major_version)
+                && !self.is_blocked(table)
+        })
+    }
+}
+
+pub fn table_list<'a>(tables: impl IntoIterator<Item = &'a TableEntry>) -> Option<String> {
+    let names: Vec<_> = tables.into_iter().map(|table| format!("ONLY {}", table.id.quoted())).collect();
+    (!names.is_empty()).then(|| names.join(", "))
+}
+
+fn options(publication: &Publication) -> String {
+    let mut options = format!("publish = '{}'", publication.operations.join(","));
+    options.extend(publication.is_via_root.then_some(", publish_via_partition_root = true"));
+    options.extend(publication.has_generated_columns.then_some(", publish_generated_columns = stored"));
+    options
+}

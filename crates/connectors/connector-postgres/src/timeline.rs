@@ -1,0 +1,108 @@
+//! Which write-ahead log an LSN belongs to. After a failover or a restore, the same LSN can name other changes.
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::Fields;
+
+use crate::wire::{Connection, Lsn};
+
+const SYSTEM_ID: &str = "headwater_system_id";
+const TIMELINE: &str = "headwater_timeline";
+/// Two standbys that are promoted independently choose the same number.
+const TIMELINE_START: &str = "headwater_timeline_start";
+
+/// A server's timeline and its ancestors.
+#[derive(Debug, Default)]
+pub struct Timeline {
+    system_id: String,
+    number: i64,
+    /// Each earlier timeline and where it ended, the oldest first.
+    history: Vec<(i64, Lsn)>,
+}
+
+impl Timeline {
+    /// Needs a replication connection.
+    pub async fn refresh(&mut self, connection: &mut Connection) -> Result<()> {
+        let row = connection.query_one("IDENTIFY_SYSTEM").await?;
+        let number = row.parse(1)?;
+        if number > 1 && number != self.number {
+            self.history = match connection.query_one(&format!("TIMELINE_HISTORY {number}")).await {
+                Ok(file) => parse_history(file.text(1))
+                    .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed timeline history."))?,
+                Err(error) if error.is_retriable() => return Err(error),
+                // The file can be missing after a restore. No earlier timeline then counts as an ancestor.
+                Err(_) => Vec::new(),
+            };
+        }
+        row.text(0).clone_into(&mut self.system_id);
+        self.number = number;
+        Ok(())
+    }
+
+    pub fn add_to_offset(&self, offset: Fields) -> Fields {
+        let start = self.start_of(self.number).map(Lsn::signed);
+        let offset = offset.with(SYSTEM_ID, self.system_id.as_str()).with(TIMELINE, self.number);
+        start.into_iter().fold(offset, |offset, start| offset.with(TIMELINE_START, start))
+    }
+
+    fn start_of(&self, number: i64) -> Option<Lsn> {
+        self.history.iter().rfind(|(earlier, _)| *earlier < number).map(|(_, end)| *end)
+    }
+
+    /// Why the log up to `lsn` is not the one that the offset was read from. Debezium's offsets have no identity, and pass.
+    pub fn divergence(&self, offset: &Fields, lsn: Lsn) -> Option<String> {
+        let system_id = offset.text(SYSTEM_ID)?;
+        if system_id != self.system_id {
+            return Some(format!(
+                "The server has the system identifier {}, and the offset has {system_id}",
+                self.system_id
+            ));
+        }
+        let number = offset.integer(TIMELINE)?;
+        let starts = self.start_of(number).zip(offset.integer(TIMELINE_START));
+        let has_same_start = starts.is_none_or(|(start, stored)| start.signed() == stored);
+        match self.history.iter().find(|(earlier, _)| *earlier == number) {
+            Some((_, end)) if has_same_start => (lsn > *end).then(|| {
+                format!("The server left timeline {number} at {end}, as after a failover to a lagging standby, and lacks changes that were sent")
+            }),
+            None if has_same_start && number == self.number => None,
+            _ => Some(format!("The server's timeline {} does not descend from the offset's timeline {number}", self.number)),
+        }
+    }
+}
+
+/// Each line has a timeline, its end and a reason.
+fn parse_history(file: &str) -> Option<Vec<(i64, Lsn)>> {
+    let lines = file.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let entry = |line: &str| {
+        let mut words = line.split_whitespace();
+        Some((words.next()?.parse().ok()?, words.next()?.parse().ok()?))
+    };
+    lines.map(entry).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_offset_is_valid_up_to_the_end_of_its_timeline() {
+        let json = serde_json::json!({"headwater_system_id": "7", "headwater_timeline": 2, "headwater_timeline_start": 16});
+        let offset = Fields::from_json(&json).expect("an object");
+        for (number, history, is_valid) in [
+            (2, "1\t0/10\tno recovery target specified\n", true),
+            (4, "1\t0/10\n\n# comment\n2\t0/20\n", true),
+            (3, "1\t0/10\n2\t0/1F\n", false),
+            (2, "1\t0/8\n", false),
+            (3, "1\t0/30\n", false),
+            (1, "", false),
+        ] {
+            let server = Timeline {
+                system_id: "7".to_owned(),
+                number,
+                history: parse_history(history).expect("a history"),
+            };
+            assert_eq!(server.divergence(&offset, Lsn(0x20)).is_none(), is_valid, "{history}");
+            assert_eq!(server.divergence(&Fields::new(), Lsn(0x20)), None);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Each captured table's changes arrive, or the task says why not.
+
+use crate::database::{Database, ITEMS, field, reads, replica};
+
+const PARTITIONED: &str = "CREATE TABLE items (id int PRIMARY KEY, n int, body text) PARTITION BY RANGE (id);
+    CREATE TABLE part PARTITION OF items DEFAULT; INSERT INTO items VALUES (1, 0, 'a');";
+const ONLY_ITEMS: (&str, &str) = ("table.include.list", "public.items");
+const FILTERED: (&str, &str) = ("publication.autocreate.mode", "filtered");
+const VIA_ROOT: (&str, &str) = ("publish.via.partition.root", "true");
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn each_row_and_change_of_a_partitioned_table_is_sent_once() {
+    for (name, setting) in [("root_named", ONLY_ITEMS), ("via_root", VIA_ROOT)] {
+        let mut database = Database::create(name, PARTITIONED, &[setting]).await;
+        let mut task = database.start().await;
+        database.sql("INSERT INTO items VALUES (2, 0, 'b')").await;
+        let records = task.catch_up(&mut database).await;
+        assert_eq!((records.len(), replica(&records, "items")), (2, database.rows("items").await));
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_publication_that_omits_changes_fails_with_the_statement_that_fixes_it() {
+    let schema = format!("{PARTITIONED} CREATE PUBLICATION dbz_publication WITH (publish = 'insert')");
+    let mut database = Database::create("omitting", &schema, &[ONLY_ITEMS]).await;
+    for _ in ["table", "root", "operations"] {
+        let failure = database.failure().await;
+        database.sql(failure.split_once("run: ").expect(&failure).1).await;
+    }
+    let mut task = database.start().await;
+    database.sql("UPDATE items SET body = 'b'").await;
+    assert_eq!(replica(&task.catch_up(&mut database).await, "items"), database.rows("items").await);
+
+    database.sql("ALTER PUBLICATION dbz_publication SET (publish = 'insert')").await;
+    database.sql("UPDATE items SET body = 'missed'").await;
+    let failure = task.error(&mut database).await.to_string();
+    drop(task);
+    database.sql(failure.split_once("run: ").expect(&failure).1).await;
+    let records = database.start().await.read(&mut database, 1).await;
+    assert_eq!(replica(&records, "items"), database.rows("items").await);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_second_filtered_connector_keeps_the_tables_of_the_first() {
+    let schema = format!("{ITEMS} CREATE TABLE other (id int PRIMARY KEY)");
+    let mut database = Database::create("shared", &schema, &[ONLY_ITEMS, FILTERED]).await;
+    database.start().await;
+    database.set("slot.name", "shared_2");
+    database.set("table.include.list", "public.other");
+    database.start().await;
+    assert_eq!(database.text("SELECT count(*) FROM pg_publication_tables").await, "2");
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_recreated_table_is_published_and_read_again() {
+    let mut database = Database::create("recreated", ITEMS, &[ONLY_ITEMS, FILTERED]).await;
+    let mut task = database.start().await;
+    for is_restarted in [false, true] {
+        task.catch_up(&mut database).await;
+        database
+            .sql(&format!("DROP TABLE items; {ITEMS} INSERT INTO items VALUES (1, 0, '{is_restarted}')"))
+            .await;
+        if is_restarted {
+            drop(task);
+            task = database.start().await;
+        }
+        let mut records = task.read(&mut database, 1).await;
+        database.sql("INSERT INTO items VALUES (2, 0, 'b')").await;
+        records.extend(task.catch_up(&mut database).await);
+        assert_eq!(replica(&records, "items"), database.rows("items").await);
+        assert!(task.warnings().contains("Changes of public.items may be missing"), "{}", task.warnings());
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_gap_that_no_snapshot_may_fill_fails_the_task_once() {
+    let mut database = Database::create("unfilled", ITEMS, &[FILTERED, ("snapshot.mode", "no_data")]).await;
+    database.start().await.catch_up(&mut database).await;
+    database.sql("ALTER PUBLICATION dbz_publication DROP TABLE items; INSERT INTO items VALUES (1)").await;
+    let error = database.start().await.error(&mut database).await;
+    assert!(error.message().contains("Changes of public.items may be missing"), "{error}");
+    assert_eq!(database.start().await.catch_up(&mut database).await, []);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn the_snapshot_obeys_the_row_filter_and_the_column_list() {
+    let schema = format!(
+        "{ITEMS} INSERT INTO items VALUES (1, 0, 'a'), (2, 0, 'b');
+        CREATE PUBLICATION dbz_publication FOR TABLE items (id, n) WHERE (id > 1)"
+    );
+    let mut database = Database::create("row_filter", &schema, &[]).await;
+    let records = database.start().await.catch_up(&mut database).await;
+    assert_eq!(
+        (reads(&records), field(&records[0], "after").to_string()),
+        (1, "Struct{id=2,n=0}".to_owned())
+    );
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn row_level_security_fails_the_snapshot() {
+    let schema = format!(
+        "{ITEMS} ALTER TABLE items ENABLE ROW LEVEL SECURITY; CREATE PUBLICATION dbz_publication FOR TABLE items"
+    );
+    let settings =
+        [("database.initial.statements", "SET ROLE pg_read_all_data"), ("snapshot.mode", "initial_only")];
+    let mut database = Database::create("row_security", &schema, &settings).await;
+    assert!(database.start().await.error(&mut database).await.message().contains("row-level security"));
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn the_application_can_still_update_after_the_connector_starts() {
+    let partitioned = PARTITIONED.replace("PRIMARY KEY", "");
+    let keyless = format!("{ITEMS} CREATE TABLE part (n int)");
+    let generated = format!(
+        "{keyless}; ALTER TABLE part ADD twice int GENERATED ALWAYS AS (n * 2) STORED, REPLICA IDENTITY FULL"
+    );
+    let autoset = ("replica.identity.autoset.values", "public.items:FULL");
+    for (name, schema, settings) in [
+        ("keyless_partition", partitioned, &[ONLY_ITEMS, FILTERED, VIA_ROOT, autoset][..]),
+        ("keyless_uncaptured", keyless, &[ONLY_ITEMS]),
+        ("generated_identity", generated, &[ONLY_ITEMS]),
+    ] {
+        let mut database = Database::create(name, &schema, settings).await;
+        let mut task = database.start().await;
+        database.sql("UPDATE part SET n = 1; INSERT INTO items VALUES (2, 0, 'new')").await;
+        let last = task.catch_up(&mut database).await.pop().expect("an event");
+        assert_eq!(field(&last, "after.body").as_str(), Some("new"), "{name}");
+    }
+}
