@@ -105,7 +105,8 @@ def move(connect: Connect) -> None:
     with PostgreSQL() as database:
         native = {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "database.hostname": "127.0.0.1",
                   "database.port": str(database.port), "database.user": "postgres", "database.password": "", "database.dbname": "postgres", "topic.prefix": "db"}
-        routed = {**native, "transforms": "r", "transforms.r.type": "io.debezium.transforms.ByLogicalTableRouter",
+        routed = {**native, "transforms": "z,r", "transforms.r.type": "io.debezium.transforms.ByLogicalTableRouter",
+                  "transforms.z.type": "io.debezium.transforms.TimezoneConverter", "transforms.z.converted.timezone": "+02:00",
                   "transforms.r.topic.regex": ".*", "transforms.r.topic.replacement": "routed"}
         before, after = connect.reader("db.public.items"), connect.reader("routed")
         database.sql("CREATE TABLE items (id int PRIMARY KEY); INSERT INTO items VALUES (1)")
