@@ -170,6 +170,15 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "round-trip",
+        what: "210 seeds of tables, changes, DDL and faults through change capture and the JDBC sink, compared with the source database",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["postgresql", "mariadb", "mysql"],
+            run: "conformance/services/round-trip/run $part --seeds 70",
+        },
+    },
+    Area {
         name: "jdbc",
         what: "100,000 outbox events and a copy of a million rows, while relays, workers, broker and databases are killed",
         build: &[RELEASE],

@@ -392,6 +392,11 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     Ring {
+        name: "round-trip",
+        run: "conformance/services/round-trip/run postgresql && conformance/services/round-trip/run mariadb --seeds 2",
+        ..RING
+    },
+    Ring {
         name: "debezium",
         run: "conformance/services/postgres/run events && conformance/services/postgres/run outages",
         ..RING

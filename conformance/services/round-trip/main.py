@@ -1,0 +1,144 @@
+"""See `run`."""
+import argparse
+import contextlib
+import random
+import signal
+import sys
+from pathlib import Path
+
+from harness import binlog
+from harness.broker import Broker
+from harness.connect import JSON_CONVERTER, Worker
+from harness.databases import PostgreSQL
+from harness.results import Checks, Failed, eventually, must
+from harness.services import Services
+from promotion import promote, shut_down
+from source import source_config
+from workload import Workload
+
+PATIENCE_S = 240
+CONVERTERS = [JSON_CONVERTER, "io.confluent.connect.avro.AvroConverter", "io.confluent.connect.json.JsonSchemaConverter",
+              "io.confluent.connect.protobuf.ProtobufConverter"]
+
+
+class Postgres(PostgreSQL):
+    def __init__(self, programs: Path | None) -> None:
+        super().__init__()
+        self.programs = programs
+
+    def program(self, path: str) -> str:
+        return str(self.programs / path) if self.programs else super().program(path)
+
+
+class RoundTrip:
+    def __init__(self, seed: int, database: Postgres | binlog.Server, bootstrap: str, registry: str, work: Path) -> None:
+        self.name = f"seed{seed}"
+        self.database = database
+        self.numbers = random.Random(seed)
+        converter = CONVERTERS[seed % len(CONVERTERS)]
+        self.workload = Workload(self.numbers, isinstance(database, Postgres), "protobuf" in converter)
+        (work / self.name).mkdir()
+        self.worker = Worker("headwater", bootstrap, work / self.name, self.name, connectors=[])
+        options = {".replace.null.with.default": "false"}
+        if converter != JSON_CONVERTER:
+            options = {".schema.registry.url": registry, ".ignore.default.for.nullables": "true", ".optional.for.nullables": "true"}
+        common = {f"{part}.converter{name}": value for part in ("key", "value") for name, value in {"": converter, **options}.items()}
+        tables = [f"origin.{table.name}" for table in self.workload.tables] + ["origin.tree"]
+        settings = {**common, "table.include.list": ",".join(tables)}
+        if isinstance(database, Postgres):
+            source = source_config(database, self.name, {**settings, "publication.name": self.name, "publication.autocreate.mode": "filtered"})
+            url = f"jdbc:postgresql://127.0.0.1:{database.port}/postgres?user=postgres"
+        else:
+            source = binlog.source_config(database, bootstrap, self.name, {**settings, "include.schema.changes": "false", "bigint.unsigned.handling.mode": "precise"})
+            url = f"jdbc:mysql://127.0.0.1:{database.port}/test?user=root&useSSL=false"
+        sink = {**common, "connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "connection.url": url, "insert.mode": "upsert",
+                "topics": ",".join(f"{self.name}.{table}" for table in tables), "collection.name.format": "copy.${source.table}",
+                "primary.key.mode": "record_key", "delete.enabled": "true", "schema.evolution": "basic",
+                "consumer.override.group.instance.id": "sink", "consumer.override.metadata.max.age.ms": "500"}
+        self.connectors = {f"{self.name}-source": source, f"{self.name}-sink": sink}
+
+    def sql(self, *statements: str) -> list[list[str]]:
+        session = "SET synchronous_commit = off" if self.workload.is_postgres else "SET NAMES utf8mb4, time_zone = '+00:00'"
+        return self.database.sql(";\n".join([session, *statements]))
+
+    def start(self) -> None:
+        self.worker.start()
+        for name, config in self.connectors.items():
+            self.worker.put(name, config)
+
+    def kill_worker(self) -> None:
+        self.worker.kill()
+        self.sql(*self.workload.changes(10))
+        self.start()
+
+    def restart_database(self) -> None:
+        if isinstance(self.database, Postgres):
+            shut_down(self.database)
+            promote(self.database)
+        else:
+            self.database.stop()
+            self.database.start()
+
+    def await_equal(self) -> None:
+        def cells(schema: str) -> dict[tuple[str, str], str]:
+            return {(column, key): value for column, key, value in self.sql(self.workload.cells(schema))}
+
+        def compare() -> None:
+            for name in self.connectors:
+                self.worker.must_not_have_failed(name)
+            found = cells("copy")
+            wrong = {place[0]: f"id {place[1]} has {found.get(place)!s:.60} for {expected.get(place)!s:.60}"
+                     for place in found | expected if found.get(place) != expected.get(place)}
+            must(not wrong, str(wrong))
+        self.sql(*self.workload.markers())
+        expected = cells("origin")
+        eventually(compare, PATIENCE_S, every=0.5)
+
+    def run(self) -> None:
+        workload = self.workload
+        self.sql(*workload.create(), *workload.changes(60))
+        with self.worker:
+            self.start()
+            self.sql(*workload.changes(20))
+            self.await_equal()
+            for fault in self.numbers.choices([self.kill_worker, self.restart_database], [3, 1], k=2):
+                self.sql(*workload.changes(20), workload.add_column(), *workload.changes(20))
+                fault()
+            # Records that are repeated after a fault can violate a foreign key, so the tree changes only after the last one.
+            self.sql(*(workload.grow_tree() for _ in range(20)))
+            self.await_equal()
+            paused = self.numbers.choice(list(self.connectors))
+            self.worker.request("PUT", f"/connectors/{paused}/pause")
+            self.sql(*workload.widen_column(), *workload.changes(80), *(workload.prune_tree() for _ in range(6)))
+            self.worker.request("PUT", f"/connectors/{paused}/resume")
+            self.await_equal()
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("work", type=Path)
+    parser.add_argument("server", choices=["postgresql", *binlog.SERVERS])
+    parser.add_argument("--from", dest="first", type=int, default=0)
+    parser.add_argument("--seeds", type=int, default=len(CONVERTERS))
+    parser.add_argument("--programs", type=Path)
+    options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
+    checks = Checks()
+    broker = Broker("headwater", str(options.work / "broker"), settings=["group.initial.rebalance.delay.ms=0"])
+    database: Postgres | binlog.Server = Postgres(options.programs) if options.server == "postgresql" else binlog.SERVERS[options.server]()
+    with database, contextlib.ExitStack() as ends:
+        ends.callback(broker.kill)
+        broker.start()
+        registry = ends.enter_context(contextlib.closing(Services("registry", broker.bootstrap, options.work)))
+        registry.start()
+        eventually(lambda: must(registry.request("PUT", "/config", {"compatibility": "NONE"})[0] == 200, "the registry is not ready"), PATIENCE_S)
+        for seed in range(options.first, options.first + options.seeds):
+            with contextlib.suppress(Failed):
+                checks.check(f"{options.server}-seed-{seed}", RoundTrip(seed, database, broker.bootstrap, registry.url, options.work).run)
+            if isinstance(database, Postgres):
+                eventually(lambda: database.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"), PATIENCE_S)
+    return min(checks.failed, 1)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

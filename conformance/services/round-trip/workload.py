@@ -1,0 +1,106 @@
+"""The SQL of one seed: tables in the schema `origin`, some of their copies in `copy`, and changes."""
+import itertools
+import random
+from dataclasses import dataclass
+
+from column_types import BIGINT, DATE, INTEGER, MYSQL, POSTGRESQL, TIMESTAMPS, ColumnType, texts
+
+NUMBERS = tuple(map(str, range(12)))
+WORDS = texts("ann", "Ann", "ANN", "bob", "Bob", "eve", "Eve")
+
+
+@dataclass
+class Table:
+    name: str
+    keys: tuple[str, ...]
+    columns: dict[str, ColumnType]
+
+
+class Workload:
+    def __init__(self, numbers: random.Random, is_postgres: bool, is_plain: bool) -> None:
+        self.numbers = numbers
+        self.is_postgres = is_postgres
+        self.is_plain = is_plain
+        self.types = [kind for kind in (POSTGRESQL if is_postgres else MYSQL) if kind.is_plain or not is_plain]
+        self.serial = itertools.count(100)
+        self.existing = self.table("existing", NUMBERS, self.types)
+        creatable = [kind for kind in self.types if kind.is_creatable]
+        self.tables = [self.existing, self.table("words", WORDS, self.types),
+                       self.table("created", NUMBERS, creatable), self.table("partitioned", NUMBERS, creatable)]
+        self.existing.columns["narrow"] = INTEGER if is_plain else DATE
+        # The parent of each row of `tree` but its root, 0.
+        self.parents: dict[int, int] = {}
+
+    def table(self, name: str, keys: tuple[str, ...], types: list[ColumnType]) -> Table:
+        return Table(name, keys, {f"c{index}": kind for index, kind in enumerate(self.numbers.sample(types, len(types) // 2))})
+
+    def create(self) -> list[str]:
+        if self.is_postgres:
+            statements = ["CREATE EXTENSION IF NOT EXISTS hstore", "CREATE EXTENSION IF NOT EXISTS citext", "DROP SCHEMA IF EXISTS origin, copy CASCADE",
+                          "CREATE SCHEMA origin", "CREATE SCHEMA copy"]
+        else:
+            statements = [f"DROP SCHEMA IF EXISTS {schema}; CREATE SCHEMA {schema} CHARSET utf8mb4" for schema in ("origin", "copy")]
+        for table in self.tables:
+            key = "int" if table.keys == NUMBERS else "citext" if self.is_postgres else "varchar(9)"
+            columns = ", ".join(f"{name} {kind.sql}" for name, kind in table.columns.items())
+            # MySQL cannot partition a table with a geometry.
+            options = "PARTITION BY HASH (id)" if table.name == "partitioned" and self.is_postgres else ""
+            schemas = ["origin", "copy"] if table.name in ("existing", "words") else ["origin"]
+            statements += [f"CREATE TABLE {schema}.{table.name} (id {key} PRIMARY KEY, {columns}) {options}" for schema in schemas]
+        if self.is_postgres:
+            statements += [f"CREATE TABLE origin.p{n} PARTITION OF origin.partitioned FOR VALUES WITH (MODULUS 2, REMAINDER {n})" for n in range(2)]
+        statements += [f"CREATE TABLE {schema}.tree (id int PRIMARY KEY, parent int, FOREIGN KEY (parent) REFERENCES {schema}.tree (id) ON DELETE CASCADE)"
+                       for schema in ("origin", "copy")]
+        return [*statements, "INSERT INTO origin.tree VALUES (0, NULL)"]
+
+    def value(self, kind: ColumnType) -> str:
+        return "NULL" if self.numbers.random() < 0.15 else self.numbers.choice(kind.values)
+
+    def insert(self, table: Table, key: str) -> str:
+        return f"INSERT INTO origin.{table.name} VALUES ({key}, {', '.join(map(self.value, table.columns.values()))})"
+
+    def markers(self) -> list[str]:
+        """A new row in each table, so that a copy is equal only once the sink has written all earlier records."""
+        return [self.insert(table, f"'{next(self.serial)}'") for table in self.tables]
+
+    def change(self) -> str:
+        table = self.numbers.choice(self.tables)
+        key, other = self.numbers.sample(table.keys, 2)
+        name, kind = self.numbers.choice(list(table.columns.items()))
+        delete = f"DELETE FROM origin.{table.name} WHERE id = {key}"
+        update = f"UPDATE origin.{table.name} SET {name} = {self.value(kind)} WHERE id IN ({key}, {other})"
+        move = f"{delete} AND id <> {other}; UPDATE origin.{table.name} SET id = {key} WHERE id = {other}"
+        [sql] = self.numbers.choices([f"{delete}; {self.insert(table, key)}", update, delete, move], [4, 4, 1, 1])
+        return f"BEGIN; {sql}; {'ROLLBACK' if self.numbers.random() < 0.1 else 'COMMIT'}"
+
+    def changes(self, count: int) -> list[str]:
+        return [self.change() for _ in range(count)]
+
+    def add_column(self) -> str:
+        table = self.numbers.choice(self.tables)
+        name = f"c{next(self.serial)}"
+        kind = table.columns[name] = self.numbers.choice([kind for kind in self.types if kind.has_default])
+        return f"ALTER TABLE origin.{table.name} ADD {name} {kind.sql}" + ("" if self.is_plain else f" DEFAULT {kind.values[0]}")
+
+    def widen_column(self) -> list[str]:
+        kind = self.existing.columns["narrow"] = BIGINT if self.is_plain else ColumnType("timestamp" if self.is_postgres else "datetime(6)", TIMESTAMPS)
+        clause = "ALTER narrow TYPE" if self.is_postgres else "MODIFY narrow"
+        return [f"ALTER TABLE {schema}.existing {clause} {kind.sql}" for schema in ("copy", "origin")]
+
+    def grow_tree(self) -> str:
+        node = next(self.serial)
+        self.parents[node] = self.numbers.choice([0, *self.parents][-3:])
+        return f"INSERT INTO origin.tree VALUES ({node}, {self.parents[node]})"
+
+    def prune_tree(self) -> str:
+        """Removes a node after moving its children to its parent."""
+        node = self.numbers.choice(list(self.parents))
+        parent = self.parents.pop(node)
+        self.parents = {child: parent if old == node else old for child, old in self.parents.items()}
+        return f"UPDATE origin.tree SET parent = {parent} WHERE parent = {node}; DELETE FROM origin.tree WHERE id = {node}"
+
+    def cells(self, schema: str) -> str:
+        """Queries for each cell's place and the text of its value."""
+        text = "to_jsonb({})" if self.is_postgres else "HEX(CONCAT({}))"
+        return "".join(f"SELECT '{table.name}.{name} {kind.sql.split('(')[0]}', id, {text.format(name)} FROM {schema}.{table.name};"
+                       for table in [*self.tables, Table("tree", (), {"parent": INTEGER})] for name, kind in table.columns.items())
