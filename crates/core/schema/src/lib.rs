@@ -28,7 +28,7 @@ pub use incompatibility::Incompatibility;
 pub use outline::{Outline, OutlineField};
 pub use protobuf::records::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
 pub use record::{
-    AvroStyle, Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, RecordError, RowEncoder, SchemaId,
+    AvroStyle, DecimalSeparator, Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, RecordError, RowEncoder, SchemaId,
     VALUE_ID_HEADER,
 };
 pub use schema::{Dependency, Policy, Schema, SchemaType};

@@ -1,5 +1,7 @@
 //! The fields of an Avro schema, and an example.
 
+use super::records::needs_name;
+use crate::limits::Budget;
 use super::{AvroSchema, Field, NodeId, Primitive, Shape};
 use crate::outline::{Outline, OutlineField, Outliner, is_short, zero};
 use crate::value::Value;
@@ -30,10 +32,15 @@ fn walk(schema: &AvroSchema, id: NodeId, outliner: &mut Outliner) -> Option<Valu
                 Value::Object(walk(schema, *values, outliner).map(|it| ("key", it)).into_iter().collect())
             }
             Shape::Union(branches) => {
-                let examples: Vec<_> =
-                    branches.iter().take(MAX_SHOWN).filter_map(|it| walk(schema, *it, outliner)).collect();
-                examples.into_iter().min_by_key(|example| *example == Value::Null)?
-            }
+                let shown = branches.iter().take(MAX_SHOWN).enumerate();
+let examples: Vec<_> = shown.filter_map(|(index, id)| Some((index, walk(schema, *id, outliner)?))).collect();
+let (index, example) = examples.into_iter().min_by_key(|(_, example)| *example == Value::Null)?;
+if schema.may_need_name(branches, index) && needs_name(schema, branches, index, &example, &mut Budget::for_record(0, 0)) {
+    Value::Object([(schema.nodes[branches[index]].branch_name(), example)].into_iter().collect())
+} else {
+    example
+}
+}
             Shape::Record(record) => {
                 Value::Object(record.fields.iter().map_while(|it| field(schema, it, outliner)).collect())
             }

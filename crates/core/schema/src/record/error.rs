@@ -57,8 +57,11 @@ struct Details {
     /// From the innermost value outward.
     path: Vec<String>,
     offset: Option<usize>,
-    is_limit: bool,
+cause: Cause,
 }
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cause { Mismatch, Ambiguity, Limit }
 
 pub(crate) type Walked<T = ()> = Result<T, Stop>;
 
@@ -82,8 +85,11 @@ impl Stop {
     }
 
     pub fn is_limit(&self) -> bool {
-        self.0.is_limit
-    }
+        self.0.cause == Cause::Limit
+}
+
+/// Whether the value does not fit, so that another alternative may be tried.
+pub fn is_mismatch(&self) -> bool { self.0.cause == Cause::Mismatch }
 
     /// The levels between the value that does not fit and the value that the walk has returned to.
     pub fn depth(&self) -> usize {
@@ -91,23 +97,31 @@ impl Stop {
     }
 
     pub fn finish(self, kind: impl Into<Option<SchemaType>>) -> RecordError {
-        let Details { problem, path, offset, is_limit } = *self.0;
+        let Details { problem, path, offset, cause } = *self.0;
         let field: String = path.into_iter().rev().collect();
         let field = field.strip_prefix('.').unwrap_or(&field).to_owned();
-        RecordError { field, offset, kind: kind.into(), problem, is_limit }
+        RecordError { field, offset, kind: kind.into(), problem, is_limit: cause == Cause::Limit }
     }
 }
 
 #[cold]
 pub(crate) fn stop(problem: impl fmt::Display) -> Stop {
-    Stop(Box::new(Details { problem: problem.to_string(), path: Vec::new(), offset: None, is_limit: false }))
+    Stop(Box::new(Details { problem: problem.to_string(), path: Vec::new(), offset: None, cause: Cause::Mismatch }))
 }
 
 #[cold]
 pub(crate) fn above_limit(problem: impl fmt::Display) -> Stop {
     let mut stop = stop(problem);
-    stop.0.is_limit = true;
-    stop
+    stop.0.cause = Cause::Limit;
+stop
+}
+
+/// For input that has two readings.
+#[cold]
+pub(crate) fn ambiguous(problem: impl fmt::Display) -> Stop {
+let mut stop = stop(problem);
+stop.0.cause = Cause::Ambiguity;
+stop
 }
 
 #[cold]

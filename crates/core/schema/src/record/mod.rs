@@ -1,5 +1,7 @@
 //! One API for the records of all three schema types. Each type's own part is in its module `records`.
 
+pub(crate) mod cell;
+mod edit;
 mod error;
 mod framing;
 pub(crate) mod rows;
@@ -12,12 +14,13 @@ use crate::avro::{self, AvroSchema};
 use crate::json::records::Validator;
 use crate::limits::{MAX_DEPTH, MAX_JSON_VALUES, MAX_RECORD_BYTES};
 use crate::protobuf::records::{self as protobuf, MessageId, Messages};
-use crate::value::{self, Value};
+use crate::value::{self, JsonString, Value};
 use crate::{SchemaError, SchemaType};
 
+pub use cell::DecimalSeparator;
 pub use error::RecordError;
 pub(crate) use error::{
-    Found, Stop, Walked, above_limit, mismatch, missing_field, stop, too_complex, unknown_field,
+    Found, Stop, Walked, above_limit, ambiguous, mismatch, missing_field, stop, too_complex, unknown_field,
 };
 pub use framing::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 pub use rows::RowEncoder;
@@ -83,9 +86,9 @@ impl Default for JsonOptions {
 pub enum AvroStyle {
     /// Avro's JSON encoding: a union is `{"string":"a"}`, and logical types appear as their underlying types.
     Standard,
-    /// A union is its bare value, a decimal is a number, and dates and times are as in RFC 3339. A string for a
-    /// decimal is read as its digits, unless it has a control character.
-    Plain,
+    /// A union is its bare value, unless that would be read as another branch. A decimal is a number, and dates and times are
+/// as in RFC 3339. A string for a decimal is read as its digits, unless it has a control character.
+Plain,
 }
 
 impl RecordCodec {
@@ -144,7 +147,12 @@ impl RecordCodec {
         if let Model::Protobuf(messages, _) = &self.model { Some(protobuf::describe(messages)) } else { None }
     }
 
-    /// Checks that the bytes are exactly one record of the schema.
+    /// Why keywords of a JSON Schema cannot be applied, such as an unsupported pattern. A record that reaches one is refused.
+pub fn unusable_keywords(&self) -> Vec<&str> {
+    if let Model::Json(validator) = &self.model { validator.unusable_keywords() } else { Vec::new() }
+}
+
+/// Checks that the bytes are exactly one record of the schema.
     ///
     /// Avro's logical types and JSON Schema's `format` are not checked. Protobuf records may have unknown fields, but
     /// a known field must have its declared wire type.
@@ -242,7 +250,16 @@ impl JsonWriter<'_> {
             .map_err(|_| above_limit(format_args!("its JSON is longer than {} bytes", self.max_bytes)))
     }
 
-    /// Writes the comma before a member or item, unless it is the first.
+    /// The JSON of this record so far.
+pub fn written(&self) -> &str { &self.text[self.start..] }
+
+/// Makes the value that begins at `position` of [`Self::written`] the only member of an object.
+pub fn wrap(&mut self, position: usize, name: &str) -> Walked {
+    self.text.insert_str(self.start + position, &format!("{{{}:", JsonString(name)));
+    self.put('}')
+}
+
+/// Writes the comma before a member or item, unless it is the first.
     pub fn separate(&mut self) -> Walked {
         if self.text.ends_with(['{', '[']) { Ok(()) } else { self.put(',') }
     }

@@ -3,7 +3,8 @@
 
 use std::ops::BitOr;
 
-use super::{Model, RecordCodec, RecordError, Walked, above_limit, check_length, parse, stop};
+use super::{Model, RecordCodec, RecordError, Walked, above_limit, check_length, stop};
+use super::cell::{DecimalSeparator, TimeField, convert};
 use crate::error::Quoted;
 use crate::value::Value;
 use crate::value::decimal::Decimal;
@@ -68,6 +69,8 @@ pub(crate) struct FieldInfo {
     pub is_required: bool,
     /// Where the fields of its value are, if it has any.
     pub owner: Option<usize>,
+/// Set if a number in this field is a date or a time.
+pub time: Option<TimeField>,
 }
 
 /// Encodes rows that have the same columns. See [`RecordCodec::rows`].
@@ -75,7 +78,7 @@ pub(crate) struct FieldInfo {
 pub struct RowEncoder {
     codec: RecordCodec,
     columns: usize,
-    targets: Vec<Target>,
+    targets: Vec<Target>,separator: DecimalSeparator,
 }
 
 #[derive(Clone, Debug)]
@@ -115,8 +118,20 @@ impl RecordCodec {
                     .map_err(|stop| stop.finish(self.kind()))?;
             }
         }
-        Ok(RowEncoder { codec: self.clone(), columns: columns.len(), targets })
+        // A JSON Schema that allows other properties would take any row of data for the header.
+let declared = fields.names(root);
+if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
+    let problem = format!("no column matches a field, so the header row may be missing; the schema has {}", list(&declared));
+    return Err(stop(problem).finish(self.kind()));
+}
+Ok(RowEncoder { codec: self.clone(), columns: columns.len(), targets, separator: DecimalSeparator::default() })
     }
+}
+
+fn list(names: &[&str]) -> String {
+let mut shown: Vec<_> = names.iter().take(20).map(|name| Quoted(name).to_string()).collect();
+shown.extend((names.len() > 20).then(|| "...".to_owned()));
+if shown.is_empty() { "no fields".to_owned() } else { shown.join(", ") }
 }
 
 fn find_name<'a>(names: &[&'a str], written: &str) -> Option<&'a str> {
@@ -138,10 +153,7 @@ fn add_column(
     let nested = path.split_once('.').and_then(|(first, rest)| Some((find_name(&names, first)?, Some(rest))));
     let (name, rest) = find_name(&names, path).map(|name| (name, None)).or(nested).unwrap_or((path, None));
     let field = fields.field(owner, name).ok_or_else(|| {
-        let known: Vec<_> = names.iter().take(20).map(|name| Quoted(name).to_string()).collect();
-        let known = if known.is_empty() { "no fields".to_owned() } else { known.join(", ") };
-        let more = if names.len() > 20 { ", ..." } else { "" };
-        stop(format_args!("the column matches no field; the schema has {known}{more}")).in_field(path)
+        stop(format_args!("the column matches no field; the schema has {}", list(&names))).in_field(path)
     })?;
     let position = targets.iter().position(|target| target.name == name).unwrap_or_else(|| {
         targets.push(Target { name: name.to_owned(), field, column: None, nested: Vec::new() });
@@ -163,6 +175,9 @@ fn add_column(
 }
 
 impl RowEncoder {
+/// Sets how points and commas in numbers are read.
+pub fn set_decimal_separator(&mut self, separator: DecimalSeparator) { self.separator = separator; }
+
     /// Appends the record of one row; after an error `out` is unchanged. Cells that are missing at the end are empty.
     pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
         let mut cells: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
@@ -173,7 +188,7 @@ impl RowEncoder {
     fn encode_cells(&self, cells: &mut [&str], out: &mut Vec<u8>) -> Walked {
         let text_bytes = cells.iter().map(|cell| cell.len() + 8).sum();
         check_length(text_bytes)?;
-        let value = take_object(&self.targets, cells)?;
+        let value = take_object(&self.targets, cells, self.separator)?;
         if let Some(column) = cells.iter().position(|cell| !cell.trim().is_empty()) {
             let (number, cell) = (column + 1, Quoted(cells[column]));
             return Err(stop(format_args!("column {number} has no name, but has the text {cell}")));
@@ -183,10 +198,10 @@ impl RowEncoder {
 }
 
 /// Leaves the cells that it uses empty.
-fn take_object(targets: &[Target], cells: &mut [&str]) -> Walked<Value> {
+fn take_object(targets: &[Target], cells: &mut [&str], separator: DecimalSeparator) -> Walked<Value> {
     let mut members = Vec::new();
     for target in targets {
-        let value = target.take_value(cells).map_err(|stop| stop.in_field(&target.name))?;
+        let value = target.take_value(cells, separator).map_err(|stop| stop.in_field(&target.name))?;
         members.extend(value.map(|value| (target.name.as_str(), value)));
     }
     Ok(Value::Object(members.into_iter().collect()))
@@ -202,7 +217,7 @@ impl Target {
     }
 
     /// `None` leaves the field out.
-    fn take_value(&self, cells: &mut [&str]) -> Walked<Option<Value>> {
+    fn take_value(&self, cells: &mut [&str], separator: DecimalSeparator) -> Walked<Option<Value>> {
         let FieldInfo { types, is_required, .. } = self.field;
         if self.is_empty(cells) {
             if types.intersects(Types::NULL) {
@@ -212,42 +227,9 @@ impl Target {
             }
         }
         match self.column {
-            Some(column) => convert(std::mem::take(&mut cells[column]), types).map(Some),
-            None => take_object(&self.nested, cells).map(Some),
+            Some(column) => convert(std::mem::take(&mut cells[column]), self.field, separator).map(Some),
+            None => take_object(&self.nested, cells, separator).map(Some),
         }
     }
 }
 
-/// A cell that fits none of the types stays a string: the encoder reads it as a date or reports it.
-fn convert(cell: &str, types: Types) -> Walked<Value> {
-    let text = cell.trim();
-    if types.intersects(Types::STRING) {
-        // The cell is text unless it is exactly the JSON of another allowed type, so that `007` keeps its zeros.
-        let is_other = |value: &Value| {
-            value.as_str().is_none() && *value != Value::Null && types.intersects(Types::of(value))
-        };
-        let other =
-            Some(cell).filter(|_| types != Types::STRING && cell == text).and_then(|cell| parse(cell).ok());
-        return Ok(other.filter(is_other).unwrap_or_else(|| cell.into()));
-    }
-    Ok(if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{']) {
-        parse(text)?
-    } else if types.intersects(Types::NUMBER) && Decimal::parse(text).is_some() {
-        json_number(text)
-    } else {
-        match text.to_ascii_lowercase().as_str() {
-            "true" | "1" if types.intersects(Types::BOOLEAN) => Value::Bool(true),
-            "false" | "0" if types.intersects(Types::BOOLEAN) => Value::Bool(false),
-            _ => text.into(),
-        }
-    })
-}
-
-/// Rewrites `+007.`, `.5` and the like in JSON's grammar.
-fn json_number(text: &str) -> Value {
-    let sign = if text.starts_with('-') { "-" } else { "" };
-    let digits = text.trim_start_matches(['+', '-', '0']);
-    let zero = if digits.starts_with(|c: char| c.is_ascii_digit()) { "" } else { "0" };
-    let digits = digits.trim_end_matches('.').replace(".e", "e").replace(".E", "E");
-    Value::Number(format!("{sign}{zero}{digits}"))
-}

@@ -8,7 +8,7 @@ use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
 use crate::error::Quoted;
 use crate::limits::{Budget, MAX_RECORD_STEPS};
 use crate::record::{
-    AvroStyle, Stop, Walked, check_length, mismatch, missing_field, to_zigzag, too_complex, unknown_field,
+    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, to_zigzag, too_complex, unknown_field,
     write_varint,
 };
 use crate::value::decimal::Decimal;
@@ -25,7 +25,7 @@ pub fn encode(
     style: AvroStyle,
     out: &mut Vec<u8>,
 ) -> Walked {
-    let budget = Budget::for_record(text_bytes, schema.nodes.len());
+    let budget = &mut Budget::for_record(text_bytes, schema.nodes.len());
     let mut encoder = Encoder { schema, start: out.len(), out, style, is_in_default: false, budget };
     if schema.is_raw_bytes() {
         let root = &schema.nodes[schema.root];
@@ -38,9 +38,16 @@ pub fn encode(
 
 /// Appends the default of a field, or else null.
 pub(super) fn encode_absent(schema: &AvroSchema, field: &Field, out: &mut Vec<u8>) -> Walked {
-    let budget = Budget::new(MAX_RECORD_STEPS);
+    let budget = &mut Budget::new(MAX_RECORD_STEPS);
     Encoder { schema, start: out.len(), out, style: AvroStyle::Standard, is_in_default: false, budget }
         .absent(field)
+}
+
+/// Whether a value of a union needs the name of its branch to be encoded with that branch. True if the budget runs out.
+pub fn needs_name(schema: &AvroSchema, branches: &[NodeId], index: usize, value: &Value, budget: &mut Budget) -> bool {
+    let out = &mut Vec::new();
+    let mut encoder = Encoder { schema, start: 0, out, style: AvroStyle::Plain, is_in_default: false, budget };
+    !encoder.union(branches, value).is_ok_and(|(chosen, content)| chosen == index && std::ptr::eq(content, value))
 }
 
 struct Encoder<'a> {
@@ -51,7 +58,7 @@ struct Encoder<'a> {
     style: AvroStyle,
     /// A default has bare union values, which take the first branch that fits, and no logical types.
     is_in_default: bool,
-    budget: Budget,
+    budget: &'a mut Budget,
 }
 
 impl Encoder<'_> {
@@ -59,7 +66,7 @@ impl Encoder<'_> {
         self.budget.descend().map_err(too_complex)?;
         let node = &self.schema.nodes[id];
         let result = match (&node.shape, value) {
-            (Shape::Union(branches), _) => self.union(branches, value),
+            (Shape::Union(branches), _) => self.union(branches, value).map(drop),
             (Shape::Record(record), Value::Object(object)) => self.record(node, record, object),
             (Shape::Array(id), Value::Array(items)) => self.array(*id, items),
             (Shape::Map(id), Value::Object(object)) => self.map(*id, object),
@@ -189,33 +196,23 @@ impl Encoder<'_> {
         if self.is_in_default {
             return bare.into_iter().map(|index| (index, value)).collect();
         }
-        // Branches that could round a number or take any text come after those that keep the value as it is.
-        bare.sort_by_key(|index| match node(index).shape {
-            Shape::Primitive(Primitive::Double) => 2,
-            Shape::Primitive(Primitive::Float) => 3,
-            Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_) | Shape::Map(_) => 1,
-            _ => 0,
-        });
-        let only_member =
-            value.as_object().filter(|object| object.len() == 1).and_then(|it| it.iter().next());
-        let wrapped = only_member.and_then(|(name, inner)| {
-            let has_simple_name = |index: &usize| {
-                let full_name = node(index).branch_name();
-                full_name.strip_suffix(name).is_some_and(|namespace| namespace.ends_with('.'))
-            };
-            let exact = (0..branches.len()).find(|index| node(index).branch_name() == name);
+        bare.sort_by_key(|index| node(index).rank());
+let wrapped = value.only_member().and_then(|(name, inner)| {
+let has_simple_name = |index: &usize| has_short_name(node(index), name);
+let exact = (0..branches.len()).find(|index| node(index).branch_name() == name);
             Some((exact.or_else(|| (0..branches.len()).find(has_simple_name))?, inner))
         });
         let bare = bare.into_iter().map(|index| (index, value));
-        match self.style {
-            AvroStyle::Standard => wrapped.into_iter().chain(bare).collect(),
-            AvroStyle::Plain => bare.chain(wrapped).collect(),
-        }
-    }
+        // A name that the printer can write always selects its branch.
+let is_printed_name = wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
+    node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
+});
+if is_printed_name || self.style == AvroStyle::Standard { wrapped.into_iter().chain(bare).collect() } else { bare.chain(wrapped).collect() }
+}
 
-    /// If no branch fits, the error is that of the attempt that came furthest.
-    fn union(&mut self, branches: &[NodeId], value: &Value) -> Walked {
-        let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
+/// Returns the attempt that fits. If none does, the error is that of the attempt that came furthest.
+fn union<'v>(&mut self, branches: &[NodeId], value: &'v Value) -> Walked<(usize, &'v Value)> {
+let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
         self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
         let start = self.out.len();
         let mut furthest: Option<(usize, Stop)> = None;
@@ -223,9 +220,10 @@ impl Encoder<'_> {
             let steps_before = self.budget.remaining();
             self.long(index as i64);
             let stop = match self.value(branches[index], attempt) {
-                Err(stop) if !stop.is_limit() => stop,
-                result => return result,
-            };
+                Ok(()) => return self.check_unambiguous(branches, index, value, attempt).map(|()| (index, attempt)),
+Err(stop) if stop.is_mismatch() => stop,
+Err(stop) => return Err(stop),
+};
             self.out.truncate(start);
             // A value that names its branch is meant for that branch.
             let progress = if std::ptr::eq(attempt, value) {
@@ -241,12 +239,47 @@ impl Encoder<'_> {
         Err(furthest.map_or_else(|| self.no_branch(branches, value), |(_, stop)| stop))
     }
 
-    fn no_branch(&self, branches: &[NodeId], value: &Value) -> Stop {
+    /// Fails if `value`, whose `content` fits the branch `index`, also fits a later one that only its name could rule out.
+fn check_unambiguous(&mut self, branches: &[NodeId], index: usize, value: &Value, content: &Value) -> Walked {
+    let chosen = &self.schema.nodes[branches[index]];
+    let name = value.only_member().filter(|_| !std::ptr::eq(value, content)).map(|(name, _)| name);
+    if self.is_in_default || name == Some(chosen.branch_name()) {
+        return Ok(());
+    }
+    let end = self.out.len();
+    for id in &branches[index + 1..] {
+        let other = &self.schema.nodes[*id];
+        let members = content.as_object().into_iter().flat_map(Object::iter).map(|(name, _)| name);
+        let has_name = name.is_none_or(|name| has_short_name(other, name));
+        if !(chosen.is_same_kind(other) && has_name && other.has_fields(members)) {
+            continue;
+        }
+        match self.value(*id, content) {
+            Ok(()) => {
+                let [first, second] = [chosen, other].map(Node::branch_name);
+                return Err(ambiguous(format_args!(
+                    "the value fits two branches of the union; write {{\"{first:.200}\": ...}} or {{\"{second:.200}\": ...}}"
+                )));
+            }
+            Err(stop) if stop.is_mismatch() => self.budget.spend(STEPS_PER_FAILURE + stop.depth()).map_err(too_complex)?,
+            Err(stop) => return Err(stop),
+        }
+        self.out.truncate(end);
+    }
+    Ok(())
+}
+
+fn no_branch(&self, branches: &[NodeId], value: &Value) -> Stop {
         let mut names: Vec<String> =
             branches.iter().take(8).map(|id| self.schema.nodes[*id].describe()).collect();
         names.extend((branches.len() > 8).then(|| "another branch".to_owned()));
         mismatch(if names.is_empty() { "no value".to_owned() } else { names.join(" or ") }, value)
     }
+}
+
+/// Whether `name` is the full name of the type without its namespace, or without the beginning of it.
+fn has_short_name(node: &Node, name: &str) -> bool {
+    node.branch_name().strip_suffix(name).is_some_and(|namespace| namespace.ends_with('.'))
 }
 
 fn integer(node: &Node, value: &Value) -> Option<i64> {

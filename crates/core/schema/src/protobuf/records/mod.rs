@@ -7,6 +7,7 @@ mod check;
 mod compile;
 mod describe;
 mod encode;
+mod merge;
 mod outline;
 mod print;
 mod special;
@@ -26,6 +27,7 @@ pub(crate) use compile::compile;
 pub(crate) use describe::describe;
 pub use describe::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
 pub(crate) use encode::encode;
+pub(crate) use merge::{Versions, merge};
 pub(crate) use outline::outline;
 pub(crate) use print::to_json;
 
@@ -193,7 +195,8 @@ impl Messages {
         match kind {
             Kind::Bool => Types::BOOLEAN,
             Kind::String { .. } => Types::STRING,
-            Kind::Integer(_) | Kind::Float | Kind::Double | Kind::Enum(_) => Types::NUMBER,
+            Kind::Integer(_) | Kind::Enum(_) => Types::INTEGER,
+Kind::Float | Kind::Double => Types::NUMBER,
             Kind::Bytes | Kind::Undefined(_) => Types::default(),
             Kind::Message(id) | Kind::Group(id) => match self.messages[*id].special {
                 Some(Special::Wrapper) => self.cell_types(&self.messages[*id].fields[0].kind),
@@ -222,7 +225,7 @@ impl Fields for Messages {
             }
             (_, kind) => (self.cell_types(kind), None),
         };
-        Some(FieldInfo { types, is_required: field.cardinality == Cardinality::Required, owner })
+        Some(FieldInfo { types, is_required: field.cardinality == Cardinality::Required, owner, time: None })
     }
 }
 

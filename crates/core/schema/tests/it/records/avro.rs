@@ -99,11 +99,11 @@ fn json_may_leave_out_fields_and_errors_name_the_field() {
         &[
             (
                 r#"{"id":9223372036854775807}"#,
-                r#"{"id":9223372036854775807,"note":null,"rate":0.1,"lines":[]}"#,
+                r#"{"id":9223372036854775807,"note":null,"rate":{"float":0.1},"lines":[]}"#,
             ),
             (
                 r#"{"lines":[{"count":1e1},{"shop.Line":{"count":2}},{"Line":{"count":3,"size":"S"}}],"note":{"string":"a"},"id":1}"#,
-                r#"{"id":1,"note":"a","rate":0.1,"lines":[{"count":10,"size":"L"},{"count":2,"size":"L"},{"count":3,"size":"S"}]}"#,
+                r#"{"id":1,"note":"a","rate":{"float":0.1},"lines":[{"count":10,"size":"L"},{"count":2,"size":"L"},{"count":3,"size":"S"}]}"#,
             ),
             ("{}", "id: the field is required but missing"),
             (r#"{"ID":1}"#, "ID: 'shop.Order' has no such field"),

@@ -3,6 +3,7 @@
 mod avro;
 mod framing;
 mod json;
+mod lossless;
 mod protobuf;
 pub mod python;
 mod rows;

@@ -1,6 +1,6 @@
 //! Rows of text cells.
 
-use headwater_schema::RecordCodec;
+use headwater_schema::{DecimalSeparator, RecordCodec};
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};
 
 use super::{briefly, codec, to_json};
@@ -108,4 +108,43 @@ fn json_schema_cells_are_converted_by_their_fields() {
             ("1|||-1.", "price: expected a number of at least 0, found the number -1"),
         ],
     );
+}
+
+#[test]
+fn a_cell_with_two_readings_is_refused() {
+    use DecimalSeparator::{AssumedPoint, Comma, Point, Unknown};
+    let date = r#"["null",{"type":"int","logicalType":"date"}]"#;
+    let millis = r#"{"type":"long","logicalType":"timestamp-millis"}"#;
+    for (field_type, separator, cell, expected) in [
+        (r#""int""#, AssumedPoint, "15.000", "is 15 with a decimal point and 15000 with a decimal comma"),
+        (r#""int""#, AssumedPoint, "15.0", ":15}"),
+        (r#""int""#, Point, "15.000", ":15}"),
+        (r#""int""#, Comma, "15.000", ":15000}"),
+        (r#""long""#, AssumedPoint, "1.23457E+15", "a spreadsheet has rounded"),
+        (r#""double""#, AssumedPoint, "2.500", ":2.5}"),
+        (r#""double""#, Unknown, "2.500", "is 2.5 with a decimal point and 2500 with"),
+        (r#""double""#, Unknown, "-2,500", "is -2500 with a decimal point and -2.5 with"),
+        (r#""double""#, Unknown, "0.500", ":0.5}"),
+        (r#""double""#, Unknown, "1.234,5", ":1234.5}"),
+        (r#""double""#, Point, "1,23.5", "expected a double"),
+        (r#""double""#, Comma, "2.5", "the decimal separator is the comma"),
+        (date, AssumedPoint, "45355", "is 2094-03-06 in Avro and 2024-03-04 in a spreadsheet"),
+        (date, AssumedPoint, "20240304", "the digits of a date"),
+        (millis, AssumedPoint, "1709547200", "may be in another unit"),
+        (millis, AssumedPoint, "1709547200000000", "may be in another unit"),
+        (millis, AssumedPoint, "1709547200000", r#":"2024-03-04T10:13:20Z"}"#),
+    ] {
+        let codec = codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{{"name":"a","type":{field_type}}}]}}"#));
+        let mut rows = codec.rows(&["a"]).expect("a field");
+        rows.set_decimal_separator(separator);
+        let mut record = Vec::new();
+        let outcome = rows.encode(&[cell], &mut record).and_then(|()| to_json(&codec, &record)).unwrap_or_else(|error| briefly(&error));
+        assert!(outcome.contains(expected), "{cell} with {separator:?}: {outcome}");
+    }
+}
+
+#[test]
+fn a_row_of_data_is_not_taken_for_the_header() {
+    let problem = ": no column matches a field, so the header row may be missing; the schema has 'id'";
+    assert_rows(&codec(Json, r#"{"properties":{"id":{}}}"#), "1|Tea", &[("2|Milk", problem)]);
 }

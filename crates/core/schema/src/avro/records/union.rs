@@ -1,0 +1,61 @@
+//! Which branch of a union a bare JSON value belongs to. The printer and the encoder share these rules, so that a printed value
+//! is encoded with the branch that it came from.
+
+use super::logical::Logical;
+use crate::avro::{AvroSchema, Node, NodeId, Primitive, Shape};
+use crate::record::rows::Types;
+
+impl Node {
+    /// Lower ranks are tried first. Branches that could round a number or take any text come after those that keep the value.
+    pub(super) fn rank(&self) -> u8 {
+        match self.shape {
+            Shape::Primitive(Primitive::Double) => 2,
+            Shape::Primitive(Primitive::Float) => 3,
+            Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_) | Shape::Map(_) => 1,
+            _ => 0,
+        }
+    }
+
+    /// Two records, two enums or two fixed types. Only their names tell them apart, so a bare value that fits both is ambiguous.
+    pub(super) fn is_same_kind(&self, other: &Self) -> bool {
+        self.naming.is_some() && std::mem::discriminant(&self.shape) == std::mem::discriminant(&other.shape)
+    }
+
+    /// Whether its JSON can be a number, a string or both.
+    fn scalar_types(&self) -> Types {
+        match self.shape {
+            _ if Logical::of(self).is_some() => Types::NUMBER | Types::STRING,
+            Shape::Primitive(Primitive::Float | Primitive::Double) => Types::NUMBER | Types::STRING,
+            Shape::Primitive(Primitive::Int | Primitive::Long) => Types::NUMBER,
+            Shape::Primitive(Primitive::Bytes | Primitive::String) | Shape::Fixed(_) | Shape::Enum { .. } => Types::STRING,
+            _ => Types::default(),
+        }
+    }
+
+    /// False if this is a record that lacks one of the fields.
+    pub(super) fn has_fields<'a>(&self, mut names: impl Iterator<Item = &'a str>) -> bool {
+        let Shape::Record(record) = &self.shape else { return true };
+        names.all(|name| record.field(name).is_some())
+    }
+}
+
+impl AvroSchema {
+    /// False if the schema alone shows that each bare value of this branch is encoded with it, as in `["null", T]`.
+    pub fn may_need_name(&self, branches: &[NodeId], index: usize) -> bool {
+        let own = &self.nodes[branches[index]];
+        let nodes = || branches.iter().map(|id| &self.nodes[*id]);
+        let mut others = nodes().enumerate().filter(|(at, node)| *at != index && node.shape != Shape::Primitive(Primitive::Null));
+        match &own.shape {
+            Shape::Map(_) => others.next().is_some(),
+            Shape::Record(record) => {
+                let names = || record.fields.iter().map(|field| field.name.as_str());
+                let looks_named = matches!(&record.fields[..], [only] if nodes().any(|node| node.branch_name() == only.name));
+                others.any(|(_, other)| looks_named || own.is_same_kind(other) && other.has_fields(names()))
+            }
+            _ => others.any(|(at, other)| {
+                let is_preferred = (other.rank(), at) < (own.rank(), index);
+                own.is_same_kind(other) || is_preferred && other.scalar_types().intersects(own.scalar_types())
+            }),
+        }
+    }
+}
