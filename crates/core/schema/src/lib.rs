@@ -28,8 +28,8 @@ pub use incompatibility::Incompatibility;
 pub use outline::{Outline, OutlineField};
 pub use protobuf::records::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
 pub use record::{
-    AvroStyle, DecimalSeparator, Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, RecordError, RowEncoder, SchemaId,
-    VALUE_ID_HEADER,
+    AvroStyle, DecimalSeparator, Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, RecordError, RowEncoder,
+    SchemaId, VALUE_ID_HEADER,
 };
 pub use schema::{Dependency, Policy, Schema, SchemaType};
 pub use tags::{EntityTags, EntityType};

@@ -1,8 +1,8 @@
 //! The fields of an Avro schema, and an example.
 
 use super::records::needs_name;
-use crate::limits::Budget;
 use super::{AvroSchema, Field, NodeId, Primitive, Shape};
+use crate::limits::Budget;
 use crate::outline::{Outline, OutlineField, Outliner, is_short, zero};
 use crate::value::Value;
 
@@ -33,14 +33,20 @@ fn walk(schema: &AvroSchema, id: NodeId, outliner: &mut Outliner) -> Option<Valu
             }
             Shape::Union(branches) => {
                 let shown = branches.iter().take(MAX_SHOWN).enumerate();
-let examples: Vec<_> = shown.filter_map(|(index, id)| Some((index, walk(schema, *id, outliner)?))).collect();
-let (index, example) = examples.into_iter().min_by_key(|(_, example)| *example == Value::Null)?;
-if schema.may_need_name(branches, index) && needs_name(schema, branches, index, &example, &mut Budget::for_record(0, 0)) {
-    Value::Object([(schema.nodes[branches[index]].branch_name(), example)].into_iter().collect())
-} else {
-    example
-}
-}
+                let examples: Vec<_> =
+                    shown.filter_map(|(index, id)| Some((index, walk(schema, *id, outliner)?))).collect();
+                let (index, example) =
+                    examples.into_iter().min_by_key(|(_, example)| *example == Value::Null)?;
+                if schema.may_need_name(branches, index)
+                    && needs_name(schema, branches, index, &example, &mut Budget::for_record(0, 0))
+                {
+                    Value::Object(
+                        [(schema.nodes[branches[index]].branch_name(), example)].into_iter().collect(),
+                    )
+                } else {
+                    example
+                }
+            }
             Shape::Record(record) => {
                 Value::Object(record.fields.iter().map_while(|it| field(schema, it, outliner)).collect())
             }

@@ -17,17 +17,18 @@ pub struct Location<'a> {
     /// The base URI around the value; [`Resolver::enter`] applies the value's own `$id`.
     pub base: Rc<str>,
     pub draft: Draft,
+    is_document: bool,
 }
 
 impl<'a> Location<'a> {
     fn document(value: &'a Value, base: &str, default_draft: Draft) -> Self {
         let declared = value.as_object().and_then(|object| Draft::from_uri(object.get_str("$schema")?));
-        Self { value, base: base.into(), draft: declared.unwrap_or(default_draft) }
+        Self { value, base: base.into(), draft: declared.unwrap_or(default_draft), is_document: true }
     }
 
     /// A value inside this one, which must have been entered.
     pub fn child(&self, value: &'a Value) -> Self {
-        Self { value, ..self.clone() }
+        Self { value, is_document: false, ..self.clone() }
     }
 
     fn keyword(&self, name: &str) -> Option<&'a str> {
@@ -76,6 +77,14 @@ impl<'a> Resolver<'a> {
 
     /// The location with the base URI that holds inside its value.
     pub fn enter(&mut self, location: &Location<'a>) -> Result<Location<'a>, Exhausted> {
+        // Up to draft 7, all keywords beside `$ref` are ignored. Generators still name whole documents in this way.
+        if location.draft <= Draft::V7 && !location.is_document && location.keyword("$ref").is_some() {
+            return Ok(location.clone());
+        }
+        self.apply_id(location)
+    }
+
+    fn apply_id(&mut self, location: &Location<'a>) -> Result<Location<'a>, Exhausted> {
         let id = location.keyword(location.draft.id_keyword()).map(|id| split_fragment(id).0);
         Ok(match id.filter(|id| !id.is_empty()) {
             Some(id) => Location { base: self.absolute(&location.base, id)?.into(), ..location.clone() },
@@ -85,7 +94,7 @@ impl<'a> Resolver<'a> {
 
     /// Registers the ids and anchors in a value. Of two equal ones the first wins.
     fn index(&mut self, location: &Location<'a>) -> Result<(), Exhausted> {
-        let inner = self.enter(location)?;
+        let inner = self.apply_id(location)?;
         let id = location.keyword(location.draft.id_keyword()).map(split_fragment);
         let anchors = [
             id.map(|(_, fragment)| fragment),

@@ -150,11 +150,10 @@ impl<'a> Normalizer<'a> {
                 && let Some((name, is_repeated)) =
                     self.symbols.find_extension(scope, &option.name, &mut self.budget)?
             {
-                option = ProtoOption {
-                    name: name.to_owned(),
-                    is_custom: true,
-                    value: option.value.members_to_maps(),
-                };
+                option.name = name.to_owned();
+                if is_repeated {
+                    option.value = option.value.members_to_maps();
+                }
                 is_singular = !is_repeated;
             }
             by_name.entry(option.name.clone()).or_insert((is_singular, Vec::new())).1.push(option);
@@ -203,32 +202,53 @@ impl<'a> Normalizer<'a> {
     }
 }
 
-/// Merges the maps among the occurrences of one option; any other value replaces what came before it. The values of
-/// a key that is in several maps become a list without duplicates.
+/// Merges the messages among the occurrences of one option; any other value replaces what came before it.
 fn merge(mut occurrences: Vec<ProtoOption>) -> Option<ProtoOption> {
-    let is_map = |option: &&ProtoOption| matches!(option.value, OptionValue::Map(_));
-    let maps = occurrences.iter().rev().take_while(is_map).count();
-    if maps < 2 {
-        return occurrences.pop();
-    }
+    let messages = occurrences.iter().rev().take_while(|option| is_message(&option.value)).count();
+    let merged = (messages > 1).then(|| {
+        merge_messages(
+            &occurrences[occurrences.len() - messages..]
+                .iter()
+                .map(|option| &option.value)
+                .collect::<Vec<_>>(),
+        )
+    });
+    let last = occurrences.pop()?;
+    Some(ProtoOption { value: merged.unwrap_or_else(|| last.value.members_to_maps()), ..last })
+}
+
+fn is_message(value: &OptionValue) -> bool {
+    matches!(value, OptionValue::Map(_) | OptionValue::Member(_))
+}
+
+/// The values of a key that is in several messages become a list without duplicates. But a path such as `(a).b.c` can only lead
+/// through singular fields, so the values of its `b` are merged.
+fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
     let mut by_key: BTreeMap<&String, Vec<&OptionValue>> = BTreeMap::new();
-    for option in &occurrences[occurrences.len() - maps..] {
-        if let OptionValue::Map(entries) = &option.value {
-            entries.iter().for_each(|(key, value)| by_key.entry(key).or_default().push(value));
+    for message in messages {
+        match message {
+            OptionValue::Map(entries) => {
+                entries.iter().for_each(|(key, value)| by_key.entry(key).or_default().push(value))
+            }
+            OptionValue::Member(member) => by_key.entry(&member.name).or_default().push(&member.value),
+            _ => {}
         }
     }
     let entries = by_key.into_iter().map(|(key, values)| {
-        let mut seen = BTreeSet::new();
-        let distinct = values.iter().flat_map(|value| value.items()).filter(|item| seen.insert(*item));
-        let merged = if let [only] = values[..] {
-            only.clone()
-        } else {
-            OptionValue::List(distinct.cloned().collect())
+        let is_on_path = values.iter().any(|value| matches!(value, OptionValue::Member(_)));
+        let merged = match values[..] {
+            [only] => only.clone().members_to_maps(),
+            _ if is_on_path && values.iter().all(|value| is_message(value)) => merge_messages(&values),
+            _ => {
+                let mut seen = BTreeSet::new();
+                let distinct =
+                    values.iter().flat_map(|value| value.items()).filter(|item| seen.insert(*item));
+                OptionValue::List(distinct.map(|item| item.clone().members_to_maps()).collect())
+            }
         };
         (key.clone(), merged)
     });
-    let value = OptionValue::Map(entries.collect());
-    occurrences.pop().map(|last| ProtoOption { value, ..last })
+    OptionValue::Map(entries.collect())
 }
 
 /// About the bytes of a value's text.

@@ -84,11 +84,16 @@ impl<'a> Scanner<'a> {
         if word.is_empty() { Err(self.error(format!("expected {expected}"))) } else { Ok(word) }
     }
 
-    /// A decimal or hexadecimal `int32`.
+    /// A decimal, octal or hexadecimal `int32`.
     pub fn integer(&mut self) -> Parsed<i32> {
         let word = self.word("a number")?;
-        let hexadecimal = word.strip_prefix("0x").or_else(|| word.strip_prefix("0X"));
-        let number = hexadecimal.map_or_else(|| word.parse(), |digits| i32::from_str_radix(digits, 16));
+        let (sign, digits) = word.split_at(usize::from(word.starts_with('-')));
+        let (digits, radix) = match digits.as_bytes() {
+            [b'0', b'x' | b'X', ..] => (&digits[2..], 16),
+            [b'0', rest @ ..] if rest.iter().all(|digit| (b'0'..b'8').contains(digit)) => (digits, 8),
+            _ => (digits, 10),
+        };
+        let number = i32::from_str_radix(&[sign, digits].concat(), radix);
         number.map_err(|_| self.error(format!("expected a 32-bit integer, found {}", Quoted(word))))
     }
 

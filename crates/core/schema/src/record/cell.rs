@@ -34,7 +34,9 @@ pub(crate) enum TimeField {
     Date,
     Time,
     /// `unit` is in nanoseconds.
-    Timestamp { unit: i128 },
+    Timestamp {
+        unit: i128,
+    },
 }
 
 /// A cell that fits none of the types stays a string: the encoder reads it as a date or reports it.
@@ -43,18 +45,25 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     let types = field.types;
     if types.intersects(Types::STRING) {
         // The cell is text unless it is exactly the JSON of another allowed type, so that `007` keeps its zeros.
-        let is_other = |value: &Value| value.as_str().is_none() && *value != Value::Null && types.intersects(Types::of(value));
-        let other = Some(cell).filter(|_| types != Types::STRING && cell == text).and_then(|cell| parse(cell).ok());
+        let is_other = |value: &Value| {
+            value.as_str().is_none() && *value != Value::Null && types.intersects(Types::of(value))
+        };
+        let other =
+            Some(cell).filter(|_| types != Types::STRING && cell == text).and_then(|cell| parse(cell).ok());
         match other.filter(is_other) {
             Some(Value::Number(_)) => {}
             other => return Ok(other.unwrap_or_else(|| cell.into())),
         }
     }
     // An object can also name the branch of a union.
-    if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{']) || text.starts_with("{\"") {
+    if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{'])
+        || text.starts_with("{\"")
+    {
         return parse(text);
     }
-    if types.intersects(Types::NUMBER) && let Some(number) = read_number(text, types, separator)? {
+    if types.intersects(Types::NUMBER)
+        && let Some(number) = read_number(text, types, separator)?
+    {
         field.time.map_or(Ok(()), |time| time.check_number(&number))?;
         return Ok(json_number(&number));
     }
@@ -72,26 +81,46 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
     let with_comma = || normalize(text, ',', '.');
     let readings = match separator {
         _ if !text.contains(['.', ',']) => (with_point(), None),
-        DecimalSeparator::AssumedPoint if text.contains(',') => (None, None),
+        DecimalSeparator::AssumedPoint if text.contains(',') => match with_point() {
+            Some(_) => {
+                return Err(ambiguous(format_args!(
+                    "{} has a comma; set the decimal separator",
+                    Quoted(text)
+                )));
+            }
+            None => (None, None),
+        },
         DecimalSeparator::AssumedPoint => (with_point(), with_comma().filter(|_| is_integer)),
         DecimalSeparator::Unknown => (with_point(), with_comma()),
         DecimalSeparator::Point => (with_point(), None),
         DecimalSeparator::Comma if with_comma().is_none() && with_point().is_some() => {
-            return Err(ambiguous(format_args!("{} has a decimal point, but the decimal separator is the comma", Quoted(text))));
+            return Err(ambiguous(format_args!(
+                "{} has a decimal point, but the decimal separator is the comma",
+                Quoted(text)
+            )));
         }
         DecimalSeparator::Comma => (None, with_comma()),
     };
     let number = match readings {
         (Some(point), Some(comma)) => {
-            let [point, comma] = [&point, &comma].map(|it| if it.contains('.') { it.trim_end_matches('0').trim_end_matches('.') } else { it });
+            let [point, comma] = [&point, &comma]
+                .map(|it| if it.contains('.') { it.trim_end_matches('0').trim_end_matches('.') } else { it });
             return Err(ambiguous(format_args!(
-                "{} is {point} with a decimal point and {comma} with a decimal comma; set the decimal separator", Quoted(text)
+                "{} is {point} with a decimal point and {comma} with a decimal comma; set the decimal separator",
+                Quoted(text)
             )));
         }
         (point, comma) => point.or(comma),
     };
-    if is_integer && number.as_ref().is_some_and(|it| it.contains("E+") && Decimal::parse(it).is_some_and(|it| it.exponent > 0)) {
-        return Err(ambiguous(format_args!("{} may be an integer that a spreadsheet has rounded; write all its digits", Quoted(text))));
+    if is_integer
+        && number
+            .as_ref()
+            .is_some_and(|it| it.contains("E+") && Decimal::parse(it).is_some_and(|it| it.exponent > 0))
+    {
+        return Err(ambiguous(format_args!(
+            "{} may be an integer that a spreadsheet has rounded; write all its digits",
+            Quoted(text)
+        )));
     }
     Ok(number)
 }
@@ -100,10 +129,13 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
 fn normalize(text: &str, decimal: char, thousands: char) -> Option<String> {
     let (whole, fraction) = text.split_once(decimal).unwrap_or((text, ""));
     let is_digits = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
-    let is_well_grouped = whole.trim_start_matches(['+', '-']).split_once(thousands).is_none_or(|(first, rest)| {
-        (1..=3).contains(&first.len()) && is_digits(first) && !first.starts_with('0')
-            && rest.split(thousands).all(|group| group.len() == 3 && is_digits(group))
-    });
+    let is_well_grouped =
+        whole.trim_start_matches(['+', '-']).split_once(thousands).is_none_or(|(first, rest)| {
+            (1..=3).contains(&first.len())
+                && is_digits(first)
+                && !first.starts_with('0')
+                && rest.split(thousands).all(|group| group.len() == 3 && is_digits(group))
+        });
     let number = text.replace(thousands, "").replace(decimal, ".");
     (is_well_grouped && !fraction.contains(thousands) && Decimal::parse(&number).is_some()).then_some(number)
 }
@@ -114,16 +146,31 @@ impl TimeField {
         // The encoder refuses a fraction.
         let Some(number) = Decimal::parse_integer::<i64>(text).map(i128::from) else { return Ok(()) };
         let problem = match self {
-            Self::Date => match time::print_date(number).zip(time::print_date(number - SPREADSHEET_EPOCH_DAYS)) {
-                Some((avro, spreadsheet)) => format!("is {avro} in Avro and {spreadsheet} in a spreadsheet; write the date in that form"),
-                None => "can be a count of days or the digits of a date; write a date such as 2024-01-31".to_owned(),
-            },
+            Self::Date => {
+                match time::print_date(number).zip(time::print_date(number - SPREADSHEET_EPOCH_DAYS)) {
+                    Some((avro, spreadsheet)) => format!(
+                        "is {avro} in Avro and {spreadsheet} in a spreadsheet; write the date in that form"
+                    ),
+                    None => "can be a count of days or the digits of a date; write a date such as 2024-01-31"
+                        .to_owned(),
+                }
+            }
             _ if number == 0 => return Ok(()),
-            Self::Time => "can be the time since midnight or the digits of a time; write a time such as 23:59:59".to_owned(),
-            Self::Timestamp { unit } if PLAUSIBLE_SECONDS.contains(&(number * unit / SECOND).unsigned_abs()) => return Ok(()),
+            Self::Time => {
+                "can be the time since midnight or the digits of a time; write a time such as 23:59:59"
+                    .to_owned()
+            }
+            Self::Timestamp { unit }
+                if PLAUSIBLE_SECONDS.contains(&(number * unit / SECOND).unsigned_abs()) =>
+            {
+                return Ok(());
+            }
             Self::Timestamp { unit } => {
-                let own = time::print_date_time(number * unit).unwrap_or_else(|| "outside the years 1 to 9999".to_owned());
-                format!("is {own} in the unit of the field, so it may be in another unit; write a timestamp such as 2024-01-31T23:59:59")
+                let own = time::print_date_time(number * unit)
+                    .unwrap_or_else(|| "outside the years 1 to 9999".to_owned());
+                format!(
+                    "is {own} in the unit of the field, so it may be in another unit; write a timestamp such as 2024-01-31T23:59:59"
+                )
             }
         };
         Err(ambiguous(format_args!("the number {number} {problem}")))

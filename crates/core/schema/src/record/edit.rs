@@ -21,16 +21,23 @@ impl RecordCodec {
                 if let Ok(unedited) = self.through_json(original)
                     && self.print(&unedited)? != self.print(original)?
                 {
-                    return Err(finish(stop("it has a value that JSON cannot represent, which an edit would change")));
+                    return Err(finish(stop(
+                        "it has a value that JSON cannot represent, which an edit would change",
+                    )));
                 }
                 let old = self.standard_json(original)?;
                 let new = self.standard_json(&edited)?;
-                parse(text).and_then(|written| check_branches(schema, schema.root(), &old, &new, &written)).map_err(finish)?;
+                parse(text)
+                    .and_then(|written| check_branches(schema, schema.root(), &old, &new, &written))
+                    .map_err(finish)?;
                 out.extend(edited);
             }
             Model::Protobuf(messages, id) => {
                 let unedited = self.through_json(original)?;
-                out.extend(merge(messages, *id, Versions { original, unedited: &unedited, edited: &edited }).map_err(finish)?);
+                out.extend(
+                    merge(messages, *id, Versions { original, unedited: &unedited, edited: &edited })
+                        .map_err(finish)?,
+                );
             }
         }
         Ok(())
@@ -47,7 +54,8 @@ impl RecordCodec {
     }
 
     fn standard_json(&self, record: &[u8]) -> Result<Value, RecordError> {
-        let standard = self.clone().with_options(JsonOptions { avro_style: AvroStyle::Standard, ..self.options });
+        let standard =
+            self.clone().with_options(JsonOptions { avro_style: AvroStyle::Standard, ..self.options });
         parse(&standard.print(record)?).map_err(|stop| stop.finish(self.kind()))
     }
 }

@@ -57,11 +57,15 @@ struct Details {
     /// From the innermost value outward.
     path: Vec<String>,
     offset: Option<usize>,
-cause: Cause,
+    cause: Cause,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Cause { Mismatch, Ambiguity, Limit }
+enum Cause {
+    Mismatch,
+    Ambiguity,
+    Limit,
+}
 
 pub(crate) type Walked<T = ()> = Result<T, Stop>;
 
@@ -86,10 +90,12 @@ impl Stop {
 
     pub fn is_limit(&self) -> bool {
         self.0.cause == Cause::Limit
-}
+    }
 
-/// Whether the value does not fit, so that another alternative may be tried.
-pub fn is_mismatch(&self) -> bool { self.0.cause == Cause::Mismatch }
+    /// Whether the value does not fit, so that another alternative may be tried.
+    pub fn is_mismatch(&self) -> bool {
+        self.0.cause == Cause::Mismatch
+    }
 
     /// The levels between the value that does not fit and the value that the walk has returned to.
     pub fn depth(&self) -> usize {
@@ -106,22 +112,27 @@ pub fn is_mismatch(&self) -> bool { self.0.cause == Cause::Mismatch }
 
 #[cold]
 pub(crate) fn stop(problem: impl fmt::Display) -> Stop {
-    Stop(Box::new(Details { problem: problem.to_string(), path: Vec::new(), offset: None, cause: Cause::Mismatch }))
+    Stop(Box::new(Details {
+        problem: problem.to_string(),
+        path: Vec::new(),
+        offset: None,
+        cause: Cause::Mismatch,
+    }))
 }
 
 #[cold]
 pub(crate) fn above_limit(problem: impl fmt::Display) -> Stop {
     let mut stop = stop(problem);
     stop.0.cause = Cause::Limit;
-stop
+    stop
 }
 
 /// For input that has two readings.
 #[cold]
 pub(crate) fn ambiguous(problem: impl fmt::Display) -> Stop {
-let mut stop = stop(problem);
-stop.0.cause = Cause::Ambiguity;
-stop
+    let mut stop = stop(problem);
+    stop.0.cause = Cause::Ambiguity;
+    stop
 }
 
 #[cold]

@@ -87,8 +87,8 @@ pub enum AvroStyle {
     /// Avro's JSON encoding: a union is `{"string":"a"}`, and logical types appear as their underlying types.
     Standard,
     /// A union is its bare value, unless that would be read as another branch. A decimal is a number, and dates and times are
-/// as in RFC 3339. A string for a decimal is read as its digits, unless it has a control character.
-Plain,
+    /// as in RFC 3339. A string for a decimal is read as its digits, unless it has a control character.
+    Plain,
 }
 
 impl RecordCodec {
@@ -148,11 +148,11 @@ impl RecordCodec {
     }
 
     /// Why keywords of a JSON Schema cannot be applied, such as an unsupported pattern. A record that reaches one is refused.
-pub fn unusable_keywords(&self) -> Vec<&str> {
-    if let Model::Json(validator) = &self.model { validator.unusable_keywords() } else { Vec::new() }
-}
+    pub fn unusable_keywords(&self) -> Vec<&str> {
+        if let Model::Json(validator) = &self.model { validator.unusable_keywords() } else { Vec::new() }
+    }
 
-/// Checks that the bytes are exactly one record of the schema.
+    /// Checks that the bytes are exactly one record of the schema.
     ///
     /// Avro's logical types and JSON Schema's `format` are not checked. Protobuf records may have unknown fields, but
     /// a known field must have its declared wire type.
@@ -251,15 +251,17 @@ impl JsonWriter<'_> {
     }
 
     /// The JSON of this record so far.
-pub fn written(&self) -> &str { &self.text[self.start..] }
+    pub fn written(&self) -> &str {
+        &self.text[self.start..]
+    }
 
-/// Makes the value that begins at `position` of [`Self::written`] the only member of an object.
-pub fn wrap(&mut self, position: usize, name: &str) -> Walked {
-    self.text.insert_str(self.start + position, &format!("{{{}:", JsonString(name)));
-    self.put('}')
-}
+    /// Makes the value that begins at `position` of [`Self::written`] the only member of an object.
+    pub fn wrap(&mut self, position: usize, name: &str) -> Walked {
+        self.text.insert_str(self.start + position, &format!("{{{}:", JsonString(name)));
+        self.put('}')
+    }
 
-/// Writes the comma before a member or item, unless it is the first.
+    /// Writes the comma before a member or item, unless it is the first.
     pub fn separate(&mut self) -> Walked {
         if self.text.ends_with(['{', '[']) { Ok(()) } else { self.put(',') }
     }

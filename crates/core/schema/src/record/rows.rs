@@ -3,8 +3,8 @@
 
 use std::ops::BitOr;
 
-use super::{Model, RecordCodec, RecordError, Walked, above_limit, check_length, stop};
 use super::cell::{DecimalSeparator, TimeField, convert};
+use super::{Model, RecordCodec, RecordError, Walked, above_limit, check_length, stop};
 use crate::error::Quoted;
 use crate::value::Value;
 use crate::value::decimal::Decimal;
@@ -69,8 +69,8 @@ pub(crate) struct FieldInfo {
     pub is_required: bool,
     /// Where the fields of its value are, if it has any.
     pub owner: Option<usize>,
-/// Set if a number in this field is a date or a time.
-pub time: Option<TimeField>,
+    /// Set if a number in this field is a date or a time.
+    pub time: Option<TimeField>,
 }
 
 /// Encodes rows that have the same columns. See [`RecordCodec::rows`].
@@ -78,7 +78,8 @@ pub time: Option<TimeField>,
 pub struct RowEncoder {
     codec: RecordCodec,
     columns: usize,
-    targets: Vec<Target>,separator: DecimalSeparator,
+    targets: Vec<Target>,
+    separator: DecimalSeparator,
 }
 
 #[derive(Clone, Debug)]
@@ -91,17 +92,27 @@ struct Target {
 }
 
 impl RecordCodec {
+    fn root_fields(&self) -> (&dyn Fields, usize) {
+        match &self.model {
+            Model::Avro(schema) => (&**schema, schema.root()),
+            Model::Json(validator) => (&**validator, validator.root()),
+            Model::Protobuf(messages, id) => (&**messages, *id),
+        }
+    }
+
+    /// The names of the top-level fields or properties.
+    pub fn field_names(&self) -> Vec<&str> {
+        let (fields, root) = self.root_fields();
+        fields.names(root)
+    }
+
     /// Matches the names of columns with fields. `address.city` names a nested field. If no field has exactly the
     /// name, case, spaces, `_` and `-` are ignored. Columns without a name must stay empty.
     ///
     /// An empty cell is null where that is allowed, and otherwise an absent field, or the empty text of a required
     /// string. A cell for an array, a map or a record is JSON.
     pub fn rows(&self, columns: &[impl AsRef<str>]) -> Result<RowEncoder, RecordError> {
-        let (fields, root): (&dyn Fields, _) = match &self.model {
-            Model::Avro(schema) => (&**schema, schema.root()),
-            Model::Json(validator) => (&**validator, validator.root()),
-            Model::Protobuf(messages, id) => (&**messages, *id),
-        };
+        let (fields, root) = self.root_fields();
         if columns.len() > MAX_COLUMNS {
             return Err(
                 above_limit(format_args!("it has more than {MAX_COLUMNS} columns")).finish(self.kind())
@@ -119,19 +130,27 @@ impl RecordCodec {
             }
         }
         // A JSON Schema that allows other properties would take any row of data for the header.
-let declared = fields.names(root);
-if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
-    let problem = format!("no column matches a field, so the header row may be missing; the schema has {}", list(&declared));
-    return Err(stop(problem).finish(self.kind()));
-}
-Ok(RowEncoder { codec: self.clone(), columns: columns.len(), targets, separator: DecimalSeparator::default() })
+        let declared = fields.names(root);
+        if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
+            let problem = format!(
+                "no column matches a field, so the header row may be missing; the schema has {}",
+                list(&declared)
+            );
+            return Err(stop(problem).finish(self.kind()));
+        }
+        Ok(RowEncoder {
+            codec: self.clone(),
+            columns: columns.len(),
+            targets,
+            separator: DecimalSeparator::default(),
+        })
     }
 }
 
 fn list(names: &[&str]) -> String {
-let mut shown: Vec<_> = names.iter().take(20).map(|name| Quoted(name).to_string()).collect();
-shown.extend((names.len() > 20).then(|| "...".to_owned()));
-if shown.is_empty() { "no fields".to_owned() } else { shown.join(", ") }
+    let mut shown: Vec<_> = names.iter().take(20).map(|name| Quoted(name).to_string()).collect();
+    shown.extend((names.len() > 20).then(|| "...".to_owned()));
+    if shown.is_empty() { "no fields".to_owned() } else { shown.join(", ") }
 }
 
 fn find_name<'a>(names: &[&'a str], written: &str) -> Option<&'a str> {
@@ -175,8 +194,10 @@ fn add_column(
 }
 
 impl RowEncoder {
-/// Sets how points and commas in numbers are read.
-pub fn set_decimal_separator(&mut self, separator: DecimalSeparator) { self.separator = separator; }
+    /// Sets how points and commas in numbers are read.
+    pub fn set_decimal_separator(&mut self, separator: DecimalSeparator) {
+        self.separator = separator;
+    }
 
     /// Appends the record of one row; after an error `out` is unchanged. Cells that are missing at the end are empty.
     pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
@@ -232,4 +253,3 @@ impl Target {
         }
     }
 }
-

@@ -36,11 +36,11 @@ impl Value {
     }
 
     /// The name and the value, if this is an object with exactly one member.
-pub fn only_member(&self) -> Option<(&str, &Value)> {
-self.as_object().filter(|object| object.len() == 1)?.iter().next()
-}
+    pub fn only_member(&self) -> Option<(&str, &Value)> {
+        self.as_object().filter(|object| object.len() == 1)?.iter().next()
+    }
 
-/// The number, if it is written without fraction and exponent and fits `T`.
+    /// The number, if it is written without fraction and exponent and fits `T`.
     pub fn as_integer<T: std::str::FromStr>(&self) -> Option<T> {
         if let Self::Number(digits) = self { digits.parse().ok() } else { None }
     }

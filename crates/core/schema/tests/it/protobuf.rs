@@ -102,3 +102,19 @@ fn a_schema_whose_stored_text_would_be_empty_is_refused() {
         Schema::parse(SchemaType::Protobuf, "// only a comment", &[]).expect_err("it could not be read back");
     assert_eq!(error.to_string(), "The schema declares nothing");
 }
+
+#[test]
+fn options_with_a_path_through_the_same_field_are_merged() {
+    let normalized = |options: &str| {
+        let text = format!(
+            "import 'google/protobuf/descriptor.proto'; message Text {{ optional int32 min = 1; optional int32 max = 2; }}
+            message Rules {{ optional Text text = 1; }} extend google.protobuf.FieldOptions {{ optional Rules rules = 1159; }}
+            message M {{ optional string s = 1 [{options}]; }}"
+        );
+        protobuf(&text).normalized().to_string()
+    };
+    assert_eq!(
+        normalized("(rules).text.min = 1, (rules).text.max = 2"),
+        normalized("(rules) = { text: { min: 1, max: 2 } }")
+    );
+}

@@ -8,14 +8,22 @@ use crate::value::Value;
 /// `old` and `new` are the record before and after the edit, in the standard style. `written` is the edited JSON.
 pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value, written: &Value) -> Walked {
     let check_member = |id, name: &str| match [old, new, written].map(|it| it.as_object()?.get(name)) {
-        [Some(old), Some(new), Some(written)] => check_branches(schema, id, old, new, written).map_err(|stop| stop.in_field(name)),
+        [Some(old), Some(new), Some(written)] => {
+            check_branches(schema, id, old, new, written).map_err(|stop| stop.in_field(name))
+        }
         _ => Ok(()),
     };
     match (&schema.nodes[id].shape, old, new, written) {
-        (Shape::Record(record), ..) => record.fields.iter().try_for_each(|field| check_member(field.node, &field.name)),
-        (Shape::Map(values), Value::Object(old), ..) => old.iter().try_for_each(|(key, _)| check_member(*values, key)),
+        (Shape::Record(record), ..) => {
+            record.fields.iter().try_for_each(|field| check_member(field.node, &field.name))
+        }
+        (Shape::Map(values), Value::Object(old), ..) => {
+            old.iter().try_for_each(|(key, _)| check_member(*values, key))
+        }
         // Positions identify items only if none was added or removed.
-        (Shape::Array(items), Value::Array(old), Value::Array(new), Value::Array(written)) if old.len() == new.len() => {
+        (Shape::Array(items), Value::Array(old), Value::Array(new), Value::Array(written))
+            if old.len() == new.len() =>
+        {
             old.iter().zip(new).zip(written).enumerate().try_for_each(|(index, ((old, new), written))| {
                 check_branches(schema, *items, old, new, written).map_err(|stop| stop.in_item(index))
             })
@@ -25,7 +33,13 @@ pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value,
     }
 }
 
-fn check_union(schema: &AvroSchema, branches: &[NodeId], old: &Value, new: &Value, written: &Value) -> Walked {
+fn check_union(
+    schema: &AvroSchema,
+    branches: &[NodeId],
+    old: &Value,
+    new: &Value,
+    written: &Value,
+) -> Walked {
     let [Some((old_id, old)), Some((new_id, new))] = [old, new].map(|value| {
         let (name, inner) = value.only_member()?;
         Some((*branches.iter().find(|id| schema.nodes[**id].branch_name() == name)?, inner))
@@ -33,7 +47,9 @@ fn check_union(schema: &AvroSchema, branches: &[NodeId], old: &Value, new: &Valu
         return Ok(());
     };
     let [old_name, new_name] = [old_id, new_id].map(|id| schema.nodes[id].branch_name());
-    let named = written.only_member().filter(|(name, _)| *name == new_name || new_name.rsplit('.').next() == Some(name));
+    let named = written
+        .only_member()
+        .filter(|(name, _)| *name == new_name || new_name.rsplit('.').next() == Some(name));
     if old_id == new_id {
         return check_branches(schema, new_id, old, new, named.map_or(written, |(_, inner)| inner));
     }

@@ -8,14 +8,14 @@ mod union;
 mod write;
 
 use super::{AvroSchema, Node, NodeId, Primitive, Shape};
-use crate::record::rows::{FieldInfo, Fields, Types};
 use crate::record::cell::TimeField;
+use crate::record::rows::{FieldInfo, Fields, Types};
 use logical::Logical;
 
+pub(crate) use edit::check_branches;
 pub(crate) use read::{to_json, validate};
 pub(crate) use resolve::resolve;
 pub(crate) use write::{encode, needs_name};
-pub(crate) use edit::check_branches;
 
 impl AvroSchema {
     pub fn root(&self) -> NodeId {
@@ -64,18 +64,22 @@ impl Fields for AvroSchema {
         let Shape::Record(record) = &self.nodes[owner].shape else { return None };
         let field = record.field(name)?;
         let alternatives = self.alternatives(&field.node);
-        let mut numeric = alternatives.iter().map(|id| &self.nodes[*id]).filter(|node| node.cell_types().intersects(Types::NUMBER));
-let time = numeric.next().and_then(Logical::of).and_then(|logical| match logical {
-Logical::Date => Some(TimeField::Date),
-Logical::Time { .. } => Some(TimeField::Time),
-Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
-Logical::Decimal { .. } => None,
-});
-Some(FieldInfo {
+        let mut numeric = alternatives
+            .iter()
+            .map(|id| &self.nodes[*id])
+            .filter(|node| node.cell_types().intersects(Types::NUMBER));
+        let time = numeric.next().and_then(Logical::of).and_then(|logical| match logical {
+            Logical::Date => Some(TimeField::Date),
+            Logical::Time { .. } => Some(TimeField::Time),
+            Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
+            Logical::Decimal { .. } => None,
+        });
+        Some(FieldInfo {
             types: alternatives
                 .iter()
                 .fold(Types::default(), |types, id| types | self.nodes[*id].cell_types()),
-            is_required: field.default.is_none(),time,
+            is_required: field.default.is_none(),
+            time,
             owner: alternatives.iter().copied().find(|id| matches!(self.nodes[*id].shape, Shape::Record(_))),
         })
     }

@@ -17,7 +17,7 @@ pub fn validate(schema: &AvroSchema, record: &[u8]) -> Walked {
 
 pub fn to_json(schema: &AvroSchema, record: &[u8], style: AvroStyle, writer: JsonWriter<'_>) -> Walked {
     let naming_budget = Budget::for_record(record.len(), schema.nodes.len());
-walk(schema, record, Json { writer, style, naming_budget })
+    walk(schema, record, Json { writer, style, naming_budget })
 }
 
 pub(super) trait Output {
@@ -26,11 +26,21 @@ pub(super) trait Output {
     /// `None` if the output is discarded.
     fn style(&self) -> Option<AvroStyle>;
 
-/// The bytes of output so far.
-fn position(&self) -> usize { 0 }
+    /// The bytes of output so far.
+    fn position(&self) -> usize {
+        0
+    }
 
-/// Wraps the output from `start` on, a bare value of a union, in the name of its branch if the encoder would choose another.
-fn name_if_needed(&mut self, _schema: &AvroSchema, _branches: &[NodeId], _index: usize, _start: usize) -> Walked { Ok(()) }
+    /// Wraps the output from `start` on, a bare value of a union, in the name of its branch if the encoder would choose another.
+    fn name_if_needed(
+        &mut self,
+        _schema: &AvroSchema,
+        _branches: &[NodeId],
+        _index: usize,
+        _start: usize,
+    ) -> Walked {
+        Ok(())
+    }
 }
 
 pub(super) struct Discard;
@@ -48,8 +58,8 @@ impl Output for Discard {
 struct Json<'a> {
     writer: JsonWriter<'a>,
     style: AvroStyle,
-/// For finding out which branches need no name. After it has run out, all that might need one get it.
-naming_budget: Budget,
+    /// For finding out which branches need no name. After it has run out, all that might need one get it.
+    naming_budget: Budget,
 }
 
 impl Output for Json<'_> {
@@ -61,19 +71,27 @@ impl Output for Json<'_> {
         Some(self.style)
     }
 
-fn position(&self) -> usize { self.writer.written().len() }
+    fn position(&self) -> usize {
+        self.writer.written().len()
+    }
 
-fn name_if_needed(&mut self, schema: &AvroSchema, branches: &[NodeId], index: usize, start: usize) -> Walked {
-    if !schema.may_need_name(branches, index) {
-        return Ok(());
+    fn name_if_needed(
+        &mut self,
+        schema: &AvroSchema,
+        branches: &[NodeId],
+        index: usize,
+        start: usize,
+    ) -> Walked {
+        if !schema.may_need_name(branches, index) {
+            return Ok(());
+        }
+        let text = &self.writer.written()[start..];
+        let value = self.naming_budget.spend(text.len() / 4).ok().and_then(|()| parse_record(text).ok());
+        if value.is_none_or(|value| needs_name(schema, branches, index, &value, &mut self.naming_budget)) {
+            self.writer.wrap(start, schema.nodes[branches[index]].branch_name())?;
+        }
+        Ok(())
     }
-    let text = &self.writer.written()[start..];
-    let value = self.naming_budget.spend(text.len() / 4).ok().and_then(|()| parse_record(text).ok());
-    if value.is_none_or(|value| needs_name(schema, branches, index, &value, &mut self.naming_budget)) {
-        self.writer.wrap(start, schema.nodes[branches[index]].branch_name())?;
-    }
-    Ok(())
-}
 }
 
 fn walk(schema: &AvroSchema, record: &[u8], output: impl Output) -> Walked {
@@ -180,15 +198,15 @@ impl<'a, O: Output> Walker<'a, O> {
         let id = *self.choice(branches, "branches of the union")?;
         let branch = &self.schema.nodes[id];
         if self.output.style().is_none() || matches!(branch.shape, Shape::Primitive(Primitive::Null)) {
-return self.value(id);
-}
-if self.output.style() == Some(AvroStyle::Plain) {
-let start = self.output.position();
-self.value(id)?;
-let index = branches.iter().position(|branch| *branch == id).expect("it was chosen from them");
-return self.output.name_if_needed(self.schema, branches, index, start);
-}
-self.output.put(|| format!("{{{}:", JsonString(branch.branch_name())))?;
+            return self.value(id);
+        }
+        if self.output.style() == Some(AvroStyle::Plain) {
+            let start = self.output.position();
+            self.value(id)?;
+            let index = branches.iter().position(|branch| *branch == id).expect("it was chosen from them");
+            return self.output.name_if_needed(self.schema, branches, index, start);
+        }
+        self.output.put(|| format!("{{{}:", JsonString(branch.branch_name())))?;
         self.value(id)?;
         self.output.put(|| '}')
     }

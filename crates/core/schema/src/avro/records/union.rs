@@ -27,7 +27,9 @@ impl Node {
             _ if Logical::of(self).is_some() => Types::NUMBER | Types::STRING,
             Shape::Primitive(Primitive::Float | Primitive::Double) => Types::NUMBER | Types::STRING,
             Shape::Primitive(Primitive::Int | Primitive::Long) => Types::NUMBER,
-            Shape::Primitive(Primitive::Bytes | Primitive::String) | Shape::Fixed(_) | Shape::Enum { .. } => Types::STRING,
+            Shape::Primitive(Primitive::Bytes | Primitive::String) | Shape::Fixed(_) | Shape::Enum { .. } => {
+                Types::STRING
+            }
             _ => Types::default(),
         }
     }
@@ -44,7 +46,9 @@ impl AvroSchema {
     pub fn may_need_name(&self, branches: &[NodeId], index: usize) -> bool {
         let own = &self.nodes[branches[index]];
         let nodes = || branches.iter().map(|id| &self.nodes[*id]);
-        let mut others = nodes().enumerate().filter(|(at, node)| *at != index && node.shape != Shape::Primitive(Primitive::Null));
+        let mut others = nodes()
+            .enumerate()
+            .filter(|(at, node)| *at != index && node.shape != Shape::Primitive(Primitive::Null));
         match &own.shape {
             Shape::Map(_) => others.next().is_some(),
             Shape::Record(record) => {

@@ -8,8 +8,8 @@ use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
 use crate::error::Quoted;
 use crate::limits::{Budget, MAX_RECORD_STEPS};
 use crate::record::{
-    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, to_zigzag, too_complex, unknown_field,
-    write_varint,
+    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, to_zigzag, too_complex,
+    unknown_field, write_varint,
 };
 use crate::value::decimal::Decimal;
 use crate::value::number::as_float;
@@ -44,10 +44,19 @@ pub(super) fn encode_absent(schema: &AvroSchema, field: &Field, out: &mut Vec<u8
 }
 
 /// Whether a value of a union needs the name of its branch to be encoded with that branch. True if the budget runs out.
-pub fn needs_name(schema: &AvroSchema, branches: &[NodeId], index: usize, value: &Value, budget: &mut Budget) -> bool {
+pub fn needs_name(
+    schema: &AvroSchema,
+    branches: &[NodeId],
+    index: usize,
+    value: &Value,
+    budget: &mut Budget,
+) -> bool {
     let out = &mut Vec::new();
-    let mut encoder = Encoder { schema, start: 0, out, style: AvroStyle::Plain, is_in_default: false, budget };
-    !encoder.union(branches, value).is_ok_and(|(chosen, content)| chosen == index && std::ptr::eq(content, value))
+    let mut encoder =
+        Encoder { schema, start: 0, out, style: AvroStyle::Plain, is_in_default: false, budget };
+    !encoder
+        .union(branches, value)
+        .is_ok_and(|(chosen, content)| chosen == index && std::ptr::eq(content, value))
 }
 
 struct Encoder<'a> {
@@ -197,22 +206,26 @@ impl Encoder<'_> {
             return bare.into_iter().map(|index| (index, value)).collect();
         }
         bare.sort_by_key(|index| node(index).rank());
-let wrapped = value.only_member().and_then(|(name, inner)| {
-let has_simple_name = |index: &usize| has_short_name(node(index), name);
-let exact = (0..branches.len()).find(|index| node(index).branch_name() == name);
+        let wrapped = value.only_member().and_then(|(name, inner)| {
+            let has_simple_name = |index: &usize| has_short_name(node(index), name);
+            let exact = (0..branches.len()).find(|index| node(index).branch_name() == name);
             Some((exact.or_else(|| (0..branches.len()).find(has_simple_name))?, inner))
         });
         let bare = bare.into_iter().map(|index| (index, value));
         // A name that the printer can write always selects its branch.
-let is_printed_name = wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
-    node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
-});
-if is_printed_name || self.style == AvroStyle::Standard { wrapped.into_iter().chain(bare).collect() } else { bare.chain(wrapped).collect() }
-}
+        let is_printed_name = wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
+            node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
+        });
+        if is_printed_name || self.style == AvroStyle::Standard {
+            wrapped.into_iter().chain(bare).collect()
+        } else {
+            bare.chain(wrapped).collect()
+        }
+    }
 
-/// Returns the attempt that fits. If none does, the error is that of the attempt that came furthest.
-fn union<'v>(&mut self, branches: &[NodeId], value: &'v Value) -> Walked<(usize, &'v Value)> {
-let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
+    /// Returns the attempt that fits. If none does, the error is that of the attempt that came furthest.
+    fn union<'v>(&mut self, branches: &[NodeId], value: &'v Value) -> Walked<(usize, &'v Value)> {
+        let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
         self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
         let start = self.out.len();
         let mut furthest: Option<(usize, Stop)> = None;
@@ -220,10 +233,14 @@ let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(n
             let steps_before = self.budget.remaining();
             self.long(index as i64);
             let stop = match self.value(branches[index], attempt) {
-                Ok(()) => return self.check_unambiguous(branches, index, value, attempt).map(|()| (index, attempt)),
-Err(stop) if stop.is_mismatch() => stop,
-Err(stop) => return Err(stop),
-};
+                Ok(()) => {
+                    return self
+                        .check_unambiguous(branches, index, value, attempt)
+                        .map(|()| (index, attempt));
+                }
+                Err(stop) if stop.is_mismatch() => stop,
+                Err(stop) => return Err(stop),
+            };
             self.out.truncate(start);
             // A value that names its branch is meant for that branch.
             let progress = if std::ptr::eq(attempt, value) {
@@ -240,36 +257,44 @@ Err(stop) => return Err(stop),
     }
 
     /// Fails if `value`, whose `content` fits the branch `index`, also fits a later one that only its name could rule out.
-fn check_unambiguous(&mut self, branches: &[NodeId], index: usize, value: &Value, content: &Value) -> Walked {
-    let chosen = &self.schema.nodes[branches[index]];
-    let name = value.only_member().filter(|_| !std::ptr::eq(value, content)).map(|(name, _)| name);
-    if self.is_in_default || name == Some(chosen.branch_name()) {
-        return Ok(());
-    }
-    let end = self.out.len();
-    for id in &branches[index + 1..] {
-        let other = &self.schema.nodes[*id];
-        let members = content.as_object().into_iter().flat_map(Object::iter).map(|(name, _)| name);
-        let has_name = name.is_none_or(|name| has_short_name(other, name));
-        if !(chosen.is_same_kind(other) && has_name && other.has_fields(members)) {
-            continue;
+    fn check_unambiguous(
+        &mut self,
+        branches: &[NodeId],
+        index: usize,
+        value: &Value,
+        content: &Value,
+    ) -> Walked {
+        let chosen = &self.schema.nodes[branches[index]];
+        let name = value.only_member().filter(|_| !std::ptr::eq(value, content)).map(|(name, _)| name);
+        if self.is_in_default || name == Some(chosen.branch_name()) {
+            return Ok(());
         }
-        match self.value(*id, content) {
-            Ok(()) => {
-                let [first, second] = [chosen, other].map(Node::branch_name);
-                return Err(ambiguous(format_args!(
-                    "the value fits two branches of the union; write {{\"{first:.200}\": ...}} or {{\"{second:.200}\": ...}}"
-                )));
+        let end = self.out.len();
+        for id in &branches[index + 1..] {
+            let other = &self.schema.nodes[*id];
+            let members = content.as_object().into_iter().flat_map(Object::iter).map(|(name, _)| name);
+            let has_name = name.is_none_or(|name| has_short_name(other, name));
+            if !(chosen.is_same_kind(other) && has_name && other.has_fields(members)) {
+                continue;
             }
-            Err(stop) if stop.is_mismatch() => self.budget.spend(STEPS_PER_FAILURE + stop.depth()).map_err(too_complex)?,
-            Err(stop) => return Err(stop),
+            match self.value(*id, content) {
+                Ok(()) => {
+                    let [first, second] = [chosen, other].map(Node::branch_name);
+                    return Err(ambiguous(format_args!(
+                        "the value fits two branches of the union; write {{\"{first:.200}\": ...}} or {{\"{second:.200}\": ...}}"
+                    )));
+                }
+                Err(stop) if stop.is_mismatch() => {
+                    self.budget.spend(STEPS_PER_FAILURE + stop.depth()).map_err(too_complex)?
+                }
+                Err(stop) => return Err(stop),
+            }
+            self.out.truncate(end);
         }
-        self.out.truncate(end);
+        Ok(())
     }
-    Ok(())
-}
 
-fn no_branch(&self, branches: &[NodeId], value: &Value) -> Stop {
+    fn no_branch(&self, branches: &[NodeId], value: &Value) -> Stop {
         let mut names: Vec<String> =
             branches.iter().take(8).map(|id| self.schema.nodes[*id].describe()).collect();
         names.extend((branches.len() > 8).then(|| "another branch".to_owned()));

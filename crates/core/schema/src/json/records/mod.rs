@@ -169,11 +169,13 @@ impl Validator {
     }
 
     pub fn unusable_keywords(&self) -> Vec<&str> {
-let rules = self.nodes.iter().flat_map(|node| &node.rules);
-rules.filter_map(|rule| if let Rule::Unusable(reason) = rule { Some(reason.as_str()) } else { None }).collect()
-}
+        let rules = self.nodes.iter().flat_map(|node| &node.rules);
+        rules
+            .filter_map(|rule| if let Rule::Unusable(reason) = rule { Some(reason.as_str()) } else { None })
+            .collect()
+    }
 
-/// The rules of some subschemas and of those that they refer to or combine.
+    /// The rules of some subschemas and of those that they refer to or combine.
     fn rules_from(&self, mut pending: Vec<NodeId>) -> Vec<&Rule> {
         let (mut seen, mut rules) = (BTreeSet::new(), Vec::new());
         while let Some(id) = pending.pop().filter(|_| seen.len() < MAX_SUBSCHEMAS_PER_COLUMN) {
@@ -224,7 +226,8 @@ impl Fields for Validator {
         Some(FieldInfo {
             types: declared.reduce(|a, b| a | b).unwrap_or(Types::STRING),
             is_required: self.rules_from(vec![owner]).iter().any(is_required),
-            owner: schemas.first().copied(),time: None,
+            owner: schemas.first().copied(),
+            time: None,
         })
     }
 }

@@ -22,6 +22,10 @@ pub fn check_message(messages: &Messages, id: MessageId, bytes: &[u8], depth: us
             continue;
         };
         let field = &message.fields[position];
+        let is_group = wire_type == WireType::StartGroup
+            && message.allows_groups
+            && matches!(field.kind, Kind::Message(_));
+        let wire_type = if is_group { WireType::Delimited } else { wire_type };
         let checked = value.and_then(|value| check_value(messages, field, wire_type, value, depth));
         checked.map_err(|stop| in_occurrence(stop, field, before))?;
         if let Ok(at) = message.required.binary_search(&position) {

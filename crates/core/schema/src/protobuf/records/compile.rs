@@ -204,8 +204,12 @@ impl<'a> Compiler<'a> {
             }
         }
         let oneof_names = oneofs.iter().map(|oneof| oneof.name.clone()).collect();
-        self.result.messages[id] =
-            Message { oneof_names, special: Special::of(name), ..message_of(name, fields) };
+        self.result.messages[id] = Message {
+            oneof_names,
+            allows_groups: !declared.is_proto3,
+            special: Special::of(name),
+            ..message_of(name, fields)
+        };
         Ok(())
     }
 

@@ -64,7 +64,11 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
         .and_then(|url| messages.of_url(str::from_utf8(url.content).ok()?));
     let mut out = Vec::new();
     for number in original.0.keys().chain(edited.0.keys()).copied().collect::<BTreeSet<_>>() {
-        let values = Versions { original: original.get(number), unedited: unedited.get(number), edited: edited.get(number) };
+        let values = Versions {
+            original: original.get(number),
+            unedited: unedited.get(number),
+            edited: edited.get(number),
+        };
         let Some(field) = message.position(number).map(|position| &message.fields[position]) else {
             copy(values.original, &mut out);
             continue;
@@ -79,7 +83,9 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
                 Ok(())
             }
             (kind, _) if is_repeated && !kind.is_packable() => merge_items(messages, kind, values, &mut out),
-            (Kind::Message(id) | Kind::Group(id), _) if !values.unedited.is_empty() => merge_nested(messages, *id, values, &mut out),
+            (Kind::Message(id) | Kind::Group(id), _) if !values.unedited.is_empty() => {
+                merge_nested(messages, *id, values, &mut out)
+            }
             _ => {
                 copy(values.edited, &mut out);
                 Ok(())
@@ -95,11 +101,20 @@ fn copy(occurrences: &[Occurrence<'_>], out: &mut Vec<u8>) {
 }
 
 /// Appends one nested message, whose occurrences are its parts.
-fn merge_nested(messages: &Messages, id: MessageId, values: Versions<&[Occurrence<'_>]>, out: &mut Vec<u8>) -> Walked {
-    let Some(&Occurrence { number, wire_type, .. }) = values.original.first().or(values.edited.first()) else { return Ok(()) };
+fn merge_nested(
+    messages: &Messages,
+    id: MessageId,
+    values: Versions<&[Occurrence<'_>]>,
+    out: &mut Vec<u8>,
+) -> Walked {
+    let Some(&Occurrence { number, wire_type, .. }) = values.original.first().or(values.edited.first())
+    else {
+        return Ok(());
+    };
     let [original, unedited, edited] = [values.original, values.unedited, values.edited]
         .map(|parts| parts.iter().map(|it| it.content).collect::<Vec<_>>().concat());
-    let content = merge(messages, id, Versions { original: &original, unedited: &unedited, edited: &edited })?;
+    let content =
+        merge(messages, id, Versions { original: &original, unedited: &unedited, edited: &edited })?;
     write_tag(out, number, wire_type);
     if wire_type == WireType::StartGroup {
         out.extend(content);
@@ -112,7 +127,12 @@ fn merge_nested(messages: &Messages, id: MessageId, values: Versions<&[Occurrenc
 }
 
 /// Appends the items of a repeated field or a map. Changed items correspond to the remaining old ones in order.
-fn merge_items(messages: &Messages, kind: &Kind, values: Versions<&[Occurrence<'_>]>, out: &mut Vec<u8>) -> Walked {
+fn merge_items(
+    messages: &Messages,
+    kind: &Kind,
+    values: Versions<&[Occurrence<'_>]>,
+    out: &mut Vec<u8>,
+) -> Walked {
     let Versions { original, unedited, edited } = values;
     if original.len() != unedited.len() {
         return Err(stop("the map has keys that JSON cannot tell apart, so it cannot be edited"));
@@ -121,7 +141,9 @@ fn merge_items(messages: &Messages, kind: &Kind, values: Versions<&[Occurrence<'
     let changed = sources.iter().filter(|source| source.is_none()).count();
     if changed != remaining.len() {
         if changed > 0 && remaining.iter().any(|at| original[*at] != unedited[*at]) {
-            return Err(stop("its items have content that JSON does not show, so one edit cannot both change items and add or remove some"));
+            return Err(stop(
+                "its items have content that JSON does not show, so one edit cannot both change items and add or remove some",
+            ));
         }
         remaining.clear();
     }
@@ -129,7 +151,11 @@ fn merge_items(messages: &Messages, kind: &Kind, values: Versions<&[Occurrence<'
         if let Some(at) = source {
             out.extend_from_slice(original[at].bytes);
         } else if let (Kind::Message(id) | Kind::Group(id), Some(at)) = (kind, remaining.pop_first()) {
-            let item = Versions { original: &original[at..=at], unedited: &unedited[at..=at], edited: &edited[index..=index] };
+            let item = Versions {
+                original: &original[at..=at],
+                unedited: &unedited[at..=at],
+                edited: &edited[index..=index],
+            };
             merge_nested(messages, *id, item, out).map_err(|stop| stop.in_item(index))?;
         } else {
             out.extend_from_slice(edited[index].bytes);
@@ -145,7 +171,8 @@ fn find_unchanged(old: &[Occurrence<'_>], new: &[Occurrence<'_>]) -> (Vec<Option
     for at in (0..old.len()).filter(|at| !is_in_place(*at)) {
         moved.entry(old[at].bytes).or_default().push_back(at);
     }
-    let source = |at: usize| if is_in_place(at) { Some(at) } else { moved.get_mut(new[at].bytes)?.pop_front() };
+    let source =
+        |at: usize| if is_in_place(at) { Some(at) } else { moved.get_mut(new[at].bytes)?.pop_front() };
     let sources = (0..new.len()).map(source).collect();
     (sources, moved.into_values().flatten().collect())
 }

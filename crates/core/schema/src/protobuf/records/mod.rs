@@ -57,6 +57,9 @@ struct Message {
     /// The positions of the fields that are not written if they have their default value.
     implicit: Vec<usize>,
     oneof_names: Vec<String>,
+    /// Whether a nested message may be encoded as a group. The text that is stored for a descriptor shows proto2 groups, and
+    /// delimited fields of editions, as plain messages.
+    allows_groups: bool,
     special: Option<Special>,
     /// For a message of the schema's own file: the message around it, and its index there.
     place: Option<(Option<MessageId>, usize)>,
@@ -196,7 +199,7 @@ impl Messages {
             Kind::Bool => Types::BOOLEAN,
             Kind::String { .. } => Types::STRING,
             Kind::Integer(_) | Kind::Enum(_) => Types::INTEGER,
-Kind::Float | Kind::Double => Types::NUMBER,
+            Kind::Float | Kind::Double => Types::NUMBER,
             Kind::Bytes | Kind::Undefined(_) => Types::default(),
             Kind::Message(id) | Kind::Group(id) => match self.messages[*id].special {
                 Some(Special::Wrapper) => self.cell_types(&self.messages[*id].fields[0].kind),

@@ -121,7 +121,7 @@ fn validation_is_bounded() {
         }
         let objects = format!("{}1{}", r#"{"a":"#.repeat(MAX_DEPTH), "}".repeat(MAX_DEPTH));
         assert!(is_above_limit(r##"{"additionalProperties":{"$ref":"#"}}"##, &objects));
-        assert!(is_above_limit(r#"{"pattern":"^(a+)+$"}"#, &format!(r#""{}b""#, "a".repeat(99))));
+        assert!(is_above_limit(r#"{"pattern":"^(a+)+\\1$"}"#, &format!(r#""{}b""#, "a".repeat(99))));
         assert!(!is_above_limit(r##"{"items":{"$ref":"#"},"uniqueItems":true}"##, &nested(MAX_DEPTH / 2)));
         let expanding = register(Json, r#"{"pattern":"((ab){500}){500}"}"#, &[]).expect("it is valid");
         assert!(expanding.codec().is_err_and(|error| error.is_limit()));
@@ -129,4 +129,27 @@ fn validation_is_bounded() {
         assert!(is_above_limit("{}", &format!("[{}0]", "0,".repeat(MAX_JSON_VALUES))));
         assert!(is_above_limit("{}", &" ".repeat(MAX_RECORD_BYTES + 1)));
     });
+}
+
+#[test]
+fn long_valid_texts_are_within_the_limits() {
+    for keywords in [
+        r#""not":{"pattern":".*password.*"}"#,
+        r#""pattern":"[a-z ]+\\d$""#,
+        r#""not":{"pattern":"(x|y){2,9}x{1,5000}z"}"#,
+    ] {
+        let text = format!(r#""{}-a1""#, "x".repeat(20_000));
+        assert_eq!(codec(Json, &format!("{{{keywords}}}")).validate(text.as_bytes()), Ok(()), "{keywords}");
+    }
+    assert_eq!(codec(Json, r#"{"pattern":"(?>a)"}"#).unusable_keywords().len(), 1);
+}
+
+#[test]
+fn an_id_beside_a_ref_is_ignored_up_to_draft_7() {
+    let keywords = r#""$id":"http://h/a/","allOf":[{"$id":"http://h/","$ref":"x"}],
+        "definitions":{"outer":{"$id":"http://h/x","type":"string"},"inner":{"$id":"x","type":"null"}}"#;
+    assert_keywords(&[
+        (keywords, "null", "1", ": expected null, found the number 1"),
+        (&format!("{DRAFT_2019},{keywords}"), r#""""#, "1", ": expected a string, found the number 1"),
+    ]);
 }

@@ -20,12 +20,21 @@ fn edit(codec: &RecordCodec, original: &[u8], text: &str) -> Result<Vec<u8>, Str
 
 #[test]
 fn a_branch_is_named_only_where_its_value_is_ambiguous() {
-    assert_round_trips(&codec(Avro, EVENTS), &[
-        (r#"{"a.Closed":{"id":7}}"#, r#"{"a.Closed":{"id":7}}"#),
-        (r#"{"Named":{"id":"x"}}"#, r#"{"id":"x"}"#),
-        (r#"{"id":7}"#, r#": the value fits two branches of the union; write {"Opened": ...} or {"a.Closed": ...}"#),
-        (r#"{"Closed":{"id":7}}"#, r#": the value fits two branches of the union; write {"a.Closed": ...} or {"b.Closed": ...}"#),
-    ]);
+    assert_round_trips(
+        &codec(Avro, EVENTS),
+        &[
+            (r#"{"a.Closed":{"id":7}}"#, r#"{"a.Closed":{"id":7}}"#),
+            (r#"{"Named":{"id":"x"}}"#, r#"{"id":"x"}"#),
+            (
+                r#"{"id":7}"#,
+                r#": the value fits two branches of the union; write {"Opened": ...} or {"a.Closed": ...}"#,
+            ),
+            (
+                r#"{"Closed":{"id":7}}"#,
+                r#": the value fits two branches of the union; write {"a.Closed": ...} or {"b.Closed": ...}"#,
+            ),
+        ],
+    );
     let outline = crate::register(Avro, EVENTS, &[]).and_then(|schema| schema.outline()).expect("an outline");
     assert_eq!(outline.example, r#"{"Opened":{"id":0}}"#);
 }
@@ -38,8 +47,12 @@ fn an_avro_edit_that_would_change_more_than_it_names_is_refused() {
     assert!(edit(&events, &moved, r#"{"id":"x"}"#).is_err_and(|it| it.contains("from 'Moved' to 'Named'")));
     assert_eq!(edit(&events, &moved, r#"{"Named":{"id":"x"}}"#), Ok(vec![6, 2, b'x']));
     // This decimal exceeds its precision, so it is printed as its bytes, which look like digits.
-    let decimals = codec(Avro, r#"{"type":"array","items":{"type":"bytes","logicalType":"decimal","precision":2}}"#);
-    assert!(edit(&decimals, &[2, 4, b'1', b'2', 0], r#"["12",3]"#).is_err_and(|it| it.contains("JSON cannot represent")));
+    let decimals =
+        codec(Avro, r#"{"type":"array","items":{"type":"bytes","logicalType":"decimal","precision":2}}"#);
+    assert!(
+        edit(&decimals, &[2, 4, b'1', b'2', 0], r#"["12",3]"#)
+            .is_err_and(|it| it.contains("JSON cannot represent"))
+    );
 }
 
 /// Few names and values, so that the branches of unions often overlap.
@@ -51,9 +64,12 @@ fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
         *count += 1;
         let name = format!("N{count}");
         let branch = match random.below(if depth == 0 { 6 } else { 12 }) {
-            0..3 => json!({"type": random.pick(&["null", "boolean", "int", "long", "float", "double", "bytes", "string"])}),
+            0..3 => {
+                json!({"type": random.pick(&["null", "boolean", "int", "long", "float", "double", "bytes", "string"])})
+            }
             3 => {
-                let (base, logical) = random.pick(&[("int", "date"), ("long", "timestamp-millis"), ("bytes", "decimal")]);
+                let (base, logical) =
+                    random.pick(&[("int", "date"), ("long", "timestamp-millis"), ("bytes", "decimal")]);
                 json!({"type": base, "logicalType": logical, "precision": 4, "scale": random.below(2)})
             }
             4 => json!({"type": "enum", "name": name, "symbols": [random.pick(&TEXTS[..6])]}),
@@ -62,7 +78,9 @@ fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
             7 | 8 => json!({"type": "map", "values": random_type(random, depth - 1, count)}),
             _ => {
                 let names = TEXTS.iter().skip(random.below(4)).take(random.below(3));
-                let fields: Vec<_> = names.map(|name| json!({"name": name, "type": random_type(random, depth - 1, count)})).collect();
+                let fields: Vec<_> = names
+                    .map(|name| json!({"name": name, "type": random_type(random, depth - 1, count)}))
+                    .collect();
                 json!({"type": "record", "name": name, "fields": fields})
             }
         };
@@ -75,7 +93,8 @@ fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
 
 /// Writes the binary encoding without the codec. Every number fits one byte.
 fn write_random(random: &mut Random, union: &Value, out: &mut Vec<u8>) {
-    let write_text = |text: &str, out: &mut Vec<u8>| out.extend([2 * text.len() as u8].into_iter().chain(text.bytes()));
+    let write_text =
+        |text: &str, out: &mut Vec<u8>| out.extend([2 * text.len() as u8].into_iter().chain(text.bytes()));
     let index = random.below(union.as_array().expect("a union").len());
     out.push(2 * index as u8);
     let branch = &union[index];
@@ -88,7 +107,11 @@ fn write_random(random: &mut Random, union: &Value, out: &mut Vec<u8>) {
         "bytes" if branch["logicalType"] == "decimal" => out.extend([2, random.below(256) as u8]),
         "bytes" | "string" => write_text(TEXTS[random.below(TEXTS.len())], out),
         "fixed" => out.push(*random.pick(b"a1\x01")),
-        "record" => branch["fields"].as_array().expect("fields").iter().for_each(|it| write_random(random, &it["type"], out)),
+        "record" => branch["fields"]
+            .as_array()
+            .expect("fields")
+            .iter()
+            .for_each(|it| write_random(random, &it["type"], out)),
         container => {
             let count = random.below(3);
             out.extend((count > 0).then_some(2 * count as u8));
@@ -119,13 +142,20 @@ fn records_of_random_avro_schemas_are_encoded_as_they_were() {
     }
 }
 
-const PROTOBUF_FIELDS: [&str; 6] =
-    ["string s = 2;", "repeated sint64 r = 3;", "M one = 4;", "repeated M many = 5;", "map<string, M> by = 6;", "google.protobuf.Any any = 7;"];
+const PROTOBUF_FIELDS: [&str; 6] = [
+    "string s = 2;",
+    "repeated sint64 r = 3;",
+    "M one = 4;",
+    "repeated M many = 5;",
+    "map<string, M> by = 6;",
+    "google.protobuf.Any any = 7;",
+];
 
 /// Also collects the JSON pointers of the fields `n`.
 fn random_message(random: &mut Random, path: &str, depth: usize, pointers: &mut Vec<String>) -> Value {
     pointers.push(format!("{path}/n"));
-    let mut message = json!({"n": random.below(2), "s": random.below(100).to_string(), "r": [random.below(9)]});
+    let mut message =
+        json!({"n": random.below(2), "s": random.below(100).to_string(), "r": [random.below(9)]});
     if depth > 0 {
         let mut nested = |name: &str| random_message(random, &format!("{path}/{name}"), depth - 1, pointers);
         message["one"] = nested("one");
@@ -139,15 +169,19 @@ fn random_message(random: &mut Random, path: &str, depth: usize, pointers: &mut 
 
 #[test]
 fn an_edit_with_a_random_part_of_a_protobuf_schema_keeps_the_unknown_fields() {
-    let codec_with = |fields: &[&str]| codec(Protobuf, &format!("syntax = 'proto3'; message M {{ int32 n = 1; {} }}", fields.concat()));
+    let codec_with = |fields: &[&str]| {
+        codec(Protobuf, &format!("syntax = 'proto3'; message M {{ int32 n = 1; {} }}", fields.concat()))
+    };
     let writer = codec_with(&PROTOBUF_FIELDS);
     for seed in seeds(60) {
         let mut random = Random::new(seed);
-        let editor = codec_with(&PROTOBUF_FIELDS.into_iter().filter(|_| random.one_in(2)).collect::<Vec<_>>());
+        let editor =
+            codec_with(&PROTOBUF_FIELDS.into_iter().filter(|_| random.one_in(2)).collect::<Vec<_>>());
         let mut pointers = Vec::new();
         let mut whole = random_message(&mut random, "", 2, &mut pointers);
         let original = from_json(&writer, &whole.to_string()).expect("it fits");
-        let mut shown: Value = serde_json::from_str(&to_json(&editor, &original).expect("it prints")).expect("JSON");
+        let mut shown: Value =
+            serde_json::from_str(&to_json(&editor, &original).expect("it prints")).expect("JSON");
         pointers.retain(|pointer| shown.pointer(pointer).is_some());
         let pointer = random.pick(&pointers);
         let number = random.below(3);
@@ -165,6 +199,11 @@ fn unknown_fields_stay_with_their_items() {
     let item = |n: u8| [0x12, 4, 8, n, 0x18, n];
     let original = [item(1), item(2)].concat();
     assert_eq!(edit(&codec, &original, r#"{"many":[{"n":2}]}"#), Ok(item(2).to_vec()));
-    assert_eq!(edit(&codec, &original, r#"{"many":[{"n":2},{},{"n":1}]}"#), Ok([&item(2)[..], &[0x12, 0], &item(1)].concat()));
-    assert!(edit(&codec, &original, r#"{"many":[{"n":3}]}"#).is_err_and(|it| it.contains("JSON does not show")));
+    assert_eq!(
+        edit(&codec, &original, r#"{"many":[{"n":2},{},{"n":1}]}"#),
+        Ok([&item(2)[..], &[0x12, 0], &item(1)].concat())
+    );
+    assert!(
+        edit(&codec, &original, r#"{"many":[{"n":3}]}"#).is_err_and(|it| it.contains("JSON does not show"))
+    );
 }

@@ -166,3 +166,11 @@ fn nesting_and_output_are_bounded() {
         );
     });
 }
+
+#[test]
+fn outside_proto3_a_message_may_be_encoded_as_a_group() {
+    let text = "message M { optional G g = 1; message G { optional int32 n = 010; } }";
+    let record = [0x0b, 0x40, 7, 0x0c];
+    assert_eq!(to_json(&codec(Protobuf, text), &record).as_deref(), Ok(r#"{"g":{"n":7}}"#));
+    assert!(codec(Protobuf, &format!("syntax = 'proto3'; {text}")).validate(&record).is_err());
+}

@@ -1,7 +1,7 @@
 //! Rows of text cells.
 
-use headwater_schema::{DecimalSeparator, RecordCodec};
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};
+use headwater_schema::{DecimalSeparator, RecordCodec};
 
 use super::{briefly, codec, to_json};
 
@@ -134,11 +134,17 @@ fn a_cell_with_two_readings_is_refused() {
         (millis, AssumedPoint, "1709547200000000", "may be in another unit"),
         (millis, AssumedPoint, "1709547200000", r#":"2024-03-04T10:13:20Z"}"#),
     ] {
-        let codec = codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{{"name":"a","type":{field_type}}}]}}"#));
+        let codec = codec(
+            Avro,
+            &format!(r#"{{"type":"record","name":"R","fields":[{{"name":"a","type":{field_type}}}]}}"#),
+        );
         let mut rows = codec.rows(&["a"]).expect("a field");
         rows.set_decimal_separator(separator);
         let mut record = Vec::new();
-        let outcome = rows.encode(&[cell], &mut record).and_then(|()| to_json(&codec, &record)).unwrap_or_else(|error| briefly(&error));
+        let outcome = rows
+            .encode(&[cell], &mut record)
+            .and_then(|()| to_json(&codec, &record))
+            .unwrap_or_else(|error| briefly(&error));
         assert!(outcome.contains(expected), "{cell} with {separator:?}: {outcome}");
     }
 }

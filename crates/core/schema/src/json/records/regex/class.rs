@@ -30,9 +30,15 @@ impl Class {
         Some(class.negated_if(letter.is_ascii_uppercase()))
     }
 
-    /// A general category or a script.
+    /// A general category, a script, or one of Java's POSIX classes whose name ECMA-262 does not use.
     pub fn of_property(name: &str) -> Option<Self> {
-        match regex_syntax::parse(&format!(r"\p{{{name}}}")).ok()?.into_kind() {
+        let pattern = match name {
+            "Alnum" | "Blank" | "Graph" | "Print" | "Punct" | "XDigit" => {
+                format!("[[:{}:]]", name.to_ascii_lowercase())
+            }
+            _ => format!(r"\p{{{name}}}"),
+        };
+        match regex_syntax::parse(&pattern).ok()?.into_kind() {
             HirKind::Class(hir::Class::Unicode(class)) => Some(Self(class)),
             HirKind::Literal(literal) => {
                 Some(Self::of(str::from_utf8(&literal.0).ok()?.chars().map(|c| (c, c))))

@@ -1,9 +1,11 @@
-//! The regular expressions of ECMA-262, matched by backtracking within a [`Budget`].
+//! The regular expressions of ECMA-262, matched within a [`Budget`]: by backtracking, which is fastest for most
+//! patterns, and in linear time where that takes long.
 //!
 //! The crate `regex` has no lookaround, which real schemas use, and no way to stop a search: its time is the product
 //! of the sizes of pattern and text, and users supply both. Here every step is counted.
 
 mod class;
+mod linear;
 mod parse;
 
 use crate::limits::{Budget, Exhausted};
@@ -11,6 +13,8 @@ use class::Class;
 
 /// The most alternatives and saved positions that a match may have pending.
 const MAX_PENDING: usize = 1 << 20;
+/// The steps for each byte and instruction after which backtracking gives way to the linear matcher.
+const BACKTRACKING_STEPS: usize = 4;
 
 #[derive(Debug)]
 pub struct Regex {
@@ -18,6 +22,7 @@ pub struct Regex {
     program: Vec<Instruction>,
     classes: Vec<Class>,
     slots: usize,
+    has_backreference: bool,
 }
 
 /// Jumps are relative, so that a piece of a program can be copied.
@@ -40,6 +45,8 @@ enum Instruction {
     Backreference(usize),
     Start,
     End,
+    /// Java's `\Z`: the end, or before a line terminator at the end.
+    EndOfLastLine,
     WordBoundary(bool),
     /// Its program follows, and `length` leads past it.
     Look {
@@ -63,15 +70,18 @@ impl Regex {
     /// Whether the pattern matches anywhere in the text.
     pub fn is_match(&self, text: &str, budget: &mut Budget) -> Result<bool, Exhausted> {
         budget.spend(1 + self.slots / 8)?;
-        let mut matcher =
-            Matcher { regex: self, text, slots: vec![None; self.slots], pending: Vec::new(), budget };
-        let last_start = if self.program[0] == Instruction::Start { 0 } else { text.len() };
-        for start in (0..=last_start).filter(|start| text.is_char_boundary(*start)) {
-            if matcher.run(0, start, false)? {
-                return Ok(true);
-            }
+        if self.has_backreference {
+            return self.matcher(text, budget).search();
         }
-        Ok(false)
+        let steps = (BACKTRACKING_STEPS * (text.len() + self.program.len())).min(budget.remaining());
+        let mut attempt = Budget::new(steps);
+        let outcome = self.matcher(text, &mut attempt).search();
+        budget.spend(steps - attempt.remaining())?;
+        outcome.or_else(|Exhausted| self.matcher(text, budget).search_linear())
+    }
+
+    fn matcher<'a>(&'a self, text: &'a str, budget: &'a mut Budget) -> Matcher<'a> {
+        Matcher { regex: self, text, slots: vec![None; self.slots], pending: Vec::new(), budget }
     }
 }
 
@@ -98,6 +108,17 @@ struct Matcher<'a> {
 }
 
 impl Matcher<'_> {
+    fn search(&mut self) -> Result<bool, Exhausted> {
+        let text = self.text;
+        let last_start = if self.regex.program[0] == Instruction::Start { 0 } else { text.len() };
+        for start in (0..=last_start).filter(|start| text.is_char_boundary(*start)) {
+            if self.run(0, start, false)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// The next character in a direction, and the position beyond it.
     fn step(&self, position: usize, is_backward: bool) -> Option<(char, usize)> {
         if is_backward {
@@ -181,6 +202,9 @@ impl Matcher<'_> {
             }
             Instruction::Start => only_if(position == 0),
             Instruction::End => only_if(position == self.text.len()),
+            Instruction::EndOfLastLine => {
+                only_if(matches!(&self.text[position..], "" | "\n" | "\r" | "\r\n"))
+            }
             Instruction::WordBoundary(is_wanted) => {
                 let is_word = |is_backward| {
                     self.step(position, is_backward)
@@ -228,7 +252,13 @@ mod tests {
 
     fn is_match(pattern: &str, text: &str) -> Result<bool, Exhausted> {
         let budget = &mut Budget::new(1_000_000);
-        Regex::new(pattern, budget)?.expect(pattern).is_match(text, budget)
+        let regex = Regex::new(pattern, budget)?.expect(pattern);
+        let found = regex.is_match(text, budget)?;
+        assert!(
+            regex.has_backreference || regex.matcher(text, budget).search_linear()? == found,
+            "{pattern} on {text:?}"
+        );
+        Ok(found)
     }
 
     #[test]
@@ -242,6 +272,8 @@ mod tests {
             (r"^\p{Lu}\P{L}[\d-]\u00e9\u{1F600}\ud83d\ude00\x41\cJ$", "É1-é😀😀A\n", "é1-é😀😀A\n"),
             (r"^[^]a{,2}}]\/[\b]$", "\na{,2}}]/\x08", "\naa}]/\x08"),
             (r"(?i)^[^a-c]x$", "dX", "BX"),
+            (r"\A\p{Alnum}+\p{Punct}\P{XDigit}\z", "a1$g", "é1$g"),
+            (r"a\Z", "a\n", "a\n\n"),
             (r"^\w$", "a", "é"),
             (r"^a$", "a", "a\n"),
         ] {
@@ -255,7 +287,8 @@ mod tests {
 
     #[test]
     fn work_is_bounded() {
-        assert_eq!(is_match("^(a+)+$", &format!("{}b", "a".repeat(64))), Err(Exhausted));
+        assert_eq!(is_match("^(a+)+$", &format!("{}b", "a".repeat(64))), Ok(false));
+        assert_eq!(is_match(r"^(a+)+\1$", &format!("{}b", "a".repeat(64))), Err(Exhausted));
         assert_eq!(is_match("(((ab){1000}){1000}){1000}", ""), Err(Exhausted));
         assert_eq!(is_match("(?:){999999999999}", ""), Err(Exhausted));
         assert_eq!(is_match("^.{1,65535}$", &"é".repeat(65535)), Ok(true));
@@ -319,10 +352,7 @@ mod tests {
                 let text: String =
                     (0..random.below(6)).map(|_| *random.pick(&['a', 'b', 'é', '1', ' '])).collect();
                 let found = is_match(&pattern, &text);
-                assert!(
-                    found.is_err() || found == Ok(reference.is_match(&text)),
-                    "seed {seed}: {pattern} on {text:?}"
-                );
+                assert!(found == Ok(reference.is_match(&text)), "seed {seed}: {pattern} on {text:?}");
             }
         }
     }

@@ -1,5 +1,5 @@
 //! From a pattern to a program. As in browsers, a `{` or `]` that starts nothing is a literal. Java's `(?i)` is
-//! accepted at the start.
+//! accepted at the start, and so are its `\A`, `\z`, `\Z` and POSIX classes anywhere.
 
 use std::collections::BTreeMap;
 
@@ -47,6 +47,7 @@ pub fn parse(pattern: &str, budget: &mut Budget) -> Result<Result<Regex, &'stati
             program.push(Instruction::Match);
             Ok(Ok(Regex {
                 pattern: pattern.to_owned(),
+                has_backreference: program.iter().any(|it| matches!(it, Instruction::Backreference(_))),
                 program,
                 classes: parser.classes,
                 slots: parser.slots,
@@ -238,13 +239,19 @@ impl<'a> Parser<'a> {
         Ok(program)
     }
 
-    /// After a backslash: a word boundary or a backreference.
+    /// After a backslash: a boundary or a backreference.
     fn escaped_instruction(&mut self) -> Result<Option<Instruction>, Refusal> {
-        let slot = if self.eat("b") {
-            return Ok(Some(Instruction::WordBoundary(true)));
-        } else if self.eat("B") {
-            return Ok(Some(Instruction::WordBoundary(false)));
-        } else if self.eat("k<") {
+        let boundaries = [
+            ("b", Instruction::WordBoundary(true)),
+            ("B", Instruction::WordBoundary(false)),
+            ("A", Instruction::Start),
+            ("z", Instruction::End),
+            ("Z", Instruction::EndOfLastLine),
+        ];
+        if let Some((_, boundary)) = boundaries.into_iter().find(|(letter, _)| self.eat(letter)) {
+            return Ok(Some(boundary));
+        }
+        let slot = if self.eat("k<") {
             let name = self.until('>')?;
             self.names.get(name)
         } else if self.rest.starts_with(|c| ('1'..='9').contains(&c)) {
