@@ -176,6 +176,7 @@ impl Registry {
             version,
             id,
             guid,
+            reprinted: Arc::default(),
             definition,
             deleted,
             timestamp_ms: Some(timestamp_ms),

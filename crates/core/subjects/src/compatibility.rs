@@ -1,10 +1,13 @@
 //! `/compatibility`: checks a schema against the versions that the compatibility level names.
 
+use std::collections::BTreeSet;
+
 use headwater_schema::{Policy, Schema};
 
 use crate::CompatibilityLevel::{
     Backward, BackwardTransitive, Forward, ForwardTransitive, Full, FullTransitive,
 };
+use crate::lookup::inherit;
 use crate::{
     CompatibilityLevel, Config, Definition, Entry, Error, Registry, SchemaRequest, Subject, VersionSelector,
 };
@@ -36,6 +39,10 @@ impl Registry {
         if config.validate_new_schemas != Some(false) {
             schema.validate()?;
         }
+        // A registration would inherit the reserved fields.
+        if config.validate_fields == Some(true) {
+            definition = inherit(&config, definition, self.entry(subject, VersionSelector::Latest));
+        }
         Ok(self.incompatibilities(&config, &definition, &schema, previous.into_iter()))
     }
 
@@ -48,6 +55,15 @@ impl Registry {
         previous: impl Iterator<Item = &'a Entry>,
     ) -> Vec<String> {
         let level = config.compatibility_level.unwrap_or(self.default_level);
+        let validates_fields = config.validate_fields == Some(true);
+        let settings = format!("{{validateFields: '{validates_fields}', compatibility: '{level}'}}");
+        let mut previous = previous.peekable();
+        if validates_fields {
+            let messages = check_reserved_fields(definition, new, previous.peek().copied());
+            if !messages.is_empty() {
+                return [messages, vec![settings]].concat();
+            }
+        }
         let count = match level {
             CompatibilityLevel::None => 0,
             Backward | Forward | Full => 1,
@@ -69,7 +85,7 @@ impl Registry {
                     "{{oldSchema: '{quoted}{}'}}",
                     if quoted.len() < text.len() { "..." } else { "" }
                 ));
-                messages.push(format!("{{validateFields: 'false', compatibility: '{level}'}}"));
+                messages.push(settings);
                 return messages;
             }
         }
@@ -103,4 +119,36 @@ impl Registry {
 
 fn group_of<'a>(config: &Config, definition: &'a Definition) -> Option<&'a String> {
     definition.metadata.as_ref()?.properties.get(config.compatibility_group.as_ref()?)
+}
+
+fn reserved_fields(definition: &Definition) -> BTreeSet<&str> {
+    let list =
+        definition.metadata.as_ref().and_then(|metadata| metadata.properties.get("confluent:reserved"));
+    list.into_iter().flat_map(|list| list.split(',')).map(str::trim).filter(|name| !name.is_empty()).collect()
+}
+
+/// A reserved name stays reserved, and no top-level field has it. This holds at every compatibility level.
+fn check_reserved_fields(definition: &Definition, new: &Schema, latest: Option<&Entry>) -> Vec<String> {
+    let reserved = reserved_fields(definition);
+    let earlier = latest.map(|entry| reserved_fields(&entry.definition)).unwrap_or_default();
+    let removed = earlier
+        .difference(&reserved)
+        .map(|name| format!("The new schema has the reserved field {name} removed from its metadata."));
+    let mut messages: Vec<String> = removed.collect();
+    match (!reserved.is_empty()).then(|| new.codec()) {
+        Some(Ok(codec)) => {
+            let used = codec.field_names().into_iter().filter(|name| reserved.contains(name));
+            messages.extend(
+                used.map(|name| {
+                    format!("A field of the new schema conflicts with the reserved field {name}.")
+                }),
+            );
+        }
+        Some(Err(error)) if error.is_limit() => {
+            messages.push(format!("The reserved fields cannot be checked. {error}"))
+        }
+        // A Protobuf file without messages has no codec, and no fields.
+        Some(Err(_)) | None => {}
+    }
+    messages
 }

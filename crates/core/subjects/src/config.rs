@@ -80,6 +80,7 @@ config! {
     alias: String,
     alias_for_deks: String,
     normalize: bool,
+    /// If true, the metadata property `confluent:reserved` lists field names that a schema must not use.
     validate_fields: bool,
     /// If false, a registration accepts every schema that parses.
     validate_new_schemas: bool,
@@ -119,18 +120,13 @@ impl Config {
         };
         let config = Self::deserialize(members)
             .map_err(|error| invalid(format!("The configuration is invalid: {error}.")))?;
-        // Accepting these would promise checks that are not made.
+        // Accepting another would promise checks that are not made.
         if update
             .get("compatibilityPolicy")
             .and_then(Value::as_str)
             .is_some_and(|policy| !["STRICT", "LENIENT"].contains(&policy.to_uppercase().as_str()))
         {
             return Err(invalid("The compatibilityPolicy must be STRICT or LENIENT.".to_owned()));
-        }
-        if update.get("validateFields") == Some(&Value::Bool(true)) {
-            return Err(invalid(
-                "validateFields is not supported: reserved fields are not checked.".to_owned(),
-            ));
         }
         [&config.default_rule_set, &config.override_rule_set]
             .into_iter()

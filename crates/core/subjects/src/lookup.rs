@@ -74,10 +74,21 @@ impl Registry {
         }
         // The stored text may come from a registry that printed differently, and the request may spell out the referenced types.
         wanted.schema == stored.schema
-            || self.parse(&entry.subject, stored).is_ok_and(|schema| {
-                schema.canonical() == &*wanted.schema
-                    || is_inlined && schema.formatted("resolved").as_deref() == Some(&*wanted.schema)
-            })
+            || self.reprinted(entry) == Some(&*wanted.schema)
+            || is_inlined
+                && self
+                    .parse(&entry.subject, stored)
+                    .is_ok_and(|schema| schema.formatted("resolved").as_deref() == Some(&*wanted.schema))
+    }
+
+    /// The canonical text of an entry, if it differs from the stored one. It is kept, because each registration compares all versions.
+    fn reprinted<'a>(&self, entry: &'a Entry) -> Option<&'a str> {
+        if let Some(known) = entry.reprinted.0.get() {
+            return known.as_deref();
+        }
+        let schema = self.parse(&entry.subject, &entry.definition).ok()?;
+        let text = Some(schema.canonical()).filter(|text| *text != &*entry.definition.schema);
+        entry.reprinted.0.get_or_init(|| text.map(Box::from)).as_deref()
     }
 }
 

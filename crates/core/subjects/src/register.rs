@@ -165,6 +165,7 @@ impl Registry {
                 version,
                 id,
                 guid: Arc::default(),
+                reprinted: Arc::default(),
                 definition,
                 deleted: false,
                 timestamp_ms: None,

@@ -18,6 +18,8 @@ pub struct Entry {
     pub id: i32,
     /// Shared by the copies of this entry.
     pub(crate) guid: Arc<Derived<Guid>>,
+    /// The text as this version of Headwater prints it, once it has been parsed; `None` if that is the stored text.
+    pub(crate) reprinted: Arc<Derived<Option<Box<str>>>>,
     /// Shared by all versions with this id.
     pub definition: Arc<Definition>,
     /// Soft-deleted: its id still resolves.

@@ -106,11 +106,7 @@ fn settings_that_would_not_be_enforced_are_refused() {
     let rules =
         json!({"defaultRuleSet": {"migrationRules": [{"name": "r", "type": "JSONATA", "mode": "WRITE"}]}});
     assert_eq!(configure(&mut registry, "s", &rules), Err(ErrorCode::InvalidRuleSet));
-    for update in [
-        json!({"validateFields": true}),
-        json!({"compatibilityPolicy": "logical"}),
-        json!({"normalize": "yes"}),
-    ] {
+    for update in [json!({"compatibilityPolicy": "logical"}), json!({"normalize": "yes"})] {
         assert_eq!(configure(&mut registry, "s", &update), Err(ErrorCode::InvalidCompatibility), "{update}");
     }
 }
@@ -160,4 +156,23 @@ fn a_long_chain_of_references_is_refused() {
         .register(&Subject::new("t"), &SchemaRequest { references: link(5000), ..request("f") }, false)
         .unwrap_err();
     assert!(error.message.contains("at most 1000"), "{error}");
+}
+
+#[test]
+fn reserved_fields_cannot_be_used_or_released() {
+    let mut registry = Logged::default();
+    configure(&mut registry, "s", &json!({"validateFields": true, "compatibility": "NONE"})).unwrap();
+    let reserving = |names: &str| {
+        parsed(
+            json!({"schema": request("a").schema, "metadata": {"properties": {"confluent:reserved": names}}}),
+        )
+    };
+    register(&mut registry, "s", &reserving("b, c")).unwrap();
+    for (refused, reason) in
+        [(request("c"), "conflicts with the reserved field c"), (reserving("c"), "reserved field b removed")]
+    {
+        assert!(registry.state.check(&Subject::new("s"), None, &refused, false).unwrap()[0].contains(reason));
+        assert!(register(&mut registry, "s", &refused).is_err(), "{reason}");
+    }
+    register(&mut registry, "s", &request("d")).unwrap();
 }
