@@ -247,6 +247,15 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
         text.split('\n').take(index(error.pos.0)).map(|line| line.chars().count() + 1).sum();
     let start = (line_start + index(error.pos.1)).min(length.saturating_sub(1));
     let span: Range<usize> = start..start + 1;
+    let doubled = ["=", "&", "|"]
+        .into_iter()
+        .find(|it| error.msg.contains(&format!("token recognition error at: '{it}")));
+    if let Some(operator) = doubled {
+        return FilterError {
+            message: format!("{operator} is not an operator. Write {operator}{operator}."),
+            span,
+        };
+    }
     if error.msg.contains("ecursion") {
         return FilterError {
             message: format!("The expression is nested more than {MAX_DEPTH} levels deep."),

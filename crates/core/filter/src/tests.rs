@@ -76,7 +76,7 @@ fn errors_point_at_their_cause() {
     for (text, message, part) in [
         ("'ä😀' == key && delay > 30", "Unknown name delay", "delay"),
         ("value.a >", "incomplete", ">"),
-        ("'ä😀' == key && value.a = 1", "Syntax error", "="),
+        ("'ä😀' == key && value.a = 1", "Write ==", "="),
         ("key.matches('(')", "unclosed group", "'('"),
         ("key.matches(value)", "string in quotes", "value"),
         ("key.matches('(a{999}){999}')", "size limit", "'(a{999}){999}'"),
