@@ -195,6 +195,9 @@ impl Writer<'_> {
         let (source, now_ms) = (self.source, self.source.now().wall_ms);
         let (partition, mut builder) =
             (source.key.partition.0.to_string(), BatchBuilder::new(BatchOptions::default()));
+        // With these, a reader can tell whether the offset still has the same record.
+        let topic_id = source.key.topic_id.to_string();
+        let leader_epoch = source.leader_epoch.0.to_string();
         for Letter { offset, due, copy } in letters {
             let (offset, count) = (offset.0.to_string(), due.delivery_count.to_string());
             let headers = [
@@ -204,6 +207,8 @@ impl Writer<'_> {
                 ("__dlq.errors.group", &source.key.group),
                 ("__dlq.errors.delivery.count", &count),
                 ("__dlq.errors.message", due.cause.message()),
+                ("__dlq.errors.topic.id", &topic_id),
+                ("__dlq.errors.leader.epoch", &leader_epoch),
             ];
             let headers =
                 headers.map(|(key, value)| Header { key: key.as_bytes(), value: Some(value.as_bytes()) });

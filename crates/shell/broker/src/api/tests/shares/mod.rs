@@ -230,7 +230,8 @@ fn a_member_is_told_how_to_turn_share_groups_on() {
 
 fn letter(record: Record<'_>) -> String {
     let text = |bytes: Option<&[u8]>| String::from_utf8_lossy(bytes.unwrap_or(b"null")).into_owned();
-    let headers: Vec<String> = record.headers().map(|header| text(header.value)).collect();
+    // The topic id and the leader epoch follow the six headers of KIP-1191.
+    let headers: Vec<String> = record.headers().take(6).map(|header| text(header.value)).collect();
     format!("{} {} {}", text(record.key), record.value.map_or(0, <[u8]>::len), headers.join("|"))
 }
 
