@@ -27,6 +27,7 @@ pub trait Decode: Debug {
     /// The text of a key or value. It is not called for a key that has a `key.deserializer`.
     fn decode(
         &self,
+        topic: &str,
         part: Part,
         data: Option<&[u8]>,
         headers: &[(&[u8], Option<&[u8]>)],

@@ -29,8 +29,8 @@ pub struct TopicInfo {
 /// The schema registry, the clock, random numbers and the processing log. An error is a sentence for the user.
 pub trait Host: Send + Sync {
     /// `None` if the registry has no such schema. This is called for each record that names a schema, so the host caches the
-    /// result. After an error the record is tried again.
-    fn schema(&self, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String>;
+    /// result. After an error the record is tried again. The subject decides in which context of the registry an id is.
+    fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String>;
 
     /// The last version of a subject with its id; `None` if there is no such subject.
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, String>;

@@ -50,7 +50,7 @@ pub(crate) struct QueryHost {
     pub query_id: String,
     authorization: Option<HeaderValue>,
     registry: OnceLock<Result<RegistryClient, String>>,
-    schemas: Mutex<HashMap<SchemaId, Option<Arc<WriterSchema>>>>,
+    schemas: Mutex<Schemas>,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
 }
@@ -102,14 +102,18 @@ fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, String> {
     }
 }
 
+/// By subject and id.
+type Schemas = HashMap<(String, SchemaId), Option<Arc<WriterSchema>>>;
+
 impl Host for QueryHost {
     /// Without a registry, bytes that only look like an id must not stall a query.
-    fn schema(&self, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
-        if let Some(known) = lock(&self.schemas).get(&id) {
+    fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
+        let key = (subject.to_owned(), id);
+        if let Some(known) = lock(&self.schemas).get(&key) {
             return Ok(known.clone());
         }
         let Ok(registry) = self.registry() else { return Ok(None) };
-        let compiled = match block_on(registry.schema(id)) {
+        let compiled = match block_on(registry.schema_in(subject, id)) {
             Err(error) if error.is_bad_data() => return Ok(None),
             outcome => {
                 WriterSchema::new(outcome.map_err(|error| error.to_string())?.parsed()).ok().map(Arc::new)
@@ -119,7 +123,7 @@ impl Host for QueryHost {
         if schemas.len() >= MAX_SCHEMAS {
             schemas.clear();
         }
-        Ok(schemas.entry(id).or_insert(compiled).clone())
+        Ok(schemas.entry(key).or_insert(compiled).clone())
     }
 
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, String> {
@@ -128,7 +132,8 @@ impl Host for QueryHost {
             return Ok(None);
         };
         let id = version.registration.id;
-        Ok(found(block_on(registry.schema(SchemaId::Id(id))))?.map(|schema| (id, schema.parsed().clone())))
+        Ok(found(block_on(registry.schema_in(&version.subject, SchemaId::Id(id))))?
+            .map(|schema| (id, schema.parsed().clone())))
     }
 
     fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, String> {

@@ -1,14 +1,14 @@
 //! Registers and fetches schemas, and frames records with their ids.
 
-use std::collections::{BTreeMap, HashMap};
-use std::sync::Arc;
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{
     Config, ConnectError, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
 };
 use headwater_serdes::{
-    Frame, RecordCodec, RecordError, RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType,
-    Version,
+    Frame, Part, RecordCodec, RecordError, RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType,
+    Version, topic_subject,
 };
 
 use crate::settings::{Options, Selection};
@@ -16,8 +16,6 @@ use crate::{avro, json_schema, protobuf};
 
 /// A map with this many entries is emptied.
 const MAX_CACHED: usize = 4096;
-/// The most schemas that one JSON Schema may refer to.
-const MAX_REFERENCES: usize = 200;
 
 /// Converts the keys, or the values, of one task.
 pub struct RegistryConverter {
@@ -29,8 +27,15 @@ pub struct RegistryConverter {
     targets: SchemaCache<HashMap<String, Arc<Target>>>,
     /// By topic and text, for equal schemas with different identities and for values without a schema.
     targets_by_text: HashMap<(String, String), Arc<Target>>,
-    /// By id, and for Protobuf then by message.
-    readers: HashMap<SchemaId, Vec<(Option<String>, Reader)>>,
+    /// By the address of the parsed schema, because an id differs in meaning between contexts.
+    readers: HashMap<usize, Readers>,
+}
+
+struct Readers {
+    /// Keeps the address from being reused.
+    _schema: Weak<ResolvedSchema>,
+    /// Only Protobuf has more than one record name.
+    by_name: Vec<(Option<String>, Reader)>,
 }
 
 /// The registered schema that records are written with.
@@ -157,7 +162,7 @@ impl RegistryConverter {
         let Some(is_strict) = is_strict else {
             return Ok(Target { prefix: own.codec()?.prefix(id), codec: own.codec()?.clone(), own: None });
         };
-        let selected = client.schema(id).await?;
+        let selected = client.schema_in(&subject, id).await?;
         let problems = if is_strict { selected.parsed().incompatibilities(own.parsed()) } else { Vec::new() };
         if selected.format() != self.format || !problems.is_empty() {
             let reason = problems
@@ -180,12 +185,14 @@ impl RegistryConverter {
     /// `id_header` is the record's header `__key_schema_id` or `__value_schema_id`, if it has one.
     pub async fn deserialize(
         &mut self,
+        topic: &str,
         bytes: Option<&[u8]>,
         id_header: Option<&[u8]>,
     ) -> Result<SchemaAndValue> {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         let frame = Frame::read(id_header, bytes).map_err(bad_record)?;
-        let registered = self.client.schema(frame.id).await.map_err(failure)?;
+        let subject = topic_subject(topic, if self.is_key { Part::Key } else { Part::Value });
+        let registered = self.client.schema_in(&subject, frame.id).await.map_err(failure)?;
         if registered.format() != self.format {
             let (found, expected) = (registered.format().as_str(), self.format.as_str());
             return Err(ConnectError::data(format!(
@@ -198,25 +205,31 @@ impl RegistryConverter {
             codec.validate(record).map_err(bad_record)?;
         }
         let name = codec.record_name();
+        let address = Arc::as_ptr(&registered).addr();
         let cached = self
             .readers
-            .get(&frame.id)
-            .and_then(|readers| readers.iter().find(|(known, _)| known.as_deref() == name));
+            .get(&address)
+            .and_then(|readers| readers.by_name.iter().find(|(known, _)| known.as_deref() == name));
         if let Some((_, reader)) = cached {
             return reader.read(record);
         }
-        let reader = Box::pin(self.reader(&registered, &codec))
-            .await
+        let reader = self
+            .reader(&registered, &codec)
             .map_err(|error| error.context(format_args!("Schema {}", frame.id)))?;
         let data = reader.read(record);
         if self.readers.len() >= MAX_CACHED {
             self.readers.clear();
         }
-        self.readers.entry(frame.id).or_default().push((name.map(str::to_owned), reader));
+        let no_readers = || Readers { _schema: Arc::downgrade(&registered), by_name: Vec::new() };
+        self.readers
+            .entry(address)
+            .or_insert_with(no_readers)
+            .by_name
+            .push((name.map(str::to_owned), reader));
         data
     }
 
-    async fn reader(&self, registered: &ResolvedSchema, codec: &RecordCodec) -> Result<Reader> {
+    fn reader(&self, registered: &ResolvedSchema, codec: &RecordCodec) -> Result<Reader> {
         let parsed = registered.parsed();
         Ok(match self.format {
             SchemaType::Avro => {
@@ -228,28 +241,10 @@ impl RegistryConverter {
             SchemaType::Protobuf => Reader::Protobuf(protobuf::Reader::new(codec, &self.options)?),
             SchemaType::Json => Reader::Json(json_schema::Reader::new(
                 parsed.canonical(),
-                &self.referenced_texts(registered.source()).await?,
+                &registered.dependencies().iter().cloned().collect(),
                 &self.options,
             )?),
         })
-    }
-
-    /// The direct and indirect references, by name.
-    async fn referenced_texts(&self, schema: &SchemaText) -> Result<BTreeMap<String, String>> {
-        let (mut texts, mut pending) = (BTreeMap::new(), schema.references.clone());
-        while let Some(reference) = pending.pop().filter(|_| texts.len() < MAX_REFERENCES) {
-            if let std::collections::btree_map::Entry::Vacant(entry) = texts.entry(reference.name) {
-                let found = self
-                    .client
-                    .version(&reference.subject, Version::Number(reference.version))
-                    .await
-                    .map_err(failure)?
-                    .schema;
-                pending.extend(found.references);
-                entry.insert(found.text);
-            }
-        }
-        Ok(texts)
     }
 }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_client::typed::{Headers, Part};
 use headwater_schema::{Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, SchemaId, VALUE_ID_HEADER};
 
-use crate::{Error, Registration, RegistryClient, ResolvedSchema, Result};
+use crate::{Error, Registration, RegistryClient, ResolvedSchema, Result, topic_subject};
 
 /// A key or value as JSON.
 #[derive(Clone, Debug)]
@@ -40,6 +40,8 @@ pub fn header_in<'a>(
 
 impl RegistryClient {
     /// Converts a key or value to JSON, whatever its format. The schema is named by a prefix or by a header.
+    ///
+    /// An id is looked up in the default context. [`Self::decode_from`] also reads the records of other contexts.
     pub async fn decode(
         &self,
         part: Part,
@@ -51,11 +53,27 @@ impl RegistryClient {
 
     /// [`Self::decode`] with options, for a record whose schema id has been read.
     pub async fn decode_frame(&self, frame: Frame<'_>, options: JsonOptions) -> Result<Decoded> {
-        let schema = self.schema(frame.id).await?;
+        Decoded::new(self.schema(frame.id).await?, frame, options)
+    }
+
+    /// Converts a key or value of a topic to JSON. The topic's subject decides in which context the id is looked up.
+    pub async fn decode_from(
+        &self,
+        topic: &str,
+        part: Part,
+        frame: Frame<'_>,
+        options: JsonOptions,
+    ) -> Result<Decoded> {
+        Decoded::new(self.schema_in(&topic_subject(topic, part), frame.id).await?, frame, options)
+    }
+}
+
+impl Decoded {
+    fn new(schema: Arc<ResolvedSchema>, frame: Frame<'_>, options: JsonOptions) -> Result<Self> {
         let (codec, record) = schema.codec()?.open(&frame)?;
         let mut json = String::new();
         codec.with_options(options).to_json(record, &mut json)?;
-        Ok(Decoded { json, id: frame.id, schema })
+        Ok(Self { json, id: frame.id, schema })
     }
 }
 

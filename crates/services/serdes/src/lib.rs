@@ -4,14 +4,14 @@
 //! | --- | --- |
 //! | `AvroSerde`, `JsonSerde`, `ProtobufSerde` | formats of a typed topic, with the features `avro`, `json` and `protobuf` |
 //! | [`RegistryClient`] | the REST API, with a bounded cache of schemas |
-//! | [`RegistryClient::decode`], [`Encoder`] | between JSON and the records of any schema, without a Rust type |
+//! | [`RegistryClient::decode_from`], [`Encoder`] | between JSON and the records of any schema, without a Rust type |
 //!
 //! ```no_run
-//! use headwater_serdes::{Part, RegistryClient};
+//! use headwater_serdes::{Frame, JsonOptions, Part, RegistryClient};
 //!
 //! # async fn print(value: &[u8]) -> headwater_serdes::Result<()> {
 //! let registry = RegistryClient::new("http://localhost:9021/registry")?;
-//! let decoded = registry.decode(Part::Value, value, &[]).await?;
+//! let decoded = registry.decode_from("orders", Part::Value, Frame::read(None, value)?, JsonOptions::default()).await?;
 //! println!("{} {}", decoded.schema.format().as_str(), decoded.json);
 //! # Ok(()) }
 //! ```
@@ -36,7 +36,7 @@ mod schema;
 mod typed;
 
 pub use blocking::block_on;
-pub use client::{Builder, JsonClient, Registration, RegistryClient, SubjectVersion, Version};
+pub use client::{Builder, JsonClient, Registration, RegistryClient, SubjectVersion, Version, topic_subject};
 pub use dynamic::{Decoded, Encoder, IdPlacement, header_in, id_header};
 pub use error::{Error, Result};
 pub use headwater_base::config::SubjectNameStrategy;

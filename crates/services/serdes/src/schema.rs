@@ -47,6 +47,7 @@ impl Reference {
 pub struct ResolvedSchema {
     source: SchemaText,
     parsed: Schema,
+    dependencies: Vec<(String, String)>,
     /// A Protobuf file without messages is a valid schema, but has no records.
     codec: Result<RecordCodec>,
     bytes: usize,
@@ -55,11 +56,16 @@ pub struct ResolvedSchema {
 impl ResolvedSchema {
     /// `dependencies` are names and texts, each before the schemas that use it.
     pub(crate) fn new(source: SchemaText, dependencies: &[(String, String)]) -> Result<Self> {
-        let dependencies: Vec<_> =
-            dependencies.iter().map(|(name, text)| Dependency { name, text }).collect();
-        let parsed = Schema::parse(source.format, &source.text, &dependencies)?;
-        let bytes = source.text.len() + dependencies.iter().map(|it| it.text.len()).sum::<usize>();
-        Ok(Self { codec: parsed.codec().map_err(Into::into), source, parsed, bytes })
+        let borrowed: Vec<_> = dependencies.iter().map(|(name, text)| Dependency { name, text }).collect();
+        let parsed = Schema::parse(source.format, &source.text, &borrowed)?;
+        let bytes = source.text.len() + borrowed.iter().map(|it| it.text.len()).sum::<usize>();
+        Ok(Self {
+            codec: parsed.codec().map_err(Into::into),
+            source,
+            parsed,
+            dependencies: dependencies.to_vec(),
+            bytes,
+        })
     }
 
     /// Its language.
@@ -70,6 +76,11 @@ impl ResolvedSchema {
     /// Its text and its direct references.
     pub fn source(&self) -> &SchemaText {
         &self.source
+    }
+
+    /// The names and texts of its direct and indirect references.
+    pub fn dependencies(&self) -> &[(String, String)] {
+        &self.dependencies
     }
 
     /// Its model, for normal forms and compatibility checks.

@@ -30,6 +30,7 @@ pub(super) fn is_known(class: &str) -> bool {
 /// What a formatter sees of a record.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shown<'a> {
+    pub(super) topic: &'a str,
     pub(super) partition: i32,
     pub(super) offset: i64,
     pub(super) timestamp: i64,
@@ -46,6 +47,7 @@ pub(super) struct Shown<'a> {
 impl<'a> From<ConsumedRecord<'a>> for Shown<'a> {
     fn from(record: ConsumedRecord<'a>) -> Self {
         Self {
+            topic: record.topic,
             partition: record.partition,
             offset: record.offset(),
             timestamp: record.timestamp(),
@@ -205,10 +207,14 @@ impl DefaultFormatter {
                 }
             }
             Column::Key if let (Some(decoder), None) = (&self.decoder, self.key_deserializer) => {
-                out.extend(decoder.decode(Part::Key, record.key, &record.headers)?.into_bytes());
+                out.extend(
+                    decoder.decode(record.topic, Part::Key, record.key, &record.headers)?.into_bytes(),
+                );
             }
             Column::Value if let Some(decoder) = &self.decoder => {
-                out.extend(decoder.decode(Part::Value, record.value, &record.headers)?.into_bytes());
+                out.extend(
+                    decoder.decode(record.topic, Part::Value, record.value, &record.headers)?.into_bytes(),
+                );
             }
             Column::Key => self.content(self.key_deserializer, record.key, out)?,
             Column::Value => self.content(self.value_deserializer, record.value, out)?,
@@ -261,6 +267,7 @@ mod tests {
     #[test]
     fn columns_and_separators() {
         let record = Shown {
+            topic: "t",
             partition: 2,
             offset: 7,
             timestamp: 5,

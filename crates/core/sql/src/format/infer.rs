@@ -62,13 +62,14 @@ pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
 
 /// The format and the columns that most records of a sample have in one part; `None` if they are all null.
 pub(crate) fn from_sample(
+    topic: &str,
     records: &[RawRecord],
     part: Part,
     host: &Arc<dyn Host>,
 ) -> Result<Option<(FormatSpec, Vec<Field>)>> {
     let present = records.iter().filter_map(|record| {
         let bytes = if part == Part::Key { &record.key } else { &record.value };
-        Some((topology::Field { topic: "", part, headers: &record.headers }, bytes.as_deref()?))
+        Some((topology::Field { topic, part, headers: &record.headers }, bytes.as_deref()?))
     });
     let present: Vec<_> = present.collect();
     if present.is_empty() {
@@ -84,7 +85,7 @@ pub(crate) fn from_sample(
     if let Some((id, field, bytes)) =
         frames.iter().max_by_key(|(id, ..)| *id).filter(|_| is_most(frames.len()))
         && *id != headwater_schema::SchemaId::Id(0)
-        && let Some(schema) = host.schema(*id).map_err(Error::unavailable)?
+        && let Some(schema) = host.schema(&super::subject(topic, part), *id).map_err(Error::unavailable)?
     {
         let (spec, columns) = from_schema(&schema, part).map_err(Error::new)?;
         if bytes.len() != 8
@@ -162,7 +163,7 @@ pub(crate) fn from_value_subject(
     records: &[RawRecord],
     host: &Arc<dyn Host>,
 ) -> Result<Option<(FormatSpec, Vec<Field>)>> {
-    if let Some(sampled) = from_sample(records, Part::Value, host)? {
+    if let Some(sampled) = from_sample(topic, records, Part::Value, host)? {
         return Ok(Some(sampled));
     }
     let latest = host.latest_schema(&super::subject(topic, Part::Value)).map_err(Error::unavailable)?;

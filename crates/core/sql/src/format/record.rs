@@ -58,6 +58,7 @@ impl RecordWriter {
 
 /// Deserializes the records of a source's topic.
 pub struct RecordReader {
+    topic: String,
     key: RowReader,
     value: RowReader,
 }
@@ -65,12 +66,12 @@ pub struct RecordReader {
 impl RecordReader {
     pub fn new(source: &Source, host: &Arc<dyn Host>) -> Result<RecordReader> {
         let reader = |part| RowReader::new(source.format(part), source.fields(part), host);
-        Ok(RecordReader { key: reader(Part::Key)?, value: reader(Part::Value)? })
+        Ok(RecordReader { topic: source.topic.clone(), key: reader(Part::Key)?, value: reader(Part::Value)? })
     }
 
     /// The columns of a key without its window, or of a value; none if the bytes represent null.
     pub fn read(&self, part: Part, bytes: &[u8]) -> Result<Row, String> {
-        let field = topology::Field { topic: "", part, headers: &[] };
+        let field = topology::Field { topic: &self.topic, part, headers: &[] };
         if part == Part::Key { &self.key } else { &self.value }
             .read(field, bytes)
             .map_err(|error| error.to_string())
@@ -78,15 +79,17 @@ impl RecordReader {
 }
 
 /// The likely format of a key or value, and its content as text.
-pub fn describe_bytes(bytes: &[u8], host: &Arc<dyn Host>) -> (&'static str, String) {
+pub fn describe_bytes(topic: &str, part: Part, bytes: &[u8], host: &Arc<dyn Host>) -> (&'static str, String) {
     let by_schema = || {
-        let schema = host.schema(Frame::read(None, bytes).ok()?.id).ok()??;
+        let schema = host.schema(&subject(topic, part), Frame::read(None, bytes).ok()?.id).ok()??;
         let spec =
             FormatSpec { unwrapped: schema.format() != Format::Protobuf, ..FormatSpec::new(schema.format()) };
         let columns = infer::columns(schema.to_type(None).ok()?, spec.unwrapped, "").ok()?;
         let ty = spec.record_type(&columns);
-        let mut row =
-            RowReader::new(&spec, columns, host).ok()?.read(topology::Field::value(""), bytes).ok()?;
+        let mut row = RowReader::new(&spec, columns, host)
+            .ok()?
+            .read(topology::Field { topic, part, headers: &[] }, bytes)
+            .ok()?;
         let (value, mut json) = (if spec.unwrapped { row.pop()? } else { Value::structure(row) }, Vec::new());
         write_json(&value, &ty, JsonStyle::Result, &mut json);
         Some((spec.format.name(), String::from_utf8(json).ok()?))

@@ -92,7 +92,7 @@ impl Expansion {
 }
 
 pub(crate) fn subject(topic: &str, part: Part) -> String {
-    format!("{topic}-{part}")
+    [topic, if part == Part::Key { "-key" } else { "-value" }].concat()
 }
 
 pub(super) fn check_field_name(name: &str, language: &str) -> Result<(), String> {

@@ -107,7 +107,10 @@ impl RowReader {
         let invalid = |error: &dyn std::fmt::Display| FormatError::Invalid(error.to_string());
         let header = id_header(field);
         let frame = Frame::read(header, bytes).map_err(|error| invalid(&error))?;
-        let schema = self.host.schema(frame.id).map_err(FormatError::Unavailable)?;
+        let schema = self
+            .host
+            .schema(&super::subject(field.topic, field.part), frame.id)
+            .map_err(FormatError::Unavailable)?;
         let schema =
             schema.ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
         let row = match &schema.0 {
@@ -222,7 +225,7 @@ fn choose_schema(
     host: &Arc<dyn Host>,
 ) -> Result<(i32, Arc<WriterSchema>)> {
     if let Some(id) = spec.schema_id {
-        let schema = host.schema(SchemaId::Id(id)).map_err(Error::unavailable)?;
+        let schema = host.schema(subject, SchemaId::Id(id)).map_err(Error::unavailable)?;
         return Ok((id, schema.ok_or_else(|| Error::new(format!("The registry has no schema {id}.")))?));
     }
     if let Some((id, latest)) = host.latest_schema(subject).map_err(Error::unavailable)?

@@ -132,7 +132,7 @@ impl Planner<'_> {
                 ));
             }
             _ if is_declared => {}
-            (Some(id), _) => inferred = Some(self.schema_type(&spec, &*self.schema_by_id(id)?)?),
+            (Some(id), _) => inferred = Some(self.schema_type(&spec, &*self.schema_by_id(&subject, id)?)?),
             (None, Some((id, schema))) => {
                 inferred = Some(infer::upper_case(
                     &self.schema_type(&spec, &WriterSchema::new(schema).map_err(Error::new)?)?,
@@ -175,12 +175,12 @@ impl Planner<'_> {
 
     fn sample_json(&self, topic: &str) -> Result<Option<(FormatSpec, Vec<Field>)>> {
         let records = self.topics.sample(topic, SAMPLE_RECORDS).map_err(Error::unavailable)?;
-        Ok(infer::from_sample(&records, Part::Value, self.host)?
+        Ok(infer::from_sample(topic, &records, Part::Value, self.host)?
             .filter(|(spec, _)| spec.format == Format::Json))
     }
 
-    pub(super) fn schema_by_id(&self, id: i32) -> Result<Arc<WriterSchema>> {
-        let schema = self.host.schema(SchemaId::Id(id)).map_err(Error::unavailable)?;
+    pub(super) fn schema_by_id(&self, subject: &str, id: i32) -> Result<Arc<WriterSchema>> {
+        let schema = self.host.schema(subject, SchemaId::Id(id)).map_err(Error::unavailable)?;
         schema.ok_or_else(|| Error::new(format!("The registry has no schema with the id {id}.")))
     }
 

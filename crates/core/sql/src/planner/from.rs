@@ -273,7 +273,7 @@ impl Planner<'_> {
 
     fn topic_source(&self, topic: &str) -> Result<Source> {
         let records = self.topics.sample(topic, SAMPLE_RECORDS).map_err(Error::unavailable)?;
-        let (key_format, mut keys) = infer::from_sample(&records, Part::Key, self.host)?
+        let (key_format, mut keys) = infer::from_sample(topic, &records, Part::Key, self.host)?
             .unwrap_or((FormatSpec::new(Format::None), Vec::new()));
         let value = infer::from_value_subject(topic, &records, self.host)?;
         let (value_format, values) = value.ok_or_else(|| {

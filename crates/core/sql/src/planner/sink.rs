@@ -171,7 +171,8 @@ impl Planner<'_> {
                 .filter(|_| spec.format.uses_registry())
                 .map(|schema| (format::subject(&sink.topic, part), schema)));
         };
-        let (known, needed) = (self.schema_type(spec, &*self.schema_by_id(id)?)?, spec.record_type(&columns));
+        let known = self.schema_type(spec, &*self.schema_by_id(&format::subject(&sink.topic, part), id)?)?;
+        let needed = spec.record_type(&columns);
         if !format::holds(&known, &needed) {
             return Err(with.error(
                 &of_part(part, "SCHEMA_ID"),

@@ -167,7 +167,7 @@ impl Session {
             }
             "print" => {
                 let show = |bytes: &Option<Vec<u8>>| {
-                    bytes.as_ref().map(|bytes| describe_bytes(bytes, &self.world.host))
+                    bytes.as_ref().map(|bytes| describe_bytes(words[0], Part::Value, bytes, &self.world.host))
                 };
                 let text = |bytes| {
                     show(bytes).map_or("null".to_owned(), |(format, text)| format!("{format} {text}"))

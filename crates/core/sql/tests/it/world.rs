@@ -32,7 +32,7 @@ impl Registry {
 }
 
 impl Host for Registry {
-    fn schema(&self, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
+    fn schema(&self, _: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
         let SchemaId::Id(id) = id else { return Ok(None) };
         Ok(self.schemas.lock().expect("not poisoned").get(&id).map(|(_, compiled)| compiled.clone()))
     }

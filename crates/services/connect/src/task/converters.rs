@@ -129,7 +129,7 @@ impl TaskConverter {
                     headwater_serdes::Part::Value
                 };
                 let id_header = headwater_serdes::header_in(part, consumed.headers());
-                converter.deserialize(bytes, id_header).await
+                converter.deserialize(consumed.topic, bytes, id_header).await
             }
         }
     }

@@ -14,7 +14,7 @@ use std::sync::atomic::Ordering;
 use headwater_client::shared::ConsumerRecord;
 use headwater_host::AclOperation;
 use headwater_sql::{Field, ResultRow, Run, Select, SourceKind, Type, Value, describe_bytes};
-use headwater_streams::topology::{InputRecord, RawRecord};
+use headwater_streams::topology::{InputRecord, Part, RawRecord};
 use tokio::task::block_in_place;
 
 use crate::api::ScriptEvent;
@@ -309,8 +309,10 @@ async fn print(
         block_in_place(|| {
             for record in records {
                 if seen.is_multiple_of(interval) && limit > 0 {
-                    let [key, value] = [record.key, record.value]
-                        .map(|bytes| bytes.map(|it| describe_bytes(&it, &host).1).into());
+                    let [key, value] =
+                        [(Part::Key, record.key), (Part::Value, record.value)].map(|(part, bytes)| {
+                            bytes.map(|it| describe_bytes(&record.topic, part, &it, &host).1).into()
+                        });
                     rows.push(ResultRow {
                         values: vec![Value::Timestamp(record.timestamp), key, value, record.partition.into()],
                         tombstone: false,

@@ -8,6 +8,29 @@ use crate::support::{ORDERS, Server, broker, eventually, options, order, produce
 const RUNNING: &str = "headwater_sql_transient_queries";
 
 #[test]
+fn a_schema_id_is_read_in_the_context_of_its_topic() {
+    let broker = broker().topic("stock", 1).topic("refunds", 1).start().unwrap();
+    let server = Server::open(&options(&broker));
+    let client = server.client();
+    for (subject, topic, field) in
+        [("stock-value", "stock", "items"), (":.eu:refunds-value", "refunds", "cents")]
+    {
+        let schema = json!({"type": "record", "name": "R", "fields": [{"name": field, "type": "int"}]});
+        let body = json!({"schema": schema.to_string()}).to_string();
+        assert_eq!(
+            client.send("POST", &format!("/registry/subjects/{subject}/versions"), body).json()["id"],
+            1
+        );
+        produce(&broker, [Record::new(topic, [0, 0, 0, 0, 1, 14])]);
+        client.run(&format!(
+            "CREATE STREAM declared_{topic} WITH (kafka_topic='{topic}', value_format='AVRO');"
+        ));
+        assert_eq!(client.rows(&format!("SELECT {field} FROM {topic};")), "[7]");
+        assert_eq!(client.rows(&format!("SELECT {field} FROM declared_{topic};")), "[7]");
+    }
+}
+
+#[test]
 fn a_topic_is_queried_without_a_stream_and_conditions_narrow_the_scan() {
     let broker = broker().topic("sales", 2).start().unwrap();
     let start = recent_ms();

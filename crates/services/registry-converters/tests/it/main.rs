@@ -48,7 +48,7 @@ fn write(converter: &mut RegistryConverter, topic: &str, data: &SchemaAndValue) 
 }
 
 fn read(converter: &mut RegistryConverter, bytes: &[u8]) -> Result<SchemaAndValue> {
-    block_on(converter.deserialize(Some(bytes), None))
+    block_on(converter.deserialize("t", Some(bytes), None))
 }
 
 const EXACT: json::Options = json::Options { replace_null_with_default: false, numeric_decimals: true };

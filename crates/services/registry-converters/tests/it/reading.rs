@@ -28,7 +28,7 @@ impl Registry {
         let data = read(converter, &bytes)?;
         let (header, record) = bytes.split_at(prefix_length);
         assert_eq!(
-            block_on(converter.deserialize(Some(record), Some(header))).as_ref(),
+            block_on(converter.deserialize("t", Some(record), Some(header))).as_ref(),
             Ok(&data),
             "the id may be in a header"
         );
@@ -124,4 +124,16 @@ fn json_schema() {
     let tree =
         SchemaText::new(SchemaType::Json, r##"{"type":"object","properties":{"child":{"$ref":"#"}}}"##);
     assert!(registry.convert("tree", tree, "{}", &[]).unwrap_err().message().contains("contains itself"));
+}
+
+#[test]
+fn an_id_is_read_in_the_context_of_its_topic() {
+    let registry = Registry::start();
+    let mut converter = registry.converter("Avro", &[]);
+    for (subject, topic) in [("stock-value", "stock"), (":.eu:refunds-value", "refunds")] {
+        let text = format!(r#"{{"type":"record","name":"R","fields":[{{"name":"{topic}","type":"int"}}]}}"#);
+        block_on(registry.client.register(subject, &SchemaText::new(SchemaType::Avro, text), false)).unwrap();
+        let data = block_on(converter.deserialize(topic, Some(&[0, 0, 0, 0, 1, 2]), None)).unwrap();
+        assert_eq!(as_json(&data), format!(r#"{{"{topic}":1}}"#));
+    }
 }

@@ -13,13 +13,19 @@ use crate::{Error, Reference, Result, SchemaText};
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct SchemaBody {
-    subject: Option<String>,
+    pub subject: Option<String>,
     version: Option<i32>,
     id: Option<i32>,
     guid: Option<String>,
     schema_type: Option<String>,
     references: Option<Vec<Reference>>,
     schema: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Usage {
+    pub subject: String,
+    pub version: i32,
 }
 
 #[derive(Deserialize)]

@@ -18,13 +18,16 @@ use tokio::sync::Semaphore;
 
 use crate::cache::Cache;
 use crate::{Error, ResolvedSchema, Result, SchemaText};
-use bodies::{ConfigBody, SchemaBody, Verdict, path_segment};
+use bodies::{ConfigBody, SchemaBody, Usage, Verdict, path_segment};
 pub use builder::Builder;
 use builder::CacheSettings;
 use http::Http;
 pub use json::JsonClient;
+pub use resolve::topic_subject;
 
 const MAX_CONCURRENT_REQUESTS: usize = 8;
+/// The cache knows the contexts of this many pairs of subject and id for each schema that it can hold.
+const SUBJECTS_PER_SCHEMA: usize = 16;
 
 /// A client of Headwater's schema registry, or of any other with Confluent's API. Clones share one cache.
 #[derive(Clone)]
@@ -34,9 +37,12 @@ struct Shared {
     http: Arc<Http>,
     threads: Arc<Semaphore>,
     settings: CacheSettings,
-    /// A schema that cannot be parsed stays so, and is cached like any other.
-    schemas: Cache<SchemaId, Result<Arc<ResolvedSchema>>>,
-    missing: Cache<SchemaId, (Instant, Error)>,
+    /// The context in which the records of a subject mean an id. Subjects of one context share the parsed schema.
+    contexts: Cache<(String, SchemaId), Arc<str>>,
+    /// By context and id. A schema that cannot be parsed stays so, and is cached like any other.
+    schemas: Cache<(Arc<str>, SchemaId), Result<Arc<ResolvedSchema>>>,
+    /// By subject and id.
+    missing: Cache<(String, SchemaId), (Instant, Error)>,
 }
 
 /// How records name a registered schema.
@@ -108,6 +114,7 @@ impl RegistryClient {
         Self(Arc::new(Shared {
             http: Arc::new(http),
             threads: Arc::new(Semaphore::new(MAX_CONCURRENT_REQUESTS)),
+            contexts: Cache::new(settings.capacity.saturating_mul(SUBJECTS_PER_SCHEMA)),
             schemas: Cache::new(settings.capacity),
             missing: Cache::new(settings.capacity),
             settings,
@@ -140,6 +147,12 @@ impl RegistryClient {
     /// The versions of a subject, in ascending order.
     pub async fn versions(&self, subject: &str) -> Result<Vec<i32>> {
         self.get(format!("/subjects/{}/versions", path_segment(subject))).await
+    }
+
+    /// The subjects and versions that have the schema which `id` means in the context of `subject`.
+    pub async fn usages(&self, subject: &str, id: i32) -> Result<Vec<(String, i32)>> {
+        let usages: Vec<Usage> = self.get_by_id(&format!("/schemas/ids/{id}/versions"), subject).await?;
+        Ok(usages.into_iter().map(|it| (it.subject, it.version)).collect())
     }
 
     /// One version of a subject.

@@ -1,11 +1,15 @@
 //! From an id or a text to a parsed schema: fetches its references, and caches the result.
+//!
+//! Ids count from 1 in each context of a registry, and a record does not name its context. The registry finds it from the subject.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Instant;
 
+use headwater_client::typed::Part;
 use headwater_schema::SchemaId;
 use headwater_schema::limits::MAX_TOTAL_BYTES;
+use serde::de::DeserializeOwned;
 
 use super::RegistryClient;
 use super::bodies::{SchemaBody, path_segment};
@@ -14,51 +18,106 @@ use crate::{Error, Reference, ResolvedSchema, Result, SchemaText};
 /// The most schemas that one references, directly or indirectly.
 const MAX_REFERENCES: usize = 1000;
 
+/// The prefix `:.context:` of a subject; empty in the default context.
+fn context_of(subject: &str) -> &str {
+    let end = subject.strip_prefix(":.").and_then(|rest| rest.find(':'));
+    end.map_or("", |end| &subject[..end + ":.:".len()])
+}
+
+/// A reference without a context is in that of the subject that has it.
+fn qualified(owner: &str, reference: &Reference) -> Reference {
+    let context = if context_of(&reference.subject).is_empty() { context_of(owner) } else { "" };
+    Reference { subject: format!("{context}{}", reference.subject), ..reference.clone() }
+}
+
+/// `TOPIC-key` or `TOPIC-value`: the subject from which a reader learns the context of a record's schema id.
+pub fn topic_subject(topic: &str, part: Part) -> String {
+    [topic, if part == Part::Key { "-key" } else { "-value" }].concat()
+}
+
 impl RegistryClient {
-    /// The schema with this id or GUID, from the cache if it is there.
+    /// The schema with this GUID, or with this id in the default context. For the id of a record, use [`Self::schema_in`].
     pub async fn schema(&self, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
-        match self.0.schemas.get(&id) {
+        self.schema_in("", id).await
+    }
+
+    /// The schema that `id` means in the context where `subject` has it, or else in the context that `subject` names. For a record,
+    /// the subject is usually its [`topic_subject`]. A cached schema needs no request.
+    pub async fn schema_in(&self, subject: &str, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
+        let key = (subject.to_owned(), id);
+        match self.0.contexts.get(&key).and_then(|context| self.0.schemas.get(&(context, id))) {
             Some(cached) => cached,
             // Boxed, so that the future of a cache hit stays small.
-            None => Box::pin(self.fetch_schema(id)).await,
+            None => Box::pin(self.fetch_unless_missing(key)).await,
         }
     }
 
-    async fn fetch_schema(&self, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
-        if let Some((since, error)) = self.0.missing.get(&id)
+    async fn fetch_unless_missing(&self, key: (String, SchemaId)) -> Result<Arc<ResolvedSchema>> {
+        if let Some((since, error)) = self.0.missing.get(&key)
             && since.elapsed() < self.0.settings.missing_ttl
         {
             return Err(error);
         }
-        let path = match id {
-            SchemaId::Id(id) => format!("/schemas/ids/{id}"),
-            SchemaId::Guid(_) => format!("/schemas/guids/{id}"),
+        let outcome = self.fetch_schema(&key.0, key.1).await;
+        if let Err(error) = &outcome
+            && error.is_not_found()
+        {
+            self.0.missing.insert(key, (Instant::now(), error.clone()), 0);
+        }
+        outcome
+    }
+
+    async fn fetch_schema(&self, subject: &str, id: SchemaId) -> Result<Arc<ResolvedSchema>> {
+        let body: SchemaBody = match id {
+            SchemaId::Id(id) => self.get_by_id(&format!("/schemas/ids/{id}"), subject).await?,
+            SchemaId::Guid(_) => self.get(format!("/schemas/guids/{id}")).await?,
         };
-        let outcome = async { self.resolve(self.get::<SchemaBody>(path).await?.text()?).await }.await;
+        // If the response names no subject, the context is unknown, and no other subject may share the entry.
+        let context: Arc<str> = body.subject.as_deref().map_or(subject, context_of).into();
+        self.0.contexts.insert((subject.to_owned(), id), Arc::clone(&context), 0);
+        let key = (context, id);
+        if let Some(cached) = self.0.schemas.get(&key) {
+            return cached;
+        }
+        let outcome = async { self.resolve_in(&key.0, body.text()?).await }.await;
         match &outcome {
-            Ok(schema) => self.0.schemas.insert(id, outcome.clone(), schema.bytes()),
-            Err(Error::Schema(_)) => self.0.schemas.insert(id, outcome.clone(), 0),
-            Err(error) if error.is_not_found() => {
-                self.0.missing.insert(id, (Instant::now(), error.clone()), 0)
-            }
+            Ok(schema) => self.0.schemas.insert(key, outcome.clone(), schema.bytes()),
+            Err(Error::Schema(_)) => self.0.schemas.insert(key, outcome.clone(), 0),
             Err(_) => {}
         }
         outcome
     }
 
+    /// A record's schema need not be in its topic's subject. If a registry requires that, the default context is asked instead.
+    pub(super) async fn get_by_id<T: DeserializeOwned>(&self, path: &str, subject: &str) -> Result<T> {
+        if !subject.is_empty() {
+            match self.get(format!("{path}?subject={}", path_segment(subject))).await {
+                Err(error) if error.is_not_found() && context_of(subject).is_empty() => {}
+                outcome => return outcome,
+            }
+        }
+        self.get(path.to_owned()).await
+    }
+
     /// Parses a schema, which need not be registered. Only its references are fetched.
     pub async fn resolve(&self, schema: SchemaText) -> Result<Arc<ResolvedSchema>> {
-        let dependencies = self.dependencies(&schema.references).await?;
+        self.resolve_in("", schema).await
+    }
+
+    /// As [`Self::resolve`], with the references in the context of `subject`.
+    pub async fn resolve_in(&self, subject: &str, schema: SchemaText) -> Result<Arc<ResolvedSchema>> {
+        let dependencies = self.dependencies(subject, &schema.references).await?;
         Ok(Arc::new(ResolvedSchema::new(schema, &dependencies)?))
     }
 
     /// Names and texts of the transitive references, each before the schemas that use it.
-    async fn dependencies(&self, references: &[Reference]) -> Result<Vec<(String, String)>> {
+    async fn dependencies(&self, owner: &str, references: &[Reference]) -> Result<Vec<(String, String)>> {
         enum Step {
             Fetch(Reference),
             Add(String, String),
         }
-        let mut steps: Vec<Step> = references.iter().rev().cloned().map(Step::Fetch).collect();
+        let mut steps: Vec<Step> =
+            references.iter().rev().map(|it| Step::Fetch(qualified(owner, it))).collect();
         let (mut seen, mut dependencies, mut bytes) = (HashSet::new(), Vec::new(), 0);
         while let Some(step) = steps.pop() {
             match step {
@@ -67,7 +126,9 @@ impl RegistryClient {
                     let Reference { name, subject, version } = reference;
                     let path =
                         format!("/subjects/{}/versions/{version}?deleted=true", path_segment(&subject));
-                    let schema = self.get::<SchemaBody>(path).await?.text()?;
+                    let mut body: SchemaBody = self.get(path).await?;
+                    let owner = body.subject.take().unwrap_or(subject);
+                    let schema = body.text()?;
                     bytes += schema.text.len();
                     if seen.len() > MAX_REFERENCES
                         || schema.references.len() > MAX_REFERENCES
@@ -78,7 +139,7 @@ impl RegistryClient {
                         )));
                     }
                     steps.push(Step::Add(name, schema.text));
-                    steps.extend(schema.references.into_iter().rev().map(Step::Fetch));
+                    steps.extend(schema.references.iter().rev().map(|it| Step::Fetch(qualified(&owner, it))));
                 }
                 Step::Fetch(_) => {}
             }

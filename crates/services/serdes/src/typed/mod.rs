@@ -21,11 +21,12 @@ use headwater_schema::{Frame, RecordCodec, SchemaId};
 use crate::cache::Cache;
 use crate::{
     Encoder, Error, IdPlacement, Reference, RegistryClient, ResolvedSchema, Result, SchemaText, Version,
-    block_on, id_header,
+    block_on, id_header, topic_subject,
 };
 
 /// The most topics for which a serializer remembers its schema id.
 const MAX_TOPICS: usize = 10_000;
+const MAX_OWN_PREFIXES: usize = 16;
 
 /// Which schema a serializer writes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -102,8 +103,15 @@ pub struct Serde<M> {
     settings: Settings,
     /// For values and for keys.
     writers: Arc<[Writers; 2]>,
-    /// The magic byte and id of the first record that was read with the type's own schema.
-    own_prefix: Arc<OnceLock<[u8; 5]>>,
+    /// The first sources of records with the type's own schema. They are found without a lock.
+    own_prefixes: Arc<[OnceLock<OwnPrefix>; MAX_OWN_PREFIXES]>,
+}
+
+/// The magic byte and the id of the type's own schema. In another topic the same id can be of another context.
+struct OwnPrefix {
+    topic: String,
+    part: Part,
+    bytes: [u8; 5],
 }
 
 struct Writers {
@@ -139,7 +147,7 @@ impl<M> Clone for Serde<M> {
             own: self.own.clone(),
             settings: self.settings,
             writers: self.writers.clone(),
-            own_prefix: self.own_prefix.clone(),
+            own_prefixes: self.own_prefixes.clone(),
         }
     }
 }
@@ -165,13 +173,13 @@ impl<M: Mapping> Serde<M> {
             own: Arc::new(own),
             settings: Settings::default(),
             writers: no_writers(),
-            own_prefix: Arc::default(),
+            own_prefixes: Arc::default(),
         }
     }
 
     fn changed(mut self, change: impl FnOnce(&mut Settings)) -> Self {
         change(&mut self.settings);
-        Self { writers: no_writers(), ..self }
+        Self { writers: no_writers(), own_prefixes: Arc::default(), ..self }
     }
 
     /// How subjects are named; by default `TOPIC-key` and `TOPIC-value`.
@@ -265,7 +273,7 @@ impl<M: Mapping> Serde<M> {
         let registration = match selection {
             SchemaSelection::Latest => {
                 let latest = self.client.version(&subject, Version::Latest).await?;
-                let schema = self.client.resolve(latest.schema).await?;
+                let schema = self.client.resolve_in(&latest.subject, latest.schema).await?;
                 self.check_format(&schema)?;
                 codec = match name.filter(|_| schema.format() == crate::SchemaType::Protobuf) {
                     Some(message) => schema.codec()?.with_message(message)?,
@@ -318,19 +326,41 @@ impl<M: Mapping> Serde<M> {
 
     /// Reads a record of the type's own schema without looking that schema up.
     #[inline]
-    fn read_own(&self, bytes: &[u8]) -> Option<M::Value> {
-        self.mapping.read_own(bytes.strip_prefix(self.own_prefix.get()?)?)
+    fn read_own(&self, field: Field<'_>, bytes: &[u8]) -> Option<M::Value> {
+        self.mapping.read_own(bytes.strip_prefix(self.own_prefix(field)?)?)
     }
 
-    async fn read(&self, header: Option<&[u8]>, bytes: &[u8]) -> Result<M::Value> {
+    #[inline]
+    fn own_prefix(&self, field: Field<'_>) -> Option<&[u8; 5]> {
+        let mut known = self.own_prefixes.iter().map_while(OnceLock::get);
+        known.find(|it| it.part == field.part && it.topic == field.topic).map(|it| &it.bytes)
+    }
+
+    /// For the blocking traits.
+    fn field<'a>(&self, topic: &'a str) -> Field<'a> {
+        Field::new(topic, if self.settings.is_for_keys { Part::Key } else { Part::Value })
+    }
+
+    async fn read(&self, field: Field<'_>, header: Option<&[u8]>, bytes: &[u8]) -> Result<M::Value> {
         let frame = Frame::read(header, bytes)?;
-        let schema = self.client.schema(frame.id).await?;
+        let subject = self.settings.strategy.subject(
+            field.topic,
+            field.part == Part::Key,
+            self.own.codec.record_name(),
+        );
+        let subject = subject.unwrap_or_else(|| topic_subject(field.topic, field.part));
+        let schema = self.client.schema_in(&subject, frame.id).await?;
         self.check_format(&schema)?;
-        if self.own_prefix.get().is_none()
+        if self.own_prefix(field).is_none()
+            && let Some(free) = self.own_prefixes.iter().find(|it| it.get().is_none())
             && let (None, SchemaId::Id(_), Some(prefix)) = (header, frame.id, bytes.first_chunk())
             && self.own.schema.is_same(&schema)
         {
-            self.own_prefix.get_or_init(|| *prefix);
+            free.get_or_init(|| OwnPrefix {
+                topic: field.topic.to_owned(),
+                part: field.part,
+                bytes: *prefix,
+            });
         }
         let (writer, record) = schema.codec()?.open(&frame)?;
         self.mapping.read(&self.own, &schema, &writer, record)
@@ -364,10 +394,10 @@ impl<M: Mapping> AsyncDeserializer<M::Value> for Serde<M> {
         headers: &Headers,
     ) -> std::result::Result<M::Value, FormatError> {
         let header = id_header(field.part, headers);
-        if let Some(value) = header.is_none().then(|| self.read_own(bytes)).flatten() {
+        if let Some(value) = header.is_none().then(|| self.read_own(field, bytes)).flatten() {
             return Ok(value);
         }
-        Ok(self.read(header, bytes).await?)
+        Ok(self.read(field, header, bytes).await?)
     }
 }
 
@@ -376,7 +406,7 @@ impl<M: Mapping> Serializer<M::Value> for Serde<M> {
         if self.settings.placement == IdPlacement::Header {
             return Err(Unfit("A schema id in a header needs an AsyncTopic.".to_owned()));
         }
-        let field = Field::new(topic, if self.settings.is_for_keys { Part::Key } else { Part::Value });
+        let field = self.field(topic);
         let written = match self.first_writer(field) {
             Some(writer) => self.write_with(writer, value, &mut Headers::new()),
             None => block_on(self.write(field, value, &mut Headers::new())),
@@ -387,10 +417,11 @@ impl<M: Mapping> Serializer<M::Value> for Serde<M> {
 
 impl<M: Mapping> Deserializer<M::Value> for Serde<M> {
     #[inline]
-    fn deserialize(&self, _: &str, bytes: &[u8]) -> std::result::Result<M::Value, Unfit> {
-        match self.read_own(bytes) {
+    fn deserialize(&self, topic: &str, bytes: &[u8]) -> std::result::Result<M::Value, Unfit> {
+        let field = self.field(topic);
+        match self.read_own(field, bytes) {
             Some(value) => Ok(value),
-            None => block_on(self.read(None, bytes)).map_err(|error| Unfit(error.to_string())),
+            None => block_on(self.read(field, None, bytes)).map_err(|error| Unfit(error.to_string())),
         }
     }
 }

@@ -4,8 +4,8 @@ use headwater_client::typed::{
 };
 use headwater_schema::{Dependency, Schema};
 use headwater_serdes::{
-    AvroSerde, IdPlacement, JsonSerde, Part, ProtobufSerde, SchemaSelection, SchemaType, SubjectNameStrategy,
-    Version, block_on,
+    AvroSerde, Frame, IdPlacement, JsonOptions, JsonSerde, Part, ProtobufSerde, Reference, SchemaSelection,
+    SchemaText, SchemaType, SubjectNameStrategy, Version, block_on,
 };
 use prost_reflect::{DescriptorPool, MessageDescriptor, ReflectMessage};
 use serde::{Deserialize, Serialize};
@@ -156,4 +156,42 @@ fn protobuf_registers_its_imports_and_names_its_message() {
     assert_eq!(registered.schema.references[0].subject, "money.proto");
     let money = ProtobufSerde::<Money>::with_schema(&client, MONEY, "Money").unwrap();
     assert!(money.deserialize("bills", &value).unwrap_err().0.contains("shop.Bill, not shop.Money"));
+}
+
+#[test]
+fn an_id_and_its_references_are_resolved_in_the_context_of_the_topic() {
+    let cluster = Cluster::start();
+    let client = cluster.client();
+    let register = |subject: &str, text: &str, references: &str| {
+        let references = Reference::parse_list(references).unwrap();
+        block_on(client.register(
+            subject,
+            &SchemaText { references, ..SchemaText::new(SchemaType::Avro, text) },
+            false,
+        ))
+        .unwrap()
+        .id
+    };
+    let serde = AvroSerde::<Order>::new(&client).unwrap();
+    let own = serde.serialize("orders", &tea()).unwrap();
+    assert_eq!(serde.deserialize("orders", &own), Ok(tea()));
+    let other = r#"{"type":"record","name":"Order","fields":[{"name":"item","type":"string"},{"name":"cents","type":"int"}]}"#;
+    assert_eq!(register(":.eu:refunds-value", other, "[]"), 1);
+    assert!(serde.deserialize("refunds", &own).is_err_and(|error| error.0.contains("count")));
+
+    register(":.eu:orders-value", other, "[]");
+    let references = r#"[{"name":"Order","subject":"orders-value","version":1}]"#;
+    assert_eq!(register(":.eu:events-value", r#"["Order"]"#, references), 2);
+    let decode = |topic, bytes| {
+        block_on(client.decode_from(
+            topic,
+            Part::Value,
+            Frame::read(None, bytes).unwrap(),
+            JsonOptions::default(),
+        ))
+        .unwrap()
+        .json
+    };
+    assert_eq!(decode("events", b"\0\0\0\0\x02\0\x06tea\x04"), r#"{"item":"tea","cents":2}"#);
+    assert_eq!(decode("without-a-subject", &own), r#"{"item":"tea","count":2}"#);
 }

@@ -10,7 +10,8 @@ use headwater_client::Record;
 use headwater_client::config::Properties;
 use headwater_serdes::{
     AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Reference, Registration, RegistryClient,
-    SchemaId, SchemaText, SchemaType, SubjectNameStrategy, Version, block_on, header_in,
+    ResolvedSchema, SchemaId, SchemaText, SchemaType, SubjectNameStrategy, Version, block_on, header_in,
+    topic_subject,
 };
 use headwater_tools::console::{Console, Thrown};
 use headwater_tools::conversion::{Decode, Encode, Setup};
@@ -80,6 +81,7 @@ struct Formatter {
 impl Decode for Formatter {
     fn decode(
         &self,
+        topic: &str,
         part: Part,
         data: Option<&[u8]>,
         headers: &[(&[u8], Option<&[u8]>)],
@@ -90,7 +92,8 @@ impl Decode for Formatter {
             Some(data) => {
                 let frame =
                     Frame::read(header_in(part, headers.iter().copied()), data).map_err(not_serializable)?;
-                let decoded = block_on(self.registry.decode_frame(frame, json_options(&self.properties)));
+                let decoded =
+                    block_on(self.registry.decode_from(topic, part, frame, json_options(&self.properties)));
                 (decoded.map_err(not_serializable)?.json, frame.id.to_string())
             }
         };
@@ -165,13 +168,13 @@ fn encoder(
             .subject(setup.topic, part == Part::Key, name)
             .ok_or_else(|| Failure(format!("{side}.subject.name.strategy needs a schema with a name.")))
     };
-    let codec_of = |schema: SchemaText| -> Result<_, Failure> {
-        let codec =
-            block_on(registry.resolve(schema))?.codec()?.clone().with_options(json_options(setup.properties));
+    let codec_in = |schema: &ResolvedSchema| -> Result<_, Failure> {
+        let codec = schema.codec()?.clone().with_options(json_options(setup.properties));
         setting("schema.full.name").map_or(Ok(codec.clone()), |name| {
             codec.with_message(name).map_err(|error| Failure(error.to_string()))
         })
     };
+    let codec_of = |schema: SchemaText| codec_in(&*block_on(registry.resolve(schema))?);
     let flag = |key| is_true(setup.properties, key);
     let registers = flag("auto.register").or(flag("auto.register.schemas")).unwrap_or(true);
     let text = setting("schema.file").map(|file| schema_file::read_text(Path::new(file))).transpose()?;
@@ -181,17 +184,15 @@ fn encoder(
     let (codec, registration) = match (setting("schema.id"), given) {
         (Some(id), _) => {
             let id = id.parse().map_err(|_| Failure(format!("{side}.schema.id={id} is not a number.")))?;
-            (
-                codec_of(block_on(registry.schema(SchemaId::Id(id)))?.source().clone())?,
-                Registration { id, guid: None },
-            )
+            let schema = block_on(registry.schema_in(&topic_subject(setup.topic, part), SchemaId::Id(id)))?;
+            (codec_in(&schema)?, Registration { id, guid: None })
         }
         (None, given) if flag("use.latest.version") == Some(true) && (!registers || given.is_none()) => {
             let codec = given.map(codec_of).transpose()?;
             let latest = block_on(
                 registry.version(&subject(codec.as_ref().and_then(|it| it.record_name()))?, Version::Latest),
             )?;
-            (codec_of(latest.schema)?, latest.registration)
+            (codec_in(&*block_on(registry.resolve_in(&latest.subject, latest.schema))?)?, latest.registration)
         }
         (None, Some(schema)) => {
             let (codec, normalize) = (codec_of(schema.clone())?, flag("normalize.schemas") == Some(true));

@@ -189,14 +189,15 @@ fn diff(
         [old, new, ..] => [old.clone(), new.clone()],
     };
     let load = |side: &str| -> Result<(String, Arc<ResolvedSchema>), Failure> {
-        let (name, schema) = if is_version(side) {
+        let (name, owner, schema) = if is_version(side) {
             let found =
                 block_on(registry.version(subject, side.parse().map_or(Version::Latest, Version::Number)))?;
-            (format!("{subject} version {}", found.version), found.schema)
+            (format!("{subject} version {}", found.version), found.subject, found.schema)
         } else {
-            (side.to_owned(), options.read(Path::new(side), registry)?)
+            (side.to_owned(), subject.to_owned(), options.read(Path::new(side), registry)?)
         };
-        let schema = block_on(registry.resolve(schema)).map_err(|error| Failure::about(&name, error))?;
+        let schema =
+            block_on(registry.resolve_in(&owner, schema)).map_err(|error| Failure::about(&name, error))?;
         Ok((name, schema))
     };
     let ((old_name, old), (new_name, new)) = (load(&sides[0])?, load(&sides[1])?);
@@ -236,8 +237,22 @@ fn problem_list(text: &str) -> Value {
 }
 
 impl Registration {
+    /// Reads the file, and warns of keywords that the registry accepts but that no record can be checked against.
+    fn read(&self, registry: &RegistryClient) -> Result<SchemaText, Failure> {
+        let schema = self.options.read(&self.file, registry)?;
+        // The registry reports a schema that cannot be parsed.
+        if let Ok(resolved) = block_on(registry.resolve_in(&self.subject, schema.clone()))
+            && let Ok(codec) = resolved.codec()
+        {
+            for reason in codec.unusable_keywords() {
+                eprintln!("Warning: {reason}. Validation refuses every record that reaches this keyword.");
+            }
+        }
+        Ok(schema)
+    }
+
     fn check(&self, registry: &RegistryClient) -> Result<Report, Failure> {
-        let refusal = self.refusal(registry, &self.options.read(&self.file, registry)?)?;
+        let refusal = self.refusal(registry, &self.read(registry)?)?;
         let problems = problem_list(refusal.as_deref().unwrap_or_default());
         let json = json!({ "subject": self.subject, "accepted": refusal.is_none(), "problems": problems });
         Ok((
@@ -262,7 +277,7 @@ impl Registration {
     }
 
     fn register(&self, registry: &RegistryClient) -> Result<Report, Failure> {
-        let schema = self.options.read(&self.file, registry)?;
+        let schema = self.read(registry)?;
         match block_on(registry.register(&self.subject, &schema, self.normalize)) {
             Ok(registration) => {
                 let version = block_on(registry.lookup(&self.subject, &schema, self.normalize))
