@@ -127,6 +127,7 @@ def a_share_groups_letter_is_sent_once(world: World) -> None:
         wait_for(partial(has_letters, letters), PATIENCE, "there is no dead letter")
         report = world.redrive("dlq.jobs", "--execute")
         same((report["sent"], report["causes"][0]["cause"]), (sent, "Offset rejected by client."))
+        same(report["unverified"], 0)
     same(report["skipped"][0]["reason"], "failed_again")
     same([(record.key(), record.value(), headers_of(record)[0]) for record in world.read("jobs")], [(b"k", b"work", ("own", b"kept"))] * 2)
 

@@ -3,9 +3,10 @@
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::{Error, ErrorKind};
 use headwater_filter::{Data, Filter, Record};
-use headwater_serdes::{Frame, JsonOptions, Part, RecordCodec, id_header};
+use headwater_serdes::{Frame, JsonOptions, Part, RecordCodec, id_header, topic_subject};
 
 use crate::Options;
+use crate::letter::Letter;
 use crate::report::{EditExample, NotSent, SkipReason, shortened};
 
 struct Decoded {
@@ -20,10 +21,16 @@ fn bytes_of(record: &ConsumerRecord, part: Part) -> Option<&[u8]> {
 }
 
 /// `None` without a registry, and for bytes that name no schema or do not fit it.
-async fn decode(options: &Options, record: &ConsumerRecord, part: Part) -> Result<Option<Decoded>, Error> {
+async fn decode(
+    options: &Options,
+    letter: &Letter<'_>,
+    record: &ConsumerRecord,
+    part: Part,
+) -> Result<Option<Decoded>, Error> {
     let (Some(registry), Some(bytes)) = (&options.registry, bytes_of(record, part)) else { return Ok(None) };
     let Ok(frame) = Frame::read(id_header(part, &record.headers), bytes) else { return Ok(None) };
-    let schema = match registry.schema(frame.id).await {
+    let topic = letter.topic.or(options.to.as_deref()).unwrap_or(&letter.record.topic);
+    let schema = match registry.schema_in(&topic_subject(topic, part), frame.id).await {
         Ok(schema) => schema,
         Err(error) if error.is_bad_data() => return Ok(None),
         Err(error) => return Err(Error::new(ErrorKind::Disconnected, format!("Schema Registry: {error}"))),
@@ -40,7 +47,7 @@ async fn decode(options: &Options, record: &ConsumerRecord, part: Part) -> Resul
 /// Fails unless all filters match the key and value of `record` with the rest of `letter`.
 pub(crate) async fn filter(
     options: &Options,
-    letter: &ConsumerRecord,
+    letter: &Letter<'_>,
     record: &ConsumerRecord,
 ) -> Result<(), NotSent> {
     if options.filters.is_empty() {
@@ -48,8 +55,9 @@ pub(crate) async fn filter(
     }
     let reads_key = options.filters.iter().any(Filter::reads_key);
     let reads_value = options.filters.iter().any(Filter::reads_value);
-    let key = if reads_key { decode(options, record, Part::Key).await? } else { None };
-    let value = if reads_value { decode(options, record, Part::Value).await? } else { None };
+    let key = if reads_key { decode(options, letter, record, Part::Key).await? } else { None };
+    let value = if reads_value { decode(options, letter, record, Part::Value).await? } else { None };
+    let letter = letter.record;
     let raw = |part| bytes_of(record, part).map_or(Data::Null, Data::Raw);
     let headers: Vec<_> =
         letter.headers.iter().map(|(name, value)| (name.as_bytes(), value.as_deref())).collect();
@@ -75,16 +83,18 @@ pub(crate) async fn filter(
 /// Applies the edits. Returns the value before and after them if it has changed.
 pub(crate) async fn edit(
     options: &Options,
+    letter: &Letter<'_>,
     record: &mut ConsumerRecord,
 ) -> Result<Option<EditExample>, NotSent> {
-    edit_part(options, record, Part::Key).await?;
-    let example = edit_part(options, record, Part::Value).await?;
+    edit_part(options, letter, record, Part::Key).await?;
+    let example = edit_part(options, letter, record, Part::Value).await?;
     options.edits.iter().for_each(|edit| edit.apply_to_headers(&mut record.headers));
     Ok(example)
 }
 
 async fn edit_part(
     options: &Options,
+    letter: &Letter<'_>,
     record: &mut ConsumerRecord,
     part: Part,
 ) -> Result<Option<EditExample>, NotSent> {
@@ -96,7 +106,7 @@ async fn edit_part(
     let cannot = |why: String| {
         NotSent::Skipped(SkipReason::CannotEdit, format!("The {name} cannot be edited: {why}."))
     };
-    let decoded = decode(options, record, part).await?;
+    let decoded = decode(options, letter, record, part).await?;
     let before = decoded.as_ref().map(|it| it.json.as_bytes()).or(bytes_of(record, part));
     let after =
         edits.iter().try_fold(before.map(Vec::from), |bytes, edit| edit.apply(bytes)).map_err(cannot)?;
@@ -107,9 +117,13 @@ async fn edit_part(
     let example = EditExample { before: text(before), after: text(after.as_deref()) };
     let after = match (decoded, after) {
         (Some(Decoded { codec, prefix: mut bytes, .. }), Some(json)) => {
-            codec
-                .from_json(&String::from_utf8_lossy(&json), &mut bytes)
-                .map_err(|error| cannot(error.to_string()))?;
+            let json = String::from_utf8_lossy(&json);
+            let encoded =
+                match bytes_of(record, part).filter(|_| !edits.iter().any(|edit| edit.replaces_all())) {
+                    Some(original) => codec.edit(&original[bytes.len()..], &json, &mut bytes),
+                    None => codec.from_json(&json, &mut bytes),
+                };
+            encoded.map_err(|error| cannot(error.to_string()))?;
             Some(bytes)
         }
         (_, after) => after,

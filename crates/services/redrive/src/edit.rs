@@ -79,6 +79,11 @@ impl Edit {
         }
     }
 
+    /// Whether nothing of the old key or value remains.
+    pub(crate) fn replaces_all(&self) -> bool {
+        matches!(self.0, Change::Whole(..))
+    }
+
     /// The new key or value. A null has no fields and no text, and stays null.
     pub(crate) fn apply(&self, bytes: Option<Vec<u8>>) -> Result<Option<Vec<u8>>, String> {
         let text = |bytes| {
@@ -135,7 +140,14 @@ impl<'de> Visitor<'de> for Members<'de> {
 
 /// Sets or removes the field at `path`, which is not empty. Missing objects on the way to a new field are created.
 fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, String> {
-    let (name, rest) = (&path[0], &path[1..]);
+    let members = serde_json::from_str::<Members<'_>>(json).map(|members| members.0);
+    // A member's name can have dots, like that of a union's branch.
+    let exists = |parts: &usize| {
+        let name = path[..*parts].join(".");
+        members.iter().flatten().any(|(existing, _)| *existing == name)
+    };
+    let (name, rest) = path.split_at((1..=path.len()).find(exists).unwrap_or(1));
+    let name = &name.join(".");
     let changed = |old: Option<&str>| match old.filter(|old| *old != "null") {
         _ if rest.is_empty() => Ok(new.map(str::to_owned)),
         None if new.is_none() => Ok(old.map(str::to_owned)),
@@ -154,8 +166,7 @@ fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, S
         }
         return Ok(format!("[{}]", pieces.join(",")));
     }
-    let Members(members) =
-        serde_json::from_str(json).map_err(|_| format!("{name} is not in a JSON object or array"))?;
+    let members = members.map_err(|_| format!("{name} is not in a JSON object or array"))?;
     let missing = (!members.iter().any(|(existing, _)| existing == name)).then_some((name, None));
     for (member, old) in members.iter().map(|(member, value)| (member, Some(value.get()))).chain(missing) {
         let value = if member == name { changed(old)? } else { old.map(str::to_owned) };
@@ -193,6 +204,7 @@ mod tests {
         for (edit, expected) in cases {
             assert_eq!(edited(edit, value).as_deref(), Ok(expected), "{edit}");
         }
+        assert_eq!(edited("value.a.B.id=2", r#"{"a.B":{"id":1}}"#).as_deref(), Ok(r#"{"a.B":{"id":2}}"#));
     }
 
     #[test]

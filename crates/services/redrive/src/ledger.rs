@@ -1,8 +1,10 @@
 //! The offsets of a dead-letter topic that were sent, in the compacted topic [`LEDGER_TOPIC`].
 //!
 //! A key is `TOPIC_ID/PARTITION/OFFSET` and stands for the 4,096 offsets from there, so a transaction rewrites little and no value
-//! outgrows a record. A value is `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`; the ends are exclusive, and the
-//! name is only for people. A topic that is deleted and created again has a new id, and so an empty ledger.
+//! outgrows a record. A value is `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`; the ends are exclusive.
+//!
+//! A topic that is recreated or restored has a new id, and so an empty ledger. Entries with its name and another id show until when
+//! letters may have been sent under other offsets.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -71,6 +73,8 @@ pub(crate) struct Ledger {
     blocks: BTreeMap<BlockId, Block>,
     /// The key of an entry that this version cannot read.
     unreadable: Option<String>,
+    /// When letters of an earlier topic with this name were last sent.
+    predecessor_sent_ms: Option<i64>,
 }
 
 impl Ledger {
@@ -80,6 +84,7 @@ impl Ledger {
             key_prefix: format!("{id}/"),
             blocks: BTreeMap::new(),
             unreadable: None,
+            predecessor_sent_ms: None,
         }
     }
 
@@ -89,7 +94,9 @@ impl Ledger {
         let state = Arc::clone(&shared);
         let apply = move |record: ConsumerRecord| {
             let key = String::from_utf8_lossy(record.key.as_deref().unwrap_or_default());
-            state.lock().unwrap_or_else(PoisonError::into_inner).replay(&key, record.value.as_deref());
+            let mut ledger = state.lock().unwrap_or_else(PoisonError::into_inner);
+            ledger.replay(&key, record.value.as_deref());
+            ledger.note_predecessor(&key, &record);
         };
         let builder = clients.topic_log(LEDGER_TOPIC).set("fetch.max.wait.ms", 50);
         let log = if writes { builder.open(apply).await } else { builder.open_lazily(apply).await };
@@ -106,6 +113,19 @@ impl Ledger {
                 ),
             )),
         }
+    }
+
+    fn note_predecessor(&mut self, key: &str, entry: &ConsumerRecord) {
+        let has_name =
+            |value| serde_json::from_slice::<Value>(value).is_ok_and(|value| value.topic == self.topic);
+        if !key.starts_with(&self.key_prefix) && entry.value.as_deref().is_some_and(has_name) {
+            self.predecessor_sent_ms = self.predecessor_sent_ms.max(Some(entry.timestamp));
+        }
+    }
+
+    /// Whether a letter is old enough to have been sent from an earlier topic with this name. A restore keeps timestamps.
+    pub fn may_have_sent(&self, letter: &ConsumerRecord) -> bool {
+        self.predecessor_sent_ms.is_some_and(|sent_ms| letter.timestamp <= sent_ms)
     }
 
     fn replay(&mut self, key: &str, value: Option<&[u8]>) {

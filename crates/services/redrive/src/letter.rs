@@ -1,5 +1,6 @@
 //! What the headers of a dead letter say, in each dialect.
 
+use headwater_client::Uuid;
 use headwater_client::shared::ConsumerRecord;
 use headwater_client::typed::Headers;
 
@@ -89,6 +90,18 @@ const DIALECTS: &[Dialect] = &[
     },
 ];
 
+/// Whether the record at a letter's offset is the one that failed. A restore, a truncation or a new topic with the same name can
+/// put another one there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Identity {
+    Same,
+    Other,
+    /// It may be another one, for this reason.
+    Doubtful(&'static str),
+    /// The letter has only the offset, and nothing contradicts it.
+    Unverified,
+}
+
 /// A record of a dead-letter topic. What its headers lack or garble is `None` or empty.
 #[derive(Debug)]
 pub(crate) struct Letter<'a> {
@@ -123,6 +136,17 @@ impl Dialect {
 fn is_topic_name(name: &str) -> bool {
     (1..=MAX_TOPIC_NAME_BYTES).contains(&name.len())
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+/// The topic in which a record failed, if it has the headers of a dead letter. Its schema ids are those of that topic's context.
+pub fn source_topic<'a>(headers: impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)>) -> Option<&'a str> {
+    let names_topic = |name: &[u8]| {
+        name.strip_suffix(b"topic")
+            .is_some_and(|origin| DIALECTS.iter().any(|it| it.origin.as_bytes() == origin))
+    };
+    str::from_utf8(headers.filter(|(name, _)| names_topic(name)).last()?.1?)
+        .ok()
+        .filter(|name| is_topic_name(name))
 }
 
 impl<'a> Letter<'a> {
@@ -170,15 +194,41 @@ impl<'a> Letter<'a> {
         !self.has_copy() || self.writer() == Some(Writer::ShareGroup)
     }
 
-    /// Whether the record at the letter's offset can be the one that failed, and not one of a new topic with the same name.
-    pub fn describes(&self, source: &ConsumerRecord) -> bool {
-        match self.writer() {
-            _ if self.has_copy() => (&source.key, &source.value) == (&self.record.key, &self.record.value),
-            Some(Writer::Spring) => self.original_timestamp().is_none_or(|it| it == source.timestamp),
-            Some(Writer::ShareGroup) => {
-                source.timestamp <= self.record.timestamp.saturating_add(CLOCK_SKEW_MS)
+    /// Compares the letter with the record that its offset has now, in the topic with this id.
+    pub fn identify(&self, source: &ConsumerRecord, topic_id: Uuid) -> Identity {
+        let same_if = |holds| if holds { Identity::Same } else { Identity::Other };
+        let has_same_content = (&source.key, &source.value) == (&self.record.key, &self.record.value);
+        let Some(dialect) = self.dialect.filter(|_| !self.has_copy()) else {
+            return same_if(has_same_content);
+        };
+        match (dialect.writer, dialect.header(self.record, "topic.id")) {
+            (Writer::Spring, _) => {
+                self.original_timestamp().map_or(Identity::Unverified, |it| same_if(it == source.timestamp))
             }
-            _ => true,
+            // These letters have the timestamp of their record.
+            (Writer::Connect | Writer::Streams, _)
+                if has_same_content || source.timestamp == self.record.timestamp =>
+            {
+                Identity::Same
+            }
+            (Writer::Connect | Writer::Streams, _) => {
+                Identity::Doubtful("the record at its offset has another timestamp")
+            }
+            (Writer::ShareGroup, Some(id)) if id != topic_id.to_string().as_bytes() => {
+                Identity::Doubtful("the source topic was restored or recreated")
+            }
+            // A leader after the one that wrote the letter can only have filled the offset after a truncation.
+            (Writer::ShareGroup, Some(_)) => same_if(
+                dialect
+                    .number(self.record, "leader.epoch")
+                    .is_none_or(|epoch| i64::from(source.leader_epoch) <= epoch),
+            ),
+            (Writer::ShareGroup, None)
+                if source.timestamp > self.record.timestamp.saturating_add(CLOCK_SKEW_MS) =>
+            {
+                Identity::Doubtful("the record at its offset is newer than the letter")
+            }
+            (Writer::ShareGroup, None) => Identity::Unverified,
         }
     }
 
@@ -301,13 +351,25 @@ mod tests {
     #[test]
     fn a_record_of_a_new_topic_with_the_same_name_is_not_taken_for_the_one_that_failed() {
         let (mut letter, mut source) = (record(&[("__dlq.errors.topic", b"s")]), record(&[]));
-        assert!(Letter::parse(&letter).describes(&source));
+        let identify = |letter: &ConsumerRecord, source: &ConsumerRecord| {
+            Letter::parse(letter).identify(source, Uuid::ZERO)
+        };
+        assert_eq!(identify(&letter, &source), Identity::Same);
         source.value = Some(b"other".to_vec());
-        assert!(!Letter::parse(&letter).describes(&source));
+        assert_eq!(identify(&letter, &source), Identity::Other);
         letter.value = None;
-        assert!(Letter::parse(&letter).describes(&source));
+        assert_eq!(identify(&letter, &source), Identity::Unverified);
         source.timestamp = CLOCK_SKEW_MS + 1;
-        assert!(!Letter::parse(&letter).describes(&source));
+        assert!(matches!(identify(&letter, &source), Identity::Doubtful(_)));
+
+        let id = Uuid::ZERO.to_string();
+        letter.headers.extend(
+            record(&[("__dlq.errors.topic.id", id.as_bytes()), ("__dlq.errors.leader.epoch", b"3")]).headers,
+        );
+        source.leader_epoch = 3;
+        assert_eq!(identify(&letter, &source), Identity::Same);
+        source.leader_epoch = 4;
+        assert_eq!(identify(&letter, &source), Identity::Other);
     }
 
     #[test]

@@ -34,6 +34,7 @@ use headwater_client::Error;
 pub use edit::Edit;
 pub use headwater_filter::Filter;
 pub use ledger::LEDGER_TOPIC;
+pub use letter::source_topic;
 pub use options::Options;
 pub use report::{Cause, EditExample, Progress, Report, SkipReason, Skipped, Target};
 pub use run::{execute, preview};

@@ -32,6 +32,10 @@ pub struct Options {
     pub ignores_source: bool,
     /// How many earlier redrives of a record are tolerated. With 0, a record that has failed again is skipped.
     pub earlier_redrives: u32,
+    /// A letter without a copy gets the record at its offset, also if that may be another one than the record that failed.
+    pub trusts_offsets: bool,
+    /// Letters are also sent if it is unknown whether they were sent before their topic was restored.
+    pub allows_duplicates: bool,
     /// Applied in order.
     pub edits: Vec<Edit>,
     /// Records keep their original timestamp instead of getting the current time.

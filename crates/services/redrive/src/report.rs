@@ -37,6 +37,10 @@ pub struct Report {
     pub causes: Vec<Cause>,
     pub skipped: Vec<Skipped>,
     pub targets: Vec<Target>,
+    /// Selected letters whose record is read at an offset that nothing in the letter confirms.
+    pub unverified: u64,
+    /// Selected letters of share groups whose copy is sent without the record's headers, because the source topic no longer has it.
+    pub without_headers: u64,
     /// The first value that the edits have changed.
     pub edit_example: Option<EditExample>,
     /// False if the run ended before the end of the topic.
@@ -72,6 +76,8 @@ pub enum SkipReason {
     CannotEdit,
     FilterTooCostly,
     Rejected,
+    Unidentified,
+    MaybeSent,
 }
 
 /// The letters that are skipped for one reason.
@@ -121,6 +127,25 @@ pub(crate) fn shortened(text: &str) -> String {
 }
 
 impl Report {
+    /// What a user should know about the selected letters, as sentences.
+    pub fn warnings(&self) -> Vec<String> {
+        let counts = [
+            (
+                self.unverified,
+                "Letters that name their record only by its offset, which is wrong if the source topic was restored or recreated since",
+            ),
+            (
+                self.without_headers,
+                "Records that lose their headers, because the source topic no longer has them and a share group copies none",
+            ),
+        ];
+        counts
+            .into_iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, what)| format!("{what}: {count}."))
+            .collect()
+    }
+
     /// One JSON object.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("all keys are strings or numbers")

@@ -7,7 +7,7 @@ use headwater_client::shared::{BaseConfig, ConsumerRecord};
 use headwater_client::{Error, ErrorCode, ErrorKind, Record, Result, Uuid};
 
 use crate::ledger::Ledger;
-use crate::letter::{Letter, redrive_count};
+use crate::letter::{Identity, Letter, redrive_count};
 use crate::reader::Reader;
 use crate::report::{NotSent, Progress, Report, SkipReason};
 use crate::sender::Sender;
@@ -51,6 +51,14 @@ struct Run<'a> {
     ledger: Ledger,
     sender: Option<Sender>,
     report: Report,
+}
+
+/// Where the record of a letter comes from.
+#[derive(Clone, Copy, PartialEq)]
+enum Origin {
+    Exact,
+    UnverifiedOffset,
+    CopyWithoutHeaders,
 }
 
 fn skipped(reason: SkipReason, message: impl Into<String>) -> NotSent {
@@ -171,8 +179,14 @@ impl<'a> Run<'a> {
         if !options.selects(letter) {
             return Err(NotSent::FilteredOut);
         }
-        let mut record = self.original(letter).await?;
-        content::filter(options, letter.record, &record).await?;
+        let (mut record, origin) = self.original(letter).await?;
+        content::filter(options, letter, &record).await?;
+        if self.ledger.may_have_sent(letter.record) && !options.allows_duplicates {
+            return Err(skipped(
+                SkipReason::MaybeSent,
+                "The letter may have been sent before its topic was restored or recreated.",
+            ));
+        }
         let earlier = redrive_count(&record);
         if earlier > options.earlier_redrives {
             let times = if earlier == 1 { "once".to_owned() } else { format!("{earlier} times") };
@@ -189,7 +203,7 @@ impl<'a> Run<'a> {
         let target = self.topics.target(name).await?;
 
         let original_key = record.key.clone();
-        let example = content::edit(options, &mut record).await?;
+        let example = content::edit(options, letter, &mut record).await?;
         if record.key.is_none() && target.is_compacted == Some(true) {
             return Err(skipped(
                 SkipReason::NoKey,
@@ -198,6 +212,8 @@ impl<'a> Run<'a> {
         }
         letter.mark(&mut record.headers, earlier);
         self.report.count_selected(name, target.is_compacted);
+        self.report.unverified += u64::from(origin == Origin::UnverifiedOffset);
+        self.report.without_headers += u64::from(origin == Origin::CopyWithoutHeaders);
         self.report.edit_example = self.report.edit_example.take().or(example);
         let keeps_partition = source.is_some() && record.key == original_key;
         Ok(Record {
@@ -211,12 +227,31 @@ impl<'a> Run<'a> {
     }
 
     /// The record that failed: from its topic if the letter lacks a part of it, otherwise from the letter.
-    async fn original(&mut self, letter: &Letter<'_>) -> std::result::Result<ConsumerRecord, NotSent> {
-        let found = if letter.needs_source() { self.read_source(letter).await? } else { None };
-        match found {
-            Some(record) => Ok(record),
-            None if letter.has_copy() => Ok(letter.copy()),
-            None => Err(skipped(
+    async fn original(
+        &mut self,
+        letter: &Letter<'_>,
+    ) -> std::result::Result<(ConsumerRecord, Origin), NotSent> {
+        if !letter.needs_source() {
+            return Ok((letter.copy(), Origin::Exact));
+        }
+        let unidentified = |reason: &str| {
+            Err(skipped(
+                SkipReason::Unidentified,
+                format!("The letter has no copy of its record, and {reason}."),
+            ))
+        };
+        match self.read_source(letter).await? {
+            Some((Identity::Same, record)) => Ok((record, Origin::Exact)),
+            Some((Identity::Doubtful(_) | Identity::Unverified, record)) if self.options.trusts_offsets => {
+                Ok((record, Origin::UnverifiedOffset))
+            }
+            Some((Identity::Doubtful(reason), _)) => unidentified(reason),
+            Some((Identity::Unverified, _)) if self.ledger.may_have_sent(letter.record) => {
+                unidentified("its topic was restored")
+            }
+            Some((Identity::Unverified, record)) => Ok((record, Origin::UnverifiedOffset)),
+            _ if letter.has_copy() => Ok((letter.copy(), Origin::CopyWithoutHeaders)),
+            _ => Err(skipped(
                 SkipReason::RecordGone,
                 "The letter has no copy of its record, and the source topic no longer has it.",
             )),
@@ -226,21 +261,21 @@ impl<'a> Run<'a> {
     async fn read_source(
         &mut self,
         letter: &Letter<'_>,
-    ) -> std::result::Result<Option<ConsumerRecord>, NotSent> {
+    ) -> std::result::Result<Option<(Identity, ConsumerRecord)>, NotSent> {
         let (Some(topic), Some(partition), Some(offset)) = (letter.topic, letter.partition, letter.offset)
         else {
             return Ok(None);
         };
-        match self.topics.source(topic).await {
-            Ok(source) if partition < source.partitions => {}
+        let topic_id = match self.topics.source(topic).await {
+            Ok(source) if partition < source.partitions => source.id,
             Ok(_) | Err(NotSent::Skipped(SkipReason::UnknownTopic, _)) => return Ok(None),
             Err(other) => return Err(other),
-        }
+        };
         match self.sources.read(topic, partition, offset).await {
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => Ok(None),
-            read => {
-                Ok(read.map_err(about(format!("Topic {topic}")))?.filter(|record| letter.describes(record)))
-            }
+            read => Ok(read
+                .map_err(about(format!("Topic {topic}")))?
+                .map(|record| (letter.identify(&record, topic_id), record))),
         }
     }
 }

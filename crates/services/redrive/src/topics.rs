@@ -19,6 +19,7 @@ const CONNECT_STORAGE: [&str; 5] = ["configs", "offsets", "status", "statuses", 
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Topic {
+    pub id: Uuid,
     pub partitions: i32,
     pub is_compacted: Option<bool>,
     authorized_operations: i32,
@@ -110,7 +111,7 @@ impl Topics {
         if is_protected(name, Some(false)) {
             return Ok(Err(SkipReason::ProtectedTopic));
         }
-        let TopicDescription { partitions, authorized_operations, .. } =
+        let TopicDescription { id, partitions, authorized_operations, .. } =
             match self.admin.describe_topic(name).await {
                 Ok(description) => description,
                 Err(error) => {
@@ -131,7 +132,7 @@ impl Topics {
                 policy.map(|policy| policy.contains("compact"))
             }
         };
-        let topic = Topic { partitions: partitions.len() as i32, is_compacted, authorized_operations };
+        let topic = Topic { id, partitions: partitions.len() as i32, is_compacted, authorized_operations };
         Ok(if is_protected(name, is_compacted) { Err(SkipReason::ProtectedTopic) } else { Ok(topic) })
     }
 }

@@ -28,6 +28,7 @@ mod start;
 mod status;
 mod stop;
 mod storage;
+mod time;
 pub mod tools;
 mod topics;
 mod why;

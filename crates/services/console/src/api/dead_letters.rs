@@ -21,6 +21,8 @@ pub struct RedriveRequest {
     pub until: Option<i64>,
     pub filter: Option<String>,
     pub max_redrives: Option<u32>,
+    pub trust_offsets: Option<bool>,
+    pub allow_duplicates: Option<bool>,
     pub to: Option<String>,
     pub ignore_source: Option<bool>,
     /// The old and the new text.
@@ -63,6 +65,7 @@ pub struct DeadLetters {
     pub causes: Vec<DeadLetterCause>,
     pub skipped: Vec<SkippedLetters>,
     pub targets: Vec<RedriveTarget>,
+    pub warnings: Vec<String>,
     /// The first edited value, before and after.
     pub edit_example: Option<(String, String)>,
     /// False if a preview reached `scan.max.ms`, or if the services stop.

@@ -107,6 +107,8 @@ fn options(request: RedriveRequest) -> Result<Options> {
         ignores_source: request.to.is_some() && request.ignore_source == Some(true),
         to: request.to,
         earlier_redrives: request.max_redrives.unwrap_or(1).saturating_sub(1),
+        trusts_offsets: request.trust_offsets == Some(true),
+        allows_duplicates: request.allow_duplicates == Some(true),
         edits: edits.map_err(|error| ApiError::invalid(format!("Invalid edit: {error}.")))?,
         keeps_timestamps: request.keep_timestamps == Some(true),
         rate: request.rate.and_then(NonZeroU32::new),
@@ -127,6 +129,7 @@ fn describe(report: Report) -> DeadLetters {
         is_compacted,
     };
     DeadLetters {
+        warnings: report.warnings(),
         already_sent: report.already_sent,
         filtered_out: report.filtered_out,
         selected: report.selected,

@@ -299,3 +299,32 @@ async fn a_second_run_fences_the_first_and_continues_it() {
     assert_eq!(second.already_sent + second.sent, COUNT as u64);
     assert_eq!(cluster.values("t", 1).await, (0..COUNT).map(|it| it.to_string()).collect::<Vec<_>>());
 }
+
+#[tokio::test]
+async fn after_a_restore_no_other_record_is_sent_and_none_twice() {
+    let cluster = Cluster::new();
+    let job = |name| Record::new("t", name).with_partition(0).with_timestamp(now_ms() + 300_000);
+    cluster.produce(["done", "failed", "also done"].map(job)).await;
+    let id = cluster.admin.describe_topic("t").await.unwrap().id.to_string();
+    let letters = [
+        reference(1).with_header("__dlq.errors.topic.id", id),
+        Record { value: Some(b"copy".into()), ..reference(50) },
+    ];
+    let letters = letters.map(|letter| letter.with_timestamp(now_ms()));
+    cluster.produce(letters.clone()).await;
+    let before = cluster.execute(&Options::default()).await;
+    assert_eq!((before.sent, before.unverified, before.without_headers), (2, 0, 1));
+
+    // A restore gives topics new ids, and numbers the remaining records from 0.
+    for topic in ["t", "dlt"] {
+        cluster.admin.delete_topic(topic).await.unwrap();
+        cluster.create(topic, &[]).await;
+    }
+    cluster.produce(["failed", "also done"].map(job).into_iter().chain(letters)).await;
+    let after = cluster.execute(&Options::default()).await;
+    assert_eq!(reasons(&after), [(SkipReason::Unidentified, 1), (SkipReason::MaybeSent, 1)]);
+    let again = Options { allows_duplicates: true, ..Options::default() };
+    cluster.execute(&again).await;
+    assert_eq!(cluster.values("t", 0).await, ["failed", "also done", "copy"]);
+    assert_eq!(cluster.preview(&Options { trusts_offsets: true, ..again }).await.unverified, 1);
+}

@@ -12,10 +12,10 @@ use headwater_client::shared::BaseConfig;
 use headwater_redrive::{Edit, Filter, Options, Report};
 use headwater_runtime::sync::{Either, select2};
 use headwater_tools::console::Console;
-use headwater_tools::java::parse_date_time;
 use headwater_tools::progress::Progress;
 
 use super::arguments::TopicArgument;
+use super::time;
 use crate::failure::Failure;
 use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
@@ -66,6 +66,12 @@ pub struct RedriveArguments {
     /// How often one record may be redriven. Raise it to send records that have failed again.
     #[arg(long, value_name = "COUNT", default_value = "1", help_heading = SELECTION)]
     pub max_redrives: NonZeroU32,
+    /// For a letter without a copy, send the record at its offset even if it cannot be identified, such as after a restore that kept the offsets.
+    #[arg(long, help_heading = SELECTION)]
+    pub trust_offsets: bool,
+    /// Also send letters that may have been sent before their topic was restored or recreated.
+    #[arg(long, help_heading = SELECTION)]
+    pub allow_duplicates: bool,
     /// The topic for letters without headers that name their source.
     #[arg(long, value_name = "TOPIC", help_heading = SENDING)]
     pub to: Option<String>,
@@ -91,16 +97,6 @@ pub struct RedriveArguments {
 
 impl RedriveArguments {
     fn options(&self, now_ms: i64) -> Result<Options, Failure> {
-        let time = |flag: &str, text: &Option<String>| {
-            let expected = |text| {
-                Failure(format!(
-                    "{flag} {text}: expected an age such as 2h, or a time such as 2030-01-31T08:00."
-                ))
-            };
-            text.as_deref()
-                .map(|text| parse_time(text, now_ms).ok_or_else(|| expected(text.to_owned())))
-                .transpose()
-        };
         let filter = self
             .filter
             .as_deref()
@@ -114,34 +110,22 @@ impl RedriveArguments {
         Ok(Options {
             cause: self.cause.clone(),
             source: self.source.clone(),
-            since_ms: time("--since", &self.since)?,
-            until_ms: time("--until", &self.until)?,
+            since_ms: time::of_flag("--since", self.since.as_deref(), now_ms)?,
+            until_ms: time::of_flag("--until", self.until.as_deref(), now_ms)?,
             filters: self.key.clone().map(Filter::Key).into_iter().chain(filter).collect(),
             end_offsets: None,
             max_letters: self.max_messages,
             to: self.to.clone(),
             ignores_source: self.ignore_source,
             earlier_redrives: self.max_redrives.get() - 1,
+            trusts_offsets: self.trust_offsets,
+            allows_duplicates: self.allow_duplicates,
             edits,
             keeps_timestamps: self.keep_timestamps,
             rate: self.rate,
             registry: self.registry.find(&self.server)?,
         })
     }
-}
-
-/// An age, or an ISO 8601 date with as much of a time as the user wrote.
-fn parse_time(text: &str, now_ms: i64) -> Option<i64> {
-    for (unit, ms) in [('s', 1_000), ('m', 60_000), ('h', 3_600_000), ('d', 86_400_000)] {
-        if let Some(count) = text.strip_suffix(unit).and_then(|count| count.parse::<u32>().ok()) {
-            return Some(now_ms - i64::from(count) * ms);
-        }
-    }
-    let (date, rest) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
-    let (time, zone) = rest.split_at(rest.find(['Z', '+', '-']).unwrap_or(rest.len()));
-    let (time, fraction) = time.split_once('.').unwrap_or((time, ""));
-    let seconds = if time.matches(':').count() == 1 { ":00" } else { "" };
-    parse_date_time(&format!("{date}T{time}{seconds}.{fraction:0<3.3}{zone}")).ok()
 }
 
 pub fn run(arguments: &RedriveArguments) -> Result<ExitCode, Failure> {
@@ -199,28 +183,4 @@ async fn redrive(
         "{reason}\nSent {} before that. The same command continues with the others.",
         text::letters(sent.get())
     )))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_time_is_an_age_or_a_date() {
-        const DAY_MS: i64 = 86_400_000;
-        let cases = [
-            ("90s", Some(5 * DAY_MS - 90_000)),
-            ("2d", Some(3 * DAY_MS)),
-            ("1970-01-02", Some(DAY_MS)),
-            ("1970-01-02 00:01", Some(DAY_MS + 60_000)),
-            ("1970-01-02T01:00:00.5+01:00", Some(DAY_MS + 500)),
-            ("1970-01-02T00:00:01.002345Z", Some(DAY_MS + 1_002)),
-            ("-2h", None),
-            ("yesterday", None),
-            ("1970-02-30", None),
-        ];
-        for (text, expected) in cases {
-            assert_eq!(parse_time(text, 5 * DAY_MS), expected, "{text}");
-        }
-    }
 }

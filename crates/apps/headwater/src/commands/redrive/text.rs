@@ -29,6 +29,8 @@ fn remedy(reason: SkipReason) -> &'static str {
         SkipReason::NoSource => " Name one with --to.",
         SkipReason::UnknownTopic => " Create it, or use --to with --ignore-source.",
         SkipReason::NoKey => " Give it one with --set key=TEXT.",
+        SkipReason::Unidentified => " If the offsets are unchanged, --trust-offsets sends it.",
+        SkipReason::MaybeSent => " --allow-duplicates sends it.",
         _ => "",
     }
 }
@@ -90,6 +92,9 @@ pub fn show(report: &Report, arguments: &RedriveArguments, now_ms: i64, console:
         summary.push_str(" --max-messages was reached before the end of the topic.");
     }
     console.line(summary);
+    for warning in report.warnings() {
+        console.line(format!("Warning: {warning}"));
+    }
     if arguments.execute || report.selected == 0 {
         return;
     }
