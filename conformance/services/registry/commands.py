@@ -4,34 +4,16 @@ import pty
 import subprocess
 from pathlib import Path
 
+import records
 from harness.broker import Broker
 from harness.network import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
 from harness.results import Checks, eventually, must
+from user import User
 
 ORDER = '{"type":"record","name":"Order","fields":[{"name":"item","type":"string"},{"name":"count","type":"int"}%s]}'
 NOTE = ',{"name":"note","type":["null","string"],"default":null}'
-
-
-class User:
-    def __init__(self, broker: Broker, url: str, work: Path) -> None:
-        self.bootstrap, self.work = broker.bootstrap, work
-        self.environment = {**os.environ, "BOOTSTRAP_SERVERS": broker.bootstrap, "SCHEMA_REGISTRY_URL": url}
-
-    def output(self, line: str, *more: str, stdin: str | bytes = b"", code: int = 0) -> tuple[bytes, str]:
-        done = subprocess.run([HEADWATER, *line.split(), *more], input=stdin.encode() if isinstance(stdin, str) else stdin, capture_output=True,
-                              env=self.environment, cwd=self.work, timeout=120)
-        must(done.returncode == code, f"{line}: exit code {done.returncode}: {done.stdout!r} {done.stderr!r}")
-        return done.stdout, done.stderr.decode()
-
-    def says(self, line: str, *pieces: str, stdin: str | bytes = b"", code: int = 0) -> None:
-        out, errors = self.output(line, stdin=stdin, code=code)
-        must(all(piece in out.decode() + errors for piece in pieces), f"{line}: {out!r} {errors}")
-
-    def prints(self, expected: str, line: str, *more: str) -> None:
-        out = self.output(line, *more)[0].decode()
-        must(out == expected, f"{line}: {out!r}")
 
 
 def schemas(user: User) -> None:
@@ -115,5 +97,12 @@ def run(checks: Checks, broker: Broker, work: Path) -> None:
         checks.check("schemas: check, register, diff, show, list", schemas, user)
         checks.check("produce --schema with JSON Lines and CSV; consume in a pipe and on a terminal", produce_and_consume, user)
         checks.check("the console producers and consumers of three formats", console_tools, user)
+        checks.check("a schema id is read in the context of its topic", records.contexts, user)
+        checks.check("a union keeps its branch", records.unions, user)
+        checks.check("files of spreadsheets, and keys with a schema", records.spreadsheets, user)
+        checks.check("an export restores its topic", records.exports, user)
+        checks.check("consume selects by partition, offset, time and filter", records.selection, user)
+        checks.check("plain text for a topic with a schema gets a warning",
+                     lambda: eventually(lambda: user.says("produce orders", "--schema orders-value", stdin="plain\n"), 60))
     finally:
         registry.close()

@@ -65,6 +65,12 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &[],
         others: &["base64", "md-5", "regex", "regex-syntax", "serde_json"],
     },
+    // Files come as CSV or JSON, in UTF-8 or UTF-16.
+    Row {
+        folder: "crates/core/import",
+        ours: &["schema"],
+        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json"],
+    },
     // The records of `_schemas` are JSON.
     Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },
     // Decimals, regular expressions and the JSON parser come from libraries.
@@ -231,6 +237,7 @@ pub(super) const LAYERS: &[Row] = &[
             "base",
             "records",
             "filter",
+            "import",
             "schema",
             "security",
             "client",
@@ -477,6 +484,8 @@ pub(super) const LAYERS: &[Row] = &[
             "connector-table",
             "console",
             "demo",
+            "filter",
+            "import",
             "host",
             "query",
             "registry",
@@ -488,7 +497,6 @@ pub(super) const LAYERS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
-            "csv-core",
             "serde_json",
             "tracing",
             "tracing-subscriber",

@@ -208,6 +208,11 @@ pub(crate) fn partition_sizes(directories: &LogDirectories) -> HashMap<TopicPart
     sizes
 }
 
+/// The topics of brokers and services.
+pub(crate) fn is_internal(topic: &TopicMetadata) -> bool {
+    topic.is_internal || name_of(topic).starts_with('_')
+}
+
 pub(crate) fn name_of(topic: &TopicMetadata) -> &str {
     topic.name.as_deref().unwrap_or_default()
 }

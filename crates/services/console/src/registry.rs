@@ -10,7 +10,6 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_host::Context;
 use headwater_schema::{JsonOptions, RecordCodec, SchemaId};
 use headwater_serdes::RegistryClient;
-use serde::Deserialize;
 
 use crate::api::{ApiError, ErrorKind};
 use crate::console::lock;
@@ -101,13 +100,6 @@ pub(crate) struct Registry {
     created: Instant,
 }
 
-/// A version that has a schema.
-#[derive(Clone, Deserialize)]
-pub(crate) struct Usage {
-    pub(crate) subject: String,
-    pub(crate) version: i32,
-}
-
 impl Registry {
     /// Sends a request of the REST API as it is.
     pub(crate) async fn send(
@@ -128,14 +120,8 @@ impl Registry {
     }
 
     /// Protobuf fields have their declared names, as the schema's page shows them.
-    pub(crate) async fn codec(&self, id: SchemaId) -> Result<RecordCodec> {
+    pub(crate) async fn codec(&self, subject: &str, id: SchemaId) -> Result<RecordCodec> {
         let options = JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() };
-        Ok(self.client.schema(id).await?.codec()?.clone().with_options(options))
-    }
-
-    /// The versions that have this schema; none if the registry does not say.
-    pub(crate) async fn usages(&self, id: i32) -> Vec<Usage> {
-        let response = self.send(Method::GET, &format!("/schemas/ids/{id}/versions"), Bytes::new()).await;
-        response.ok().and_then(|response| serde_json::from_slice(response.body()).ok()).unwrap_or_default()
+        Ok(self.client.schema_in(subject, id).await?.codec()?.clone().with_options(options))
     }
 }

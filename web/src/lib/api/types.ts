@@ -393,7 +393,19 @@ export type NewHeader = { name: string, value: Input, };
 /**
  * The bytes of a key, value or header. Send what the user did not edit as `base64`.
  */
-export type Input = { "type": "null" } | { "type": "text", text: string, } | { "type": "json", text: string, } | { "type": "base64", text: string, } | { "type": "hex", text: string, } | { "type": "int32", text: string, } | { "type": "int64", text: string, } | { "type": "msgpack", text: string, } | { "type": "schema", id: number, text: string, };
+export type Input = { "type": "null" } | { "type": "text", text: string, } | { "type": "json", text: string, } | { "type": "base64", text: string, } | { "type": "hex", text: string, } | { "type": "int32", text: string, } | { "type": "int64", text: string, } | { "type": "msgpack", text: string,
+/**
+ * As for `schema`.
+ */
+original?: string, } | { "type": "schema", id: number, text: string,
+/**
+ * Gives the context of the id. By default the topic's subject.
+ */
+subject?: string,
+/**
+ * For an edit: the bytes before it, in Base64. What the JSON does not show is kept.
+ */
+original?: string, };
 
 export type Produced = { partition: number, offset: Int64, };
 
@@ -412,7 +424,7 @@ export type CopyRecords = { source_topic: string,
  */
 records: Array<RecordId>,
 /**
- * Write each to the partition of its source, not to that of its key.
+ * Write each to the partition of its source, not to that of its key. This is the default within one topic.
  */
 keep_partition?: boolean, };
 
@@ -432,9 +444,31 @@ key_field?: string,
  */
 schema_id?: number,
 /**
+ * Encodes each key with this schema.
+ */
+key_schema_id?: number,
+/**
+ * CSV columns to leave out, separated by commas.
+ */
+skip_columns?: string,
+/**
+ * Of the numbers in CSV.
+ */
+decimal_separator?: DecimalSign,
+/**
+ * For a download: the keys choose the partitions.
+ */
+repartition?: boolean,
+/**
+ * For a download: the records get the current time.
+ */
+new_timestamps?: boolean,
+/**
  * Only reads the file, and reports the format and the count.
  */
 validate_only?: boolean, };
+
+export type DecimalSign = "point" | "comma";
 
 export type ImportFormat = "download" | "json" | "csv" | "lines";
 
@@ -449,12 +483,16 @@ written: number, last: Produced | null,
 /**
  * The first failure, if `written` is less than `records`.
  */
-error: ApiError | null, };
+error: ApiError | null,
+/**
+ * About parts of a file that may not mean what was intended.
+ */
+warnings: Array<string>, };
 
 /**
  * The options of the command with the same names.
  */
-export type RedriveRequest = { cause?: string, source?: string, since?: number, until?: number, filter?: string, max_redrives?: number, to?: string, ignore_source?: boolean,
+export type RedriveRequest = { cause?: string, source?: string, since?: number, until?: number, filter?: string, max_redrives?: number, trust_offsets?: boolean, allow_duplicates?: boolean, to?: string, ignore_source?: boolean,
 /**
  * The old and the new text.
  */
@@ -477,7 +515,7 @@ export type DeadLetters = { already_sent: number, filtered_out: number, selected
 /**
  * The selected and the skipped letters.
  */
-causes: Array<DeadLetterCause>, skipped: Array<SkippedLetters>, targets: Array<RedriveTarget>,
+causes: Array<DeadLetterCause>, skipped: Array<SkippedLetters>, targets: Array<RedriveTarget>, warnings: Array<string>,
 /**
  * The first edited value, before and after.
  */
@@ -549,7 +587,7 @@ to?: number,
  */
 uncommitted?: boolean,
 /**
- * With `key:`, read all partitions and not only those to which the key hashes.
+ * With `key:`, `false` reads only the partitions to which the text of the key hashes. That misses keys with a schema.
  */
 all_partitions?: boolean,
 /**
@@ -729,6 +767,12 @@ buckets?: number, };
  */
 export type Timeline = { from: number, bucket_ms: number, counts: Array<number>, };
 
+export type SchemaQuery = {
+/**
+ * Gives the context of the id. Without it, the default context.
+ */
+subject?: string, };
+
 /**
  * A schema as a table of fields.
  */
@@ -852,6 +896,10 @@ last_write: number | null,
  * -1 is forever.
  */
 retention_ms: number | null, compacted: boolean,
+/**
+ * False if `cleanup.policy` has only `compact`.
+ */
+can_be_emptied: boolean,
 /**
  * The groups with offsets in it, largest lag first.
  */

@@ -56,11 +56,20 @@ pub enum Input {
     /// JSON, converted.
     Msgpack {
         text: String,
+        /// As for `schema`.
+        #[cfg_attr(test, ts(optional))]
+        original: Option<String>,
     },
     /// JSON, encoded with this schema of the registry.
     Schema {
         id: i32,
         text: String,
+        /// Gives the context of the id. By default the topic's subject.
+        #[cfg_attr(test, ts(optional))]
+        subject: Option<String>,
+        /// For an edit: the bytes before it, in Base64. What the JSON does not show is kept.
+        #[cfg_attr(test, ts(optional))]
+        original: Option<String>,
     },
 }
 
@@ -88,7 +97,7 @@ pub struct CopyRecords {
     pub source_topic: String,
     /// At most 1,000.
     pub records: Vec<RecordId>,
-    /// Write each to the partition of its source, not to that of its key.
+    /// Write each to the partition of its source, not to that of its key. This is the default within one topic.
     pub keep_partition: Option<bool>,
 }
 
@@ -108,26 +117,44 @@ pub struct ImportQuery {
     pub key_field: Option<String>,
     /// Encodes each value with this schema.
     pub schema_id: Option<i32>,
+    /// Encodes each key with this schema.
+    pub key_schema_id: Option<i32>,
+    /// CSV columns to leave out, separated by commas.
+    pub skip_columns: Option<String>,
+    /// Of the numbers in CSV.
+    pub decimal_separator: Option<DecimalSign>,
+    /// For a download: the keys choose the partitions.
+    pub repartition: Option<bool>,
+    /// For a download: the records get the current time.
+    pub new_timestamps: Option<bool>,
     /// Only reads the file, and reports the format and the count.
     pub validate_only: Option<bool>,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum DecimalSign {
+    Point,
+    Comma,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum ImportFormat {
-    /// A JSON Lines download of the console: keys, values and headers are restored byte for byte.
+    /// A JSON Lines download, or the output of `consume --format json`. Bytes, order, partitions and timestamps are restored.
     Download,
     /// JSON Lines, or one JSON array: each element is a value.
     Json,
-    /// With a header row; each row becomes a JSON object of strings.
+    /// With a header row. Without a schema, each row becomes a JSON object of strings.
     Csv,
     /// Each line is a value.
     Lines,
 }
 
 /// Nothing is written unless the whole input is valid.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct ProducedMany {
     pub format: Option<ImportFormat>,
@@ -137,4 +164,6 @@ pub struct ProducedMany {
     pub last: Option<Produced>,
     /// The first failure, if `written` is less than `records`.
     pub error: Option<ApiError>,
+    /// About parts of a file that may not mean what was intended.
+    pub warnings: Vec<String>,
 }

@@ -71,7 +71,7 @@ pub struct ScanQuery {
     pub to: Option<i64>,
     /// Also aborted records and those of open transactions.
     pub uncommitted: Option<bool>,
-    /// With `key:`, read all partitions and not only those to which the key hashes.
+    /// With `key:`, `false` reads only the partitions to which the text of the key hashes. That misses keys with a schema.
     pub all_partitions: Option<bool>,
     /// Only the latest record of each key, without deleted keys. Backward only.
     pub latest: Option<bool>,

@@ -3,13 +3,20 @@
 //! | Route | Request | Response |
 //! | --- | --- | --- |
 //! | any method, `/registry/{path}` | Confluent's REST API | the registry's status and body, also for errors (`error_code`, `message`) |
-//! | `GET /schemas/{id}` | | [`SchemaOutline`] |
+//! | `GET /schemas/{id}` | query [`SchemaQuery`] | [`SchemaOutline`] |
 //! | `GET /topics/{topic}/schemas` | | [`TopicSchemas`] |
 //!
 //! The console forwards `/registry/…` to the registry beside it or to `schema.registry.url`, so that a page needs no second
 //! origin. Without a registry the response is 501. Read-only mode allows `GET` and `POST /registry/compatibility/…`.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
+pub struct SchemaQuery {
+    /// Gives the context of the id. Without it, the default context.
+    pub subject: Option<String>,
+}
 
 /// A schema as a table of fields.
 #[derive(Clone, Debug, Serialize)]

@@ -58,6 +58,8 @@ pub struct TopicStats {
     /// -1 is forever.
     pub retention_ms: Option<i64>,
     pub compacted: bool,
+    /// False if `cleanup.policy` has only `compact`.
+    pub can_be_emptied: bool,
     /// The groups with offsets in it, largest lag first.
     pub readers: Vec<Reader>,
 }

@@ -16,7 +16,7 @@ use super::{Scope, Store};
 use crate::api::Pace;
 use crate::console::{Console, lock, now_ms, replace_file};
 use crate::error::Result;
-use crate::kafka::{Kafka, name_of, offset_in, partition_sizes, partitions_of};
+use crate::kafka::{Kafka, is_internal, name_of, offset_in, partition_sizes, partitions_of};
 use crate::lag;
 
 const FILE: &str = "history.json.gz";
@@ -135,7 +135,7 @@ impl Sampler {
             let external = metadata
                 .topics
                 .iter()
-                .filter(|topic| !topic.is_internal)
+                .filter(|topic| !is_internal(topic))
                 .filter_map(|topic| rates.get(name_of(topic)));
             store.record(CLUSTER, "records_in", times.clone(), external.fold(0.0, |sum, rate| sum + rate));
         }

@@ -1,10 +1,10 @@
-//! The formats of downloads.
+//! The formats of downloads. `headwater-import` reads the JSON Lines.
 
 use std::borrow::Cow;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_serdes::Part;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 
 use super::chunk::{Entry, Stored};
@@ -20,32 +20,32 @@ pub(crate) type Push = fn(&mut Vec<u8>, &mut Decoder, i32, &Entry, Stored<'_>);
 
 /// A line of JSON Lines. `NAME_base64` is there if the bytes do not follow from `NAME`: they are a string's UTF-8, or the very text
 /// of an object or array.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Line {
+#[derive(Serialize)]
+struct Line {
     partition: i32,
     offset: i64,
     timestamp: i64,
-    pub(super) key: Box<RawValue>,
-    pub(super) value: Box<RawValue>,
-    pub(super) headers: Vec<LineHeader>,
+    key: Box<RawValue>,
+    value: Box<RawValue>,
+    headers: Vec<LineHeader>,
     #[serde(skip_serializing_if = "Option::is_none")]
     transaction: Option<TransactionOutcome>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) key_base64: Option<String>,
+    key_base64: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) value_base64: Option<String>,
+    value_base64: Option<String>,
 }
 
-#[derive(Serialize, Deserialize)]
-pub(super) struct LineHeader {
-    pub(super) name: String,
-    pub(super) value: Box<RawValue>,
+#[derive(Serialize)]
+struct LineHeader {
+    name: String,
+    value: Box<RawValue>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) value_base64: Option<String>,
+    value_base64: Option<String>,
 }
 
 /// The bytes that a member of a line stands for.
-pub(super) fn bytes_of(json: &RawValue) -> Option<Vec<u8>> {
+fn bytes_of(json: &RawValue) -> Option<Vec<u8>> {
     let text =
         serde_json::from_str::<Option<String>>(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()));
     text.map(String::into_bytes)

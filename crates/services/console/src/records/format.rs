@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, KEY_ID_HEADER, RecordCodec, SchemaId, SchemaType, VALUE_ID_HEADER};
-use headwater_serdes::Part;
+use headwater_serdes::{Part, topic_subject};
 use serde::de::IgnoredAny;
 use serde::{Serialize, Serializer};
 use tokio::runtime::Handle;
@@ -17,7 +17,7 @@ use tokio::runtime::Handle;
 use super::chunk::Stored;
 use crate::api::{ApiError, Content, ErrorKind, Format, SchemaRef};
 use crate::error::Result;
-use crate::registry::{Registry, Usage};
+use crate::registry::Registry;
 
 /// The most schemas that one scan looks up. Binary data that begins with a zero looks like a new schema id in every record.
 const MAX_SCHEMAS: usize = 200;
@@ -73,7 +73,14 @@ pub(crate) struct Decoder {
     registry: Result<Arc<Registry>>,
     key_format: Option<Format>,
     value_format: Option<Format>,
-    schemas: HashMap<SchemaId, Result<(RecordCodec, Vec<Usage>)>>,
+    /// By subject and id.
+    schemas: HashMap<(String, SchemaId), Result<KnownSchema>>,
+}
+
+struct KnownSchema {
+    codec: RecordCodec,
+    /// A subject and a version that have it.
+    usage: Option<(String, i32)>,
 }
 
 impl Decoder {
@@ -143,13 +150,15 @@ impl Decoder {
             Some(Format::Json) => json(data),
             Some(Format::Msgpack) => msgpack(data),
             Some(Format::Integer) => integer(data),
-            Some(Format::Avro | Format::Protobuf | Format::JsonSchema) => self.by_schema(part, header, data),
-            _ if header.is_some() => self.by_schema(part, header, data),
+            Some(Format::Avro | Format::Protobuf | Format::JsonSchema) => {
+                self.by_schema(self.subject(part, stored), header, data)
+            }
+            _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
             // Ids begin at 1, and an integer can begin like an id.
             _ if data[0] > 1 || !Frame::read(None, data).is_ok_and(|it| it.id != SchemaId::Id(0)) => {
                 return detected();
             }
-            _ => match self.by_schema(part, None, data) {
+            _ => match self.by_schema(self.subject(part, stored), None, data) {
                 Err(_) if data[0] == 1 || part == Part::Key && data.len() == 8 => return detected(),
                 outcome => outcome,
             },
@@ -157,24 +166,25 @@ impl Decoder {
         outcome.unwrap_or_else(|error| Decoded { error: Some(error), ..detected() })
     }
 
-    fn by_schema(&mut self, part: Part, header: Option<&[u8]>, data: &[u8]) -> Conversion<'static> {
+    fn subject(&self, part: Part, stored: Stored<'_>) -> String {
+        topic_subject(headwater_redrive::source_topic(stored.headers()).unwrap_or(&self.topic), part)
+    }
+
+    fn by_schema(&mut self, subject: String, header: Option<&[u8]>, data: &[u8]) -> Conversion<'static> {
         let frame = Frame::read(header, data).map_err(|error| error.to_string())?;
         let id = if let SchemaId::Id(id) = frame.id { Some(id) } else { None };
         let about = |cause: &str| match frame.id {
             SchemaId::Id(id) => format!("Schema {id}: {cause}"),
             SchemaId::Guid(guid) => format!("Schema {}: {cause}", hex(&guid)),
         };
-        self.look_up(frame.id);
-        let schema =
-            self.schemas.get(&frame.id).ok_or_else(|| about("one scan looks up no more schemas."))?;
-        let (codec, usages) = schema.as_ref().map_err(|error| about(&error.message))?;
+        let key = (subject, frame.id);
+        self.look_up(&key);
+        let schema = self.schemas.get(&key).ok_or_else(|| about("one scan looks up no more schemas."))?;
+        let KnownSchema { codec, usage } = schema.as_ref().map_err(|error| about(&error.message))?;
         let (codec, record) = codec.open(&frame).map_err(|error| about(&error.to_string()))?;
         let mut text = String::new();
         codec.to_json(record, &mut text).map_err(|error| about(&error.to_string()))?;
-        let suffix = if part == Part::Key { "-key" } else { "-value" };
-        let usage =
-            usages.iter().find(|it| it.subject.strip_suffix(suffix) == Some(&self.topic)).or(usages.first());
-        let (subject, version) = usage.map(|it| (it.subject.clone(), it.version)).unzip();
+        let (subject, version) = usage.clone().unzip();
         let format = match codec.kind() {
             SchemaType::Avro => Format::Avro,
             SchemaType::Json => Format::JsonSchema,
@@ -184,8 +194,8 @@ impl Decoder {
         Ok(Decoded { prefix_bytes: data.len() - record.len(), schema, ..Decoded::new(format, text) })
     }
 
-    fn look_up(&mut self, id: SchemaId) {
-        if self.schemas.contains_key(&id) || self.schemas.len() >= MAX_SCHEMAS {
+    fn look_up(&mut self, key @ (subject, id): &(String, SchemaId)) {
+        if self.schemas.contains_key(key) || self.schemas.len() >= MAX_SCHEMAS {
             return;
         }
         // A registry that is down costs one timeout, not one per id.
@@ -195,10 +205,16 @@ impl Decoder {
             .find_map(|it| it.as_ref().err().filter(|it| it.kind == ErrorKind::Unavailable));
         let schema = Handle::current().block_on(async {
             let registry = outage.map_or(self.registry.as_ref(), Err).map_err(ApiError::clone)?;
-            let codec = registry.codec(id).await?;
-            Ok((codec, if let SchemaId::Id(id) = id { registry.usages(id).await } else { Vec::new() }))
+            let codec = registry.codec(subject, *id).await?;
+            let usages = match id {
+                SchemaId::Id(id) => registry.client.usages(subject, *id).await.unwrap_or_default(),
+                SchemaId::Guid(_) => Vec::new(),
+            };
+            let usage =
+                usages.into_iter().min_by_key(|(name, _)| name.rsplit(':').next() != Some(subject.as_str()));
+            Ok(KnownSchema { codec, usage })
         });
-        self.schemas.insert(id, schema);
+        self.schemas.insert(key.clone(), schema);
     }
 }
 
@@ -233,7 +249,7 @@ fn is_msgpack_container(bytes: &[u8]) -> bool {
     matches!(bytes, [0x80..=0x9f | 0xdc..=0xdf, _, ..])
 }
 
-fn msgpack(mut bytes: &[u8]) -> Conversion<'static> {
+pub(super) fn read_msgpack(mut bytes: &[u8]) -> std::result::Result<rmpv::Value, String> {
     if bytes.len() > MAX_MSGPACK_BYTES {
         return Err(format!("MessagePack is decoded up to {MAX_MSGPACK_BYTES} bytes."));
     }
@@ -242,6 +258,11 @@ fn msgpack(mut bytes: &[u8]) -> Conversion<'static> {
     if !bytes.is_empty() {
         return Err(format!("This is not MessagePack: {} bytes follow the value.", bytes.len()));
     }
+    Ok(value)
+}
+
+fn msgpack(bytes: &[u8]) -> Conversion<'static> {
+    let value = read_msgpack(bytes)?;
     Ok(Decoded::new(
         Format::Msgpack,
         serde_json::to_string(&AsJson(&value)).map_err(|error| error.to_string())?,
@@ -249,12 +270,15 @@ fn msgpack(mut bytes: &[u8]) -> Conversion<'static> {
 }
 
 /// Binary and extension values become hex, and map keys text.
-struct AsJson<'a>(&'a rmpv::Value);
+pub(super) struct AsJson<'a>(pub &'a rmpv::Value);
+
+pub(super) fn msgpack_key(key: &rmpv::Value) -> String {
+    key.as_str().map_or_else(|| key.to_string(), str::to_owned)
+}
 
 impl Serialize for AsJson<'_> {
     fn serialize<S: Serializer>(&self, out: S) -> std::result::Result<S::Ok, S::Error> {
         use rmpv::Value;
-        let name = |key: &Value| key.as_str().map_or_else(|| key.to_string(), str::to_owned);
         match self.0 {
             Value::Nil => out.serialize_unit(),
             Value::Boolean(value) => out.serialize_bool(*value),
@@ -267,7 +291,7 @@ impl Serialize for AsJson<'_> {
             Value::Binary(bytes) | Value::Ext(_, bytes) => out.serialize_str(&hex(bytes)),
             Value::Array(items) => out.collect_seq(items.iter().map(AsJson)),
             Value::Map(entries) => {
-                out.collect_map(entries.iter().map(|(key, value)| (name(key), AsJson(value))))
+                out.collect_map(entries.iter().map(|(key, value)| (msgpack_key(key), AsJson(value))))
             }
         }
     }

@@ -1,14 +1,16 @@
 //! From what a user typed to bytes.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_schema::{RecordCodec, SchemaId};
+use headwater_schema::{Frame, RecordCodec, RecordError, SchemaId};
+use serde_json::Value as Json;
 
-use super::format::check_json;
+use super::format::{AsJson, check_json, msgpack_key, read_msgpack};
 use crate::api::{ApiError, Input};
 use crate::console::Call;
 use crate::error::Result;
 
-pub(crate) async fn encode(call: &Call, input: &Input) -> Result<Option<Vec<u8>>> {
+/// `topic_subject` gives the context of a schema id, unless the input names a subject.
+pub(crate) async fn encode(call: &Call, topic_subject: &str, input: &Input) -> Result<Option<Vec<u8>>> {
     let bytes = match input {
         Input::Null => return Ok(None),
         Input::Text { text } => Ok(text.clone().into_bytes()),
@@ -17,9 +19,12 @@ pub(crate) async fn encode(call: &Call, input: &Input) -> Result<Option<Vec<u8>>
         Input::Hex { text } => from_hex(text),
         Input::Int32 { text } => integer(text, 32).map(|it: i32| it.to_be_bytes().to_vec()),
         Input::Int64 { text } => integer(text, 64).map(|it: i64| it.to_be_bytes().to_vec()),
-        Input::Msgpack { text } => to_msgpack(text),
-        Input::Schema { id, text } => {
-            with_schema(&call.registry()?.codec(SchemaId::Id(*id)).await?, *id, text)
+        Input::Msgpack { text, original } => to_msgpack(text, original.as_deref()),
+        Input::Schema { id, text, subject, original } => {
+            let id = SchemaId::Id(*id);
+            let codec = call.registry()?.codec(subject.as_deref().unwrap_or(topic_subject), id).await?;
+            let original = original.as_deref().map(from_base64).transpose().map_err(ApiError::invalid)?;
+            with_schema(&codec, id, text, original.as_deref()).map_err(|error| error.to_string())
         }
     };
     bytes.map(Some).map_err(ApiError::invalid)
@@ -27,12 +32,23 @@ pub(crate) async fn encode(call: &Call, input: &Input) -> Result<Option<Vec<u8>>
 
 type Encoded = std::result::Result<Vec<u8>, String>;
 
-pub(super) fn with_schema(codec: &RecordCodec, id: i32, json: &str) -> Encoded {
-    let mut bytes = codec.prefix(SchemaId::Id(id));
-    codec.from_json(json, &mut bytes).map(|()| bytes).map_err(|error| error.to_string())
+fn with_schema(
+    codec: &RecordCodec,
+    id: SchemaId,
+    json: &str,
+    original: Option<&[u8]>,
+) -> std::result::Result<Vec<u8>, RecordError> {
+    let frame = original.map(|bytes| Frame::read(None, bytes)).transpose()?;
+    let Some(frame) = frame.filter(|frame| frame.id == id) else {
+        let mut bytes = codec.prefix(id);
+        return codec.from_json(json, &mut bytes).map(|()| bytes);
+    };
+    let (codec, record) = codec.open(&frame)?;
+    let mut bytes = codec.prefix(id);
+    codec.edit(record, json, &mut bytes).map(|()| bytes)
 }
 
-pub(super) fn from_base64(text: &str) -> Encoded {
+fn from_base64(text: &str) -> Encoded {
     BASE64_STANDARD
         .decode(text.split_whitespace().collect::<String>())
         .map_err(|error| format!("This is not Base64: {error}"))
@@ -52,23 +68,39 @@ fn integer<T: std::str::FromStr>(text: &str, bits: u8) -> std::result::Result<T,
     text.trim().parse().map_err(|_| format!("This is not an integer of {bits} bits."))
 }
 
-fn to_msgpack(json: &str) -> Encoded {
-    fn convert(json: serde_json::Value) -> rmpv::Value {
-        use serde_json::Value as Json;
-        match json {
-            Json::Null => rmpv::Value::Nil,
-            Json::Bool(value) => value.into(),
-            Json::Number(number) => (number.as_i64().map(rmpv::Value::from))
-                .or_else(|| number.as_u64().map(rmpv::Value::from))
-                .unwrap_or_else(|| number.as_f64().unwrap_or(f64::NAN).into()),
-            Json::String(text) => text.into(),
-            Json::Array(items) => rmpv::Value::Array(items.into_iter().map(convert).collect()),
-            Json::Object(members) => {
-                rmpv::Value::Map(members.into_iter().map(|(name, it)| (name.into(), convert(it))).collect())
-            }
-        }
-    }
-    let value = convert(serde_json::from_str(json).map_err(|error| format!("This is not JSON: {error}."))?);
+fn to_msgpack(json: &str, original: Option<&str>) -> Encoded {
+    let json = serde_json::from_str(json).map_err(|error| format!("This is not JSON: {error}."))?;
+    let original = original.map(|base64| read_msgpack(&from_base64(base64)?)).transpose()?;
     let mut bytes = Vec::new();
-    rmpv::encode::write_value(&mut bytes, &value).map(|()| bytes).map_err(|error| error.to_string())
+    rmpv::encode::write_value(&mut bytes, &msgpack_value(json, original.as_ref()))
+        .map(|()| bytes)
+        .map_err(|error| error.to_string())
+}
+
+/// JSON shows binary values, extensions and map keys as strings. Those that are unchanged at their place keep their type.
+fn msgpack_value(json: Json, original: Option<&rmpv::Value>) -> rmpv::Value {
+    let shown = |value| serde_json::from_str::<Json>(&serde_json::to_string(&AsJson(value)).ok()?).ok();
+    match (json, original) {
+        (Json::Array(items), _) => {
+            let mut originals = original.and_then(rmpv::Value::as_array).into_iter().flatten();
+            rmpv::Value::Array(items.into_iter().map(|item| msgpack_value(item, originals.next())).collect())
+        }
+        (Json::Object(mut members), _) => {
+            let originals = original.and_then(rmpv::Value::as_map).into_iter().flatten();
+            let kept = originals.filter_map(|(key, old)| {
+                Some((key.clone(), msgpack_value(members.remove(&msgpack_key(key))?, Some(old))))
+            });
+            let mut entries: Vec<_> = kept.collect();
+            entries
+                .extend(members.into_iter().map(|(name, value)| (name.into(), msgpack_value(value, None))));
+            rmpv::Value::Map(entries)
+        }
+        (json, Some(original)) if shown(original).as_ref() == Some(&json) => original.clone(),
+        (Json::Null, _) => rmpv::Value::Nil,
+        (Json::Bool(value), _) => value.into(),
+        (Json::Number(number), _) => (number.as_i64().map(rmpv::Value::from))
+            .or_else(|| number.as_u64().map(rmpv::Value::from))
+            .unwrap_or_else(|| number.as_f64().unwrap_or(f64::NAN).into()),
+        (Json::String(text), _) => text.into(),
+    }
 }

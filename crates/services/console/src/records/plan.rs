@@ -96,8 +96,10 @@ pub(crate) fn format_cursor(positions: impl Iterator<Item = (i32, i64)>) -> Stri
 
 pub(crate) struct PartitionPlan {
     pub(crate) source: Source,
-    /// The offsets that exist and are within the time range.
+    /// The offsets that exist, from the first in the time range on. Timestamps need not increase, so any later one can be in it too.
     pub(crate) bounds: Range<i64>,
+    /// The offsets before the first record that is after the time range.
+    estimate: i64,
     /// Where the scan starts, within the bounds.
     pub(crate) position: i64,
 }
@@ -125,7 +127,7 @@ impl Plan {
         select_partitions(&mut topic, query.partitions.as_deref())?;
         let mut key_partitions = None;
         if let Filter::Key(key) = filter
-            && query.all_partitions != Some(true)
+            && query.all_partitions == Some(false)
             && topic.partitions.len() == count
             && count > 1
         {
@@ -172,10 +174,10 @@ impl Plan {
             let mut source = Source::new(kafka, topic, index)?;
             source.last_stable_offset = offset_in(&stable, &key).unwrap_or(0);
             let end = offset_in(&latest, &key).unwrap_or(source.last_stable_offset);
-            let end = offset_in(&to, &key).map_or(end, |to| to.min(end));
             let start = offset_in(if query.from.is_some() { &from } else { &earliest }, &key)
                 .map_or(end, |it| it.min(end));
-            self.partitions.push(PartitionPlan { source, bounds: start..end, position: end });
+            let estimate = offset_in(&to, &key).map_or(end, |to| to.clamp(start, end)) - start;
+            self.partitions.push(PartitionPlan { source, bounds: start..end, estimate, position: end });
         }
         Ok(())
     }
@@ -217,8 +219,8 @@ impl Plan {
         format_cursor(self.partitions.iter().map(|it| (it.source.partition, it.position)))
     }
 
-    /// The number of offsets within the bounds.
+    /// About the number of records in the time range.
     pub(crate) fn total(&self) -> i64 {
-        self.partitions.iter().map(|it| it.bounds.end - it.bounds.start).sum()
+        self.partitions.iter().map(|it| it.estimate).sum()
     }
 }

@@ -50,7 +50,10 @@ fn preview(decoded: Decoded<'_>, bytes: Option<&[u8]>, max_bytes: usize, columns
     let (text, truncated) = match decoded.format {
         _ if !fields.is_empty() => (String::new(), lacks_fields),
         Format::Hex => (hex(&bytes[..bytes.len().min(max_bytes / 2)]), bytes.len() > max_bytes / 2),
-        _ => (shorten(&decoded.text, max_bytes).to_owned(), decoded.text.len() > max_bytes),
+        _ => {
+            let text = shorten(connect_payload(&decoded.text).unwrap_or(&decoded.text), max_bytes);
+            (text.to_owned(), text.len() < decoded.text.len())
+        }
     };
     Preview {
         format: decoded.format,
@@ -63,10 +66,23 @@ fn preview(decoded: Decoded<'_>, bytes: Option<&[u8]>, max_bytes: usize, columns
     }
 }
 
+/// The content of the envelope of Connect's JSON converter, whose schema would fill the row.
+fn connect_payload(json: &str) -> Option<&str> {
+    match &json.starts_with(r#"{"schema":"#).then(|| members(json))?[..] {
+        [(_, schema), (name, payload)] if name == "payload" && schema.get().contains(r#""optional""#) => {
+            Some(payload.get())
+        }
+        _ => None,
+    }
+}
+
 /// The fields of a JSON object that fit into a row, and whether any was shortened or left out.
 fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
     let mut leaves = Vec::new();
-    collect_leaves(json, &mut Vec::new(), &mut leaves);
+    match connect_payload(json) {
+        Some(payload) => collect_leaves(payload, &mut vec!["payload".to_owned()], &mut leaves),
+        None => collect_leaves(json, &mut Vec::new(), &mut leaves),
+    }
     let size = |(path, json): &(Vec<String>, &str)| {
         path.iter().map(String::len).sum::<usize>() + json.len().min(FIELD_BYTES)
     };
@@ -112,7 +128,7 @@ fn collect_leaves<'a>(json: &'a str, path: &mut Vec<String>, leaves: &mut Vec<(V
 }
 
 /// The members of a JSON object in their order, with their exact text; none for any other value.
-pub(super) fn members(json: &str) -> Vec<(String, &RawValue)> {
+fn members(json: &str) -> Vec<(String, &RawValue)> {
     let members = json.trim_start().starts_with('{').then(|| serde_json::from_str::<Members<'_>>(json).ok());
     members.flatten().map_or_else(Vec::new, |members| members.0)
 }

@@ -55,7 +55,10 @@ impl Selection {
     }
 
     pub(crate) fn is_search(&self) -> bool {
-        !matches!(*self.filter, Filter::All) || self.latest || self.key.is_some()
+        !matches!(*self.filter, Filter::All)
+            || self.latest
+            || self.key.is_some()
+            || *self.times.end() < i64::MAX
     }
 }
 
@@ -282,7 +285,8 @@ impl<'a> Scan<'a> {
             return ControlFlow::Continue(());
         }
         let stored = reader.chunk.stored(&entry);
-        if selection.latest {
+        // A record after the time range does not replace the value that its key had then.
+        if selection.latest && entry.timestamp <= *selection.times.end() {
             let is_newest =
                 stored.key.is_none_or(|key| self.keys.insert(self.hasher.hash_one((partition, key))));
             if entry.offset >= reader.cursor {

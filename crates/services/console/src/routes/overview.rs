@@ -16,7 +16,7 @@ use crate::api::*;
 use crate::console::{Call, now_ms};
 use crate::error::Result;
 use crate::history::Scope;
-use crate::kafka::name_of;
+use crate::kafka::{is_internal, name_of};
 use crate::lag;
 
 const TOP: usize = 5;
@@ -199,7 +199,7 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
         name: call.console.context.settings().text("cluster.name").unwrap_or_default().to_owned(),
         bootstrap_servers: addresses.join(","),
         health: health(&problems),
-        topics: snapshot.metadata.topics.iter().filter(|topic| !super::topics::is_internal(topic)).count(),
+        topics: snapshot.metadata.topics.iter().filter(|topic| !is_internal(topic)).count(),
         groups: group_count,
         brokers: addresses.len(),
         has_registry: call.console.registries.exists(),
@@ -214,8 +214,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     let groups: Vec<_> = groups.into_iter().map(|it| it.summary).collect();
     let problems = problems(&call, &snapshot, &groups).await?;
     let history = &call.console.history;
-    let topics: Vec<_> =
-        snapshot.metadata.topics.iter().filter(|topic| !super::topics::is_internal(topic)).collect();
+    let topics: Vec<_> = snapshot.metadata.topics.iter().filter(|topic| !is_internal(topic)).collect();
     let mut rates: Vec<_> =
         topics.iter().filter_map(|topic| Some((name_of(topic), history.rate(name_of(topic))?))).collect();
     rates.sort_by(|a, b| b.1.total_cmp(&a.1));

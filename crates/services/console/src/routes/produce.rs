@@ -7,15 +7,17 @@ use axum::body::Bytes;
 use axum::extract::{Path, Query};
 use headwater_base::{AclOperation, Resource};
 use headwater_client::Record;
+use headwater_import::RegisteredSchema;
 use headwater_records::partitioner::partition_for_key;
 use headwater_schema::SchemaId;
+use headwater_serdes::{Part, topic_subject};
 
 use super::records::sources;
 use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::{TopicMetadata, name_of};
-use crate::records::import::Import;
+use crate::records::import::{Import, Imported};
 use crate::records::input::encode;
 
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(20);
@@ -37,7 +39,8 @@ fn partition_of(topic: &TopicMetadata, chosen: Option<i32>, key: Option<&[u8]>) 
 async fn encode_headers(call: &Call, record: &NewRecord) -> Result<Vec<(String, Option<Vec<u8>>)>> {
     let mut headers = Vec::new();
     for header in record.headers.as_deref().unwrap_or_default() {
-        let value = encode(call, &header.value).await.map_err(about(&format!("Header {}", header.name)))?;
+        let value =
+            encode(call, "", &header.value).await.map_err(about(&format!("Header {}", header.name)))?;
         headers.push((header.name.clone(), value));
     }
     Ok(headers)
@@ -53,11 +56,14 @@ pub(super) async fn check(
     Json(record): Json<NewRecord>,
 ) -> Result<Json<RecordCheck>> {
     let topic = call.kafka.topic(&name).await?;
-    let key = encode(&call, &record.key).await;
+    let key = encode(&call, &topic_subject(&name, Part::Key), &record.key).await;
     Ok(Json(RecordCheck {
         partition: partition_of(&topic, record.partition, key.as_ref().ok().and_then(Option::as_deref))?,
         key_error: key.err().map(|error| error.message),
-        value_error: encode(&call, &record.value).await.err().map(|error| error.message),
+        value_error: encode(&call, &topic_subject(&name, Part::Value), &record.value)
+            .await
+            .err()
+            .map(|error| error.message),
         headers_error: encode_headers(&call, &record).await.err().map(|error| error.message),
     }))
 }
@@ -69,8 +75,8 @@ pub(super) async fn produce(
 ) -> Result<Json<Produced>> {
     let record = Record {
         partition: new.partition,
-        key: encode(&call, &new.key).await.map_err(about("Key"))?,
-        value: encode(&call, &new.value).await.map_err(about("Value"))?,
+        key: encode(&call, &topic_subject(&name, Part::Key), &new.key).await.map_err(about("Key"))?,
+        value: encode(&call, &topic_subject(&name, Part::Value), &new.value).await.map_err(about("Value"))?,
         headers: encode_headers(&call, &new).await?,
         ..Record::default()
     };
@@ -103,7 +109,7 @@ pub(super) async fn copy(
             (String::from_utf8_lossy(name).into_owned(), value.map(Vec::from))
         };
         records.push(Record {
-            partition: (request.keep_partition == Some(true)).then_some(id.partition),
+            partition: request.keep_partition.unwrap_or(request.source_topic == name).then_some(id.partition),
             key: stored.key.map(Vec::from),
             value: stored.value.map(Vec::from),
             headers: stored.headers().map(header).collect(),
@@ -120,20 +126,31 @@ pub(super) async fn import(
     file: Bytes,
 ) -> Result<Json<ProducedMany>> {
     let _permit = call.console.budget.scan().await?;
-    let schema = match query.schema_id {
-        Some(id) => Some((id, call.registry()?.codec(SchemaId::Id(id)).await?)),
-        None => None,
+    let only_validates = query.validate_only == Some(true);
+    let import = Import {
+        key_schema: registered(&call, &name, Part::Key, query.key_schema_id).await?,
+        value_schema: registered(&call, &name, Part::Value, query.schema_id).await?,
+        partitions: call.kafka.topic(&name).await?.partitions.len() as i32,
+        query,
     };
-    let import = Import { format: query.format, key_field: query.key_field, schema };
-    let (format, records) =
-        tokio::task::spawn_blocking(move || import.read(&file)).await?.map_err(ApiError::invalid)?;
-    let outcome = match query.validate_only {
-        Some(true) => {
-            ProducedMany { format: None, records: records.len(), written: 0, last: None, error: None }
-        }
-        _ => send(&call, &name, records).await?,
+    let Imported { format, records, warnings } =
+        tokio::task::spawn_blocking(move || import.read(&file)).await??;
+    let outcome = if only_validates {
+        ProducedMany { records: records.len(), ..ProducedMany::default() }
+    } else {
+        send(&call, &name, records).await?
     };
-    Ok(Json(ProducedMany { format: Some(format), ..outcome }))
+    Ok(Json(ProducedMany { format, warnings, ..outcome }))
+}
+
+async fn registered(
+    call: &Call,
+    topic: &str,
+    part: Part,
+    id: Option<i32>,
+) -> Result<Option<RegisteredSchema>> {
+    let Some(id) = id.map(SchemaId::Id) else { return Ok(None) };
+    Ok(Some(RegisteredSchema { id, codec: call.registry()?.codec(&topic_subject(topic, part), id).await? }))
 }
 
 /// An error if no record was written.
@@ -148,8 +165,7 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     let builder = call.caller.clients().config()?.producer().client_id("headwater-console");
     let builder = builder.request_timeout(DELIVERY_TIMEOUT / 2).delivery_timeout(DELIVERY_TIMEOUT);
     let producer = builder.set("max.request.size", MAX_REQUEST_BYTES).set("max.block.ms", 5_000).build()?;
-    let mut outcome =
-        ProducedMany { format: None, records: records.len(), written: 0, last: None, error: None };
+    let mut outcome = ProducedMany { records: records.len(), ..ProducedMany::default() };
     let (mut deliveries, mut failure) = (Vec::new(), None);
     for record in records {
         match producer.enqueue(record).await {

@@ -2,14 +2,16 @@
 
 use axum::Json;
 use axum::body::Bytes;
-use axum::extract::{OriginalUri, Path};
+use axum::extract::{OriginalUri, Path, Query};
 use axum::http::{Method, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use headwater_base::AclOperation;
 use headwater_schema::{OutlineField, SchemaId};
 use headwater_serdes::Version;
 
-use crate::api::{ApiError, ErrorKind, SchemaField, SchemaOutline, SubjectVersion, TopicSchemas};
+use crate::api::{
+    ApiError, ErrorKind, SchemaField, SchemaOutline, SchemaQuery, SubjectVersion, TopicSchemas,
+};
 use crate::console::Call;
 use crate::error::Result;
 
@@ -35,8 +37,8 @@ pub(super) async fn forward(
     Ok((status, [(header::CONTENT_TYPE, "application/json")], response.into_body()).into_response())
 }
 
-async fn outline_of(call: &Call, id: i32) -> Result<SchemaOutline> {
-    let schema = call.registry()?.client.schema(SchemaId::Id(id)).await?;
+async fn outline_of(call: &Call, subject: &str, id: i32) -> Result<SchemaOutline> {
+    let schema = call.registry()?.client.schema_in(subject, SchemaId::Id(id)).await?;
     let (schema_type, name) =
         (schema.format().as_str().to_owned(), schema.codec()?.record_name().map(str::to_owned));
     let outline = tokio::task::spawn_blocking(move || schema.parsed().outline()).await?;
@@ -57,8 +59,12 @@ async fn outline_of(call: &Call, id: i32) -> Result<SchemaOutline> {
     })
 }
 
-pub(super) async fn outline(call: Call, Path(id): Path<i32>) -> Result<Json<SchemaOutline>> {
-    outline_of(&call, id).await.map(Json)
+pub(super) async fn outline(
+    call: Call,
+    Path(id): Path<i32>,
+    Query(query): Query<SchemaQuery>,
+) -> Result<Json<SchemaOutline>> {
+    outline_of(&call, &query.subject.unwrap_or_default(), id).await.map(Json)
 }
 
 async fn latest(call: &Call, subject: String) -> Result<Option<SubjectVersion>> {
@@ -66,9 +72,9 @@ async fn latest(call: &Call, subject: String) -> Result<Option<SubjectVersion>> 
         async { Ok::<_, ApiError>(call.registry()?.client.version(&subject, Version::Latest).await?) };
     match found.await {
         Ok(it) => Ok(Some(SubjectVersion {
-            subject,
+            outline: outline_of(call, &it.subject, it.registration.id).await?,
+            subject: it.subject,
             version: it.version,
-            outline: outline_of(call, it.registration.id).await?,
         })),
         Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Unsupported) => Ok(None),
         Err(error) => Err(error),

@@ -8,12 +8,11 @@ use headwater_base::{AclOperation, Resource};
 use headwater_client::admin::{ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
 use headwater_client::{Admin, TopicPartition};
 
-use super::topics::is_internal;
 use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
 use crate::history::Scope;
-use crate::kafka::{Offsets, TopicMetadata, name_of, offset_in, partition_sizes, partitions_of};
+use crate::kafka::{Offsets, TopicMetadata, is_internal, name_of, offset_in, partition_sizes, partitions_of};
 use crate::lag;
 
 const MAX_TOPICS: usize = 1_000;
@@ -79,6 +78,8 @@ impl Figures {
                 Some(-1)
             },
             compacted: is_compacted,
+            can_be_emptied: !is_compacted
+                || setting("cleanup.policy").is_some_and(|policy| policy.contains("delete")),
             readers,
         }
     }

@@ -12,11 +12,7 @@ use crate::api::*;
 use crate::console::Call;
 use crate::error::Result;
 use crate::history::Scope;
-use crate::kafka::{TopicMetadata, all, name_of, partition, partitions_of};
-
-pub(super) fn is_internal(topic: &TopicMetadata) -> bool {
-    topic.is_internal || name_of(topic).starts_with('_')
-}
+use crate::kafka::{TopicMetadata, all, is_internal, name_of, partition, partitions_of};
 
 pub(super) async fn list(call: Call) -> Result<Json<Vec<TopicName>>> {
     let describe = |topic: &TopicMetadata| {

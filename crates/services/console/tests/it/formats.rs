@@ -56,6 +56,14 @@ fn formats_are_detected_for_each_record() {
         .ok();
     assert!(check["key_error"].is_string() && check["value_error"].is_null());
 
+    let envelope = input("json", r#"{"schema":{"type":"struct","optional":false},"payload":{"id":7}}"#);
+    round_trip(&world, envelope.clone(), envelope);
+    let row = world.scan("t", "limit=1").of_type("row")[0].clone();
+    assert_eq!(
+        (&row["key"]["text"], &row["value"]["fields"][0]["path"]),
+        (&json!(r#"{"id":7}"#), &json!(["payload", "id"]))
+    );
+
     let wide: serde_json::Map<_, _> =
         (100..999).map(|n| (format!("f{n}"), json!("x".repeat(1_000)))).collect();
     let large = round_trip(&world, input("null", ""), input("json", &Value::Object(wide).to_string()));
@@ -162,7 +170,7 @@ fn a_download_and_a_copy_restore_every_byte() {
         );
         assert_eq!((parts("imported"), parts("copied")), (parts("t"), parts("t")));
     }
-    world.raw("POST /api/topics/copied/import", "", b"{\"a\":1}\n{").error(400, "Record 2");
+    world.raw("POST /api/topics/copied/import", "", b"{\"a\":1}\n{").error(400, "Line 2");
     assert_eq!(world.get("/topics/copied").ok()["stats"]["records"], 9);
     world.raw("POST /api/topics/absent/import", "", b"a").error(404, "no topic absent");
 }

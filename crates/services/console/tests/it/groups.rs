@@ -153,7 +153,8 @@ fn a_share_group_has_members_and_lag_and_can_be_reset() {
     // The group starts at the end that its first fetch finds.
     let mut records = 0;
     while block_on(consumer.poll(Duration::from_millis(200))).unwrap().is_empty() {
-        world.produce([Record::new("t", "a")]);
+        // As in Kafka, the stored start offset is that before the last acknowledgement, so lag in time can count from this record.
+        world.produce([Record::new("t", "a").with_timestamp(now_ms() - 60_000)]);
         records += 1;
     }
     wait_for("all records are accepted", || {

@@ -6,6 +6,7 @@ mod dead_letters;
 mod formats;
 mod groups;
 mod limits;
+mod lossless;
 mod records;
 mod security;
 mod support;

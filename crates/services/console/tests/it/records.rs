@@ -87,16 +87,11 @@ fn filters_find_words_keys_and_expressions() {
     );
     assert_eq!(exact.end()["progress"]["scanned"], 42);
 
-    let narrowed = search("key:k3").0[0]["key_partitions"].clone();
+    let by_hash = || world.scan("t", "filter=key:k3&all_partitions=false");
+    let narrowed = by_hash().0[0]["key_partitions"].clone();
     let elsewhere = (0..12).find(|it| !narrowed.as_array().unwrap().contains(&json!(it))).unwrap();
     world.produce([Record::new("t", "stray").with_key("k3").with_partition(elsewhere)]);
-    assert_eq!(
-        (
-            search("key:k3").offsets().len(),
-            world.scan("t", "filter=key:k3&all_partitions=true").offsets().len()
-        ),
-        (4, 5)
-    );
+    assert_eq!((by_hash().offsets().len(), search("key:k3").offsets().len()), (4, 5));
 
     let (partition, offset) = exact.positions()[0];
     let history = world.get(&format!("/topics/t/records/{partition}/{offset}/history")).ok();

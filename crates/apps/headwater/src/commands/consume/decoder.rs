@@ -11,11 +11,20 @@ pub struct Decoder {
     /// With `--decode`, a failure of the registry ends the command.
     is_required: bool,
     has_warned: bool,
+    options: JsonOptions,
 }
 
 impl Decoder {
     pub fn new(registry: Option<RegistryClient>, is_required: bool) -> Self {
-        Self { registry, is_required, has_warned: false }
+        Self { registry, is_required, has_warned: false, options: JsonOptions::default() }
+    }
+
+    /// Protobuf fields have their declared names, as in the filters of the console and of `redrive`.
+    pub fn for_filter(registry: Option<RegistryClient>) -> Self {
+        Self {
+            options: JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() },
+            ..Self::new(registry, true)
+        }
     }
 
     /// Appends the JSON of a key or value, or its bytes if it has no schema or does not fit it.
@@ -28,7 +37,7 @@ impl Decoder {
         let Some(bytes) = (if part == Part::Key { record.key() } else { record.value() }) else {
             return Ok(());
         };
-        let json = self.json(record, part, bytes).await?;
+        let json = self.json(record, part, Some(bytes)).await?;
         out.extend_from_slice(json.as_ref().map_or(bytes, String::as_bytes));
         Ok(())
     }
@@ -38,12 +47,13 @@ impl Decoder {
         &mut self,
         record: &ConsumedRecord<'_>,
         part: Part,
-        bytes: &[u8],
+        bytes: Option<&[u8]>,
     ) -> Result<Option<String>, Failure> {
-        let Some(registry) = &self.registry else { return Ok(None) };
+        let (Some(registry), Some(bytes)) = (&self.registry, bytes) else { return Ok(None) };
         let header = header_in(part, record.headers());
         let Ok(frame) = Frame::read(header, bytes) else { return Ok(None) };
-        match registry.decode_frame(frame, JsonOptions::default()).await {
+        let topic = headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic);
+        match registry.decode_from(topic, part, frame, self.options).await {
             Ok(decoded) => return Ok(Some(decoded.json)),
             // A small integer starts with a zero byte too.
             Err(error) if error.is_bad_data() && (part == Part::Key || self.has_warned) => {}

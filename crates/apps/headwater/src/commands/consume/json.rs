@@ -1,4 +1,4 @@
-//! `consume --format json`: one object for each record.
+//! `consume --format json`: one object for each record. `produce --input-format export` reads it.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -20,11 +20,11 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
         record.timestamp()
     )];
     for (name, part, bytes) in [("key", Part::Key, record.key()), ("value", Part::Value, record.value())] {
-        let decoded = match bytes {
-            Some(bytes) => decoder.json(record, part, bytes).await?,
-            None => None,
-        };
-        members.push(decoded.map_or_else(|| member(name, bytes), |json| format!(r#""{name}":{json}"#)));
+        members.push(match decoder.json(record, part, bytes).await?.zip(bytes) {
+            // The JSON alone lacks the schema id, the Protobuf message and unknown fields.
+            Some((json, bytes)) => format!(r#""{name}":{json},"{name}Base64":"{}""#, STANDARD.encode(bytes)),
+            None => member(name, bytes),
+        });
     }
     let header = |(key, value)| format!("{{{},{}}}", member("key", Some(key)), member("value", value));
     members.push(format!(r#""headers":[{}]"#, record.headers().map(header).collect::<Vec<_>>().join(",")));

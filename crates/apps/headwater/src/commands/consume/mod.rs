@@ -2,8 +2,9 @@
 
 mod decoder;
 mod json;
+mod selection;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::io::{self, IsTerminal as _, Write as _};
 use std::process::ExitCode;
 use std::time::Duration;
@@ -22,6 +23,7 @@ use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
 use decoder::Decoder;
+use selection::{Selection, SelectionArguments};
 
 /// Arguments of `consume`.
 #[derive(Debug, clap::Args)]
@@ -59,6 +61,8 @@ pub struct ConsumeArguments {
     /// The output format. JSON has the partition, offset, timestamp, key, value and headers of each record.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+    #[command(flatten)]
+    pub selection: SelectionArguments,
 }
 
 /// Behind the last record may be markers and aborted records, which are not shown: nothing for so long is the end, once the broker
@@ -68,6 +72,8 @@ const SILENCE: Duration = Duration::from_secs(1);
 const MAX_SILENCES: u32 = 60;
 /// The cluster is diagnosed after each so many of them.
 const SILENCES_PER_DIAGNOSIS: u32 = 5;
+/// By this factor `--tail` extends the range that it searches.
+const TAIL_GROWTH: i64 = 16;
 const ISOLATION_KEY: &str = "isolation.level";
 
 /// An offset for each of some partitions.
@@ -81,29 +87,38 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         (false, false) => None,
     };
     let decoder = Decoder::new(registry, arguments.decode);
+    // A filter sees decoded records also where their bytes are shown.
+    let has_filter = arguments.selection.filter.is_some();
+    let filter_decoder =
+        Decoder::for_filter(if has_filter { arguments.registry.find(&arguments.server)? } else { None });
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
         let admin = Admin::from_properties(&runtime, &given)?;
         let watch = Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.name().to_owned()]))?;
-        let ends = watch.run(ends(&admin, arguments.topic.name(), isolation(arguments, &mut given))).await?;
-        let partitions: Vec<TopicPartition> = ends.keys().cloned().collect();
-        let mut committed = Offsets::new();
-        if let Some(group) = &arguments.group {
-            committed = watch.run(committed_offsets(&admin, group)).await?;
-            committed.retain(|partition, _| ends.contains_key(partition));
-            // A committed offset may have been deleted since.
+        let selection = Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
+        let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
+        let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
+        if !starts.is_empty() {
+            // The record at a start offset may have been deleted.
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
         let consumer = Consumer::from_properties(&runtime, &given)?;
-        consumer.assign(partitions.clone());
-        consumer.seek_to_beginning(&partitions)?;
-        committed.iter().try_for_each(|(partition, offset)| consumer.seek(partition, *offset))?;
-        let mut open = ends;
-        open.retain(|partition, end| *end > committed.get(partition).copied().unwrap_or(0));
         let left = arguments.max_messages.unwrap_or(u64::MAX);
-        Reader { arguments, admin: &admin, consumer: &consumer, watch: &watch, decoder, open, left }
-            .run()
-            .await?;
+        let mut reader = Reader {
+            arguments,
+            admin: &admin,
+            consumer: &consumer,
+            watch: &watch,
+            decoder,
+            selection,
+            open: Offsets::new(),
+            left,
+        };
+        if let Some(count) = arguments.selection.tail {
+            starts = reader.find_tails(count, starts, &ends).await?;
+        }
+        reader.start(&starts, ends)?;
+        reader.run().await?;
         consumer.close().await?;
         Ok(ExitCode::SUCCESS)
     })
@@ -115,6 +130,7 @@ struct Reader<'a> {
     consumer: &'a Consumer,
     watch: &'a Watch,
     decoder: Decoder,
+    selection: Selection,
     /// The end offsets that have not been reached yet.
     open: Offsets,
     /// How many more records may be shown.
@@ -122,9 +138,69 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
+    /// Reads the partitions of `ends` from now on, from their beginning unless `starts` has them.
+    fn start(&mut self, starts: &Offsets, ends: Offsets) -> Result<(), Failure> {
+        let partitions: Vec<TopicPartition> = ends.keys().cloned().collect();
+        self.consumer.assign(partitions.clone());
+        self.consumer.seek_to_beginning(&partitions)?;
+        starts.iter().try_for_each(|(partition, offset)| self.consumer.seek(partition, *offset))?;
+        self.open = ends;
+        self.open.retain(|partition, end| *end > starts.get(partition).copied().unwrap_or(0));
+        Ok(())
+    }
+
+    /// Where the last `count` selected records of each partition begin, at or after its floor. Subtracting from the end would count
+    /// transaction markers and compacted records too, so a growing range is read until it has enough.
+    async fn find_tails(
+        &mut self,
+        count: u32,
+        mut floors: Offsets,
+        ends: &Offsets,
+    ) -> Result<Offsets, Failure> {
+        let mut tails = ends.clone();
+        let mut window = i64::from(count);
+        while count > 0 && !floors.is_empty() {
+            window = window.saturating_mul(TAIL_GROWTH);
+            let starts: Offsets =
+                floors.iter().map(|(it, floor)| (it.clone(), (ends[it] - window).max(*floor))).collect();
+            self.start(&starts, floors.keys().map(|it| (it.clone(), ends[it])).collect())?;
+            let last = self.last_offsets(count as usize).await?;
+            floors.retain(|it, floor| {
+                starts[it] > *floor && last.get(it).is_none_or(|offsets| offsets.len() < count as usize)
+            });
+            tails.extend(last.into_iter().map(|(partition, offsets)| (partition, offsets[0])));
+        }
+        Ok(tails)
+    }
+
+    /// Reads to the end, and returns the offsets of the last `count` selected records of each partition that has any.
+    async fn last_offsets(
+        &mut self,
+        count: usize,
+    ) -> Result<BTreeMap<TopicPartition, VecDeque<i64>>, Failure> {
+        let mut last = BTreeMap::<_, VecDeque<_>>::new();
+        while !self.open.is_empty()
+            && let Some(batch) = self.next_batch(false).await?
+        {
+            for record in batch.records() {
+                let place = record.place();
+                let Some(&end) = self.open.get(&place) else { continue };
+                if record.offset() + 1 >= end {
+                    self.open.remove(&place);
+                }
+                if record.offset() < end && self.selection.contains(&record).await? {
+                    let offsets = last.entry(place).or_default();
+                    offsets.push_back(record.offset());
+                    offsets.drain(..offsets.len().saturating_sub(count));
+                }
+            }
+        }
+        Ok(last)
+    }
+
     async fn run(mut self) -> Result<(), Failure> {
         while self.left > 0 && (self.arguments.follow || !self.open.is_empty()) {
-            let Some(batch) = self.next_batch().await? else { break };
+            let Some(batch) = self.next_batch(self.arguments.follow).await? else { break };
             let (text, next_offsets) = self.format(&batch).await?;
             let mut out = io::stdout();
             match out.write_all(&text).and_then(|()| out.flush()) {
@@ -140,14 +216,14 @@ impl Reader<'_> {
     }
 
     /// The next records, or `None` at the end of the topic.
-    async fn next_batch(&self) -> Result<Option<Batch>, Failure> {
+    async fn next_batch(&self, follows: bool) -> Result<Option<Batch>, Failure> {
         let (mut silences, mut earlier_lag) = (0, None);
         loop {
             let batch = self.consumer.poll(SILENCE).await?;
             if !batch.is_empty() {
                 return Ok(Some(batch));
             }
-            if self.arguments.follow {
+            if follows {
                 continue;
             }
             match self.open.keys().map(|partition| self.consumer.lag(partition)).sum::<Option<i64>>() {
@@ -171,10 +247,17 @@ impl Reader<'_> {
         }
     }
 
-    /// The lines of a batch, and the offsets after its shown records.
+    /// The lines of a batch, and the offsets after the records that were read.
     async fn format(&mut self, batch: &Batch) -> Result<(Vec<u8>, Offsets), Failure> {
         let (mut text, mut next_offsets) = (Vec::new(), Offsets::new());
-        for record in batch.records().take(usize::try_from(self.left).unwrap_or(usize::MAX)) {
+        for record in batch.records() {
+            if self.left == 0 {
+                break;
+            }
+            next_offsets.insert(record.place(), record.offset() + 1);
+            if !self.selection.contains(&record).await? {
+                continue;
+            }
             if self.arguments.format == OutputFormat::Json {
                 text.extend(json::line(&record, &mut self.decoder).await?.as_bytes());
             } else {
@@ -185,7 +268,6 @@ impl Reader<'_> {
                 self.decoder.write(&record, Part::Value, &mut text).await?;
             }
             text.push(b'\n');
-            next_offsets.insert(record.place(), record.offset() + 1);
             self.left -= 1;
         }
         self.open.retain(|partition, end| next_offsets.get(partition).is_none_or(|next| next < end));
@@ -221,17 +303,62 @@ fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationL
     }
 }
 
-/// Where each partition ends now.
+/// Where reading begins. A partition without an entry is read from its beginning.
+async fn starts(
+    admin: &Admin,
+    arguments: &ConsumeArguments,
+    since_ms: Option<i64>,
+    ends: &Offsets,
+) -> Result<Offsets, Failure> {
+    if let Some(group) = &arguments.group {
+        let mut committed = committed_offsets(admin, group).await?;
+        committed.retain(|partition, _| ends.contains_key(partition));
+        return Ok(committed);
+    }
+    let SelectionArguments { offset, tail, .. } = arguments.selection;
+    if offset.is_none() && tail.is_none() && since_ms.is_none() {
+        return Ok(Offsets::new());
+    }
+    let spec = since_ms.map_or(OffsetSpec::Earliest, |since| OffsetSpec::Timestamp(since.max(0)));
+    let wanted = ends.keys().map(|partition| (partition.clone(), spec)).collect();
+    let mut starts = Offsets::new();
+    for (partition, listed) in admin.list_offsets(wanted, IsolationLevel::ReadUncommitted).await {
+        let end = ends[&partition];
+        let first = Some(listed?.offset).filter(|first| (0..end).contains(first)).unwrap_or(end);
+        let start = offset.unwrap_or(first).clamp(first, end);
+        if let Some(offset) = offset.filter(|offset| *offset != start) {
+            eprintln!(
+                "Warning: partition {} is read from offset {start}, the nearest to {offset} in its range.",
+                partition.partition.0
+            );
+        }
+        starts.insert(partition, start);
+    }
+    Ok(starts)
+}
+
+/// Where each selected partition ends now.
 async fn ends(
     admin: &Admin,
-    topic: &str,
+    arguments: &ConsumeArguments,
     isolation: IsolationLevel,
-) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
+) -> Result<Offsets, Failure> {
+    let topic = arguments.topic.name();
     let described = admin.describe_topics(&[topic.to_owned()]).await?.into_iter().next();
     let (_, described) = described.ok_or_else(|| Failure(format!("There is no topic {topic}.")))?;
     let described = described.map_err(|error| about_topic(topic, &error))?;
     let partition = |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
-    let asked = described.partitions.iter().map(|it| (partition(it.index), OffsetSpec::Latest)).collect();
+    let selected = &arguments.selection.partitions;
+    if let Some(index) = selected.iter().find(|index| !(0..described.partitions.len() as i32).contains(index))
+    {
+        return Err(Failure(format!("The topic {topic} has no partition {index}.")));
+    }
+    let asked = described
+        .partitions
+        .iter()
+        .filter(|it| selected.is_empty() || selected.contains(&it.index))
+        .map(|it| (partition(it.index), OffsetSpec::Latest))
+        .collect();
     let ends = admin.list_offsets(asked, isolation).await.into_iter();
     ends.map(|(partition, end)| Ok((partition, end?.offset))).collect()
 }

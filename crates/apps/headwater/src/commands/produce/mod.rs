@@ -4,13 +4,15 @@ mod mistakes;
 mod schema;
 
 use std::cell::RefCell;
-use std::io::{self, BufRead as _, BufReader, IsTerminal as _};
+use std::io::{self, BufRead as _, BufReader, IsTerminal as _, StdinLock};
 use std::process::ExitCode;
 use std::rc::Rc;
 
 use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Error, ErrorKind, Producer, Record, Runtime};
+use headwater_import::Importer;
+use headwater_serdes::{Frame, Part, id_header};
 use headwater_tools::diagnosis::Topics;
 use serde_json::json;
 
@@ -21,7 +23,7 @@ use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
 use mistakes::Mistakes;
-use schema::{Numbered, SchemaArguments, SchemaInput};
+use schema::SchemaArguments;
 
 /// Arguments of `produce`.
 #[derive(Debug, clap::Args)]
@@ -33,13 +35,28 @@ pub struct ProduceArguments {
     /// The separator between the key and the value of a line.
     #[arg(long, value_name = "TEXT")]
     pub key_separator: Option<String>,
-    #[command(flatten)]
-    pub schema: SchemaArguments,
+    /// Add a header to each record. Can be repeated.
+    #[arg(long = "header", short = 'H', value_name = "NAME=VALUE", value_parser = parse_header)]
+    pub headers: Vec<Header>,
+    /// Write to this partition, not to that of the key.
+    #[arg(long, short, value_parser = clap::value_parser!(i32).range(0..))]
+    pub partition: Option<i32>,
     #[command(flatten)]
     pub registry: RegistryOption,
     /// The output format. JSON reports the number of records; text reports nothing.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+    #[command(flatten)]
+    pub schema: SchemaArguments,
+}
+
+type Header = (String, Option<Vec<u8>>);
+type Input = BufReader<StdinLock<'static>>;
+
+fn parse_header(text: &str) -> Result<Header, &'static str> {
+    let (name, value) =
+        text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or("expected NAME=VALUE")?;
+    Ok((name.to_owned(), Some(value.into())))
 }
 
 /// How much is read at once, and so written together.
@@ -57,39 +74,111 @@ const REQUEST_SIZE_KEY: &str = "max.request.size";
 pub fn run(arguments: &ProduceArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
-        let mut schema =
-            arguments.schema.schema.as_deref().map(|it| SchemaInput::open(arguments, it)).transpose()?;
+        let importer = schema::importer(arguments)?;
         let mut writer = Writer::new(runtime, given, arguments.topic.name())?;
         if io::stdin().is_terminal() {
             eprintln!("Each line is a record. Ctrl-D ends.");
         }
-        let mut input = BufReader::with_capacity(BUFFER_BYTES, io::stdin().lock());
-        let mut mistakes = Mistakes::new(arguments.key_separator.as_deref());
-        let (mut line, mut number) = (Vec::new(), 0);
-        while input.read_until(b'\n', &mut line).map_err(|error| Failure::about("standard input", error))? > 0
-        {
-            number += 1;
-            let text = if number == 1 { without_mark(&line)? } else { &line };
-            if let Some(schema) = &mut schema {
-                writer.send_all(schema.line(number, text)).await?;
-            } else {
-                let record = record(arguments, text);
-                for warning in mistakes.check(&record) {
-                    eprintln!("Warning: line {number} {warning}");
-                }
-                writer.send(number, record).await?;
-            }
-            line.clear();
-            if !input.buffer().contains(&b'\n') {
-                writer.flush().await?;
-            }
+        let input = BufReader::with_capacity(BUFFER_BYTES, io::stdin().lock());
+        match importer {
+            Some(importer) => import(arguments, input, importer, &mut writer).await?,
+            None => send_lines(arguments, input, &mut writer).await?,
         }
-        writer.send_all(schema.and_then(|schema| schema.end())).await?;
-        writer.flush().await?;
         writer.producer.close().await;
         arguments.format.print("", &json!({ "topic": writer.topic, "records": writer.lines }))?;
         Ok(ExitCode::SUCCESS)
     })
+}
+
+async fn send_lines(
+    arguments: &ProduceArguments,
+    mut input: Input,
+    writer: &mut Writer<'_>,
+) -> Result<(), Failure> {
+    let mut mistakes = Mistakes::new(arguments.key_separator.as_deref());
+    let mut line = Vec::new();
+    let mut number = 0;
+    let mut may_need_schema = false;
+    while input.read_until(b'\n', &mut line).map_err(|error| Failure::about("standard input", error))? > 0 {
+        number += 1;
+        let record = record(arguments, if number == 1 { without_mark(&line)? } else { &line });
+        if number == 1 {
+            may_need_schema = Frame::read(
+                id_header(Part::Value, &arguments.headers),
+                record.value.as_deref().unwrap_or_default(),
+            )
+            .is_err();
+            if str::from_utf8(&line).is_ok_and(headwater_import::is_export) {
+                eprintln!(
+                    "Warning: line 1 is an exported record, but is written as text. --input-format export restores it."
+                );
+            }
+        }
+        for warning in mistakes.check(&record) {
+            eprintln!("Warning: line {number} {warning}");
+        }
+        writer
+            .send(
+                number,
+                Record { partition: arguments.partition, headers: arguments.headers.clone(), ..record },
+            )
+            .await?;
+        line.clear();
+        if !input.buffer().contains(&b'\n') {
+            writer.flush().await?;
+            if std::mem::take(&mut may_need_schema) {
+                schema::warn_if_registered(arguments);
+            }
+        }
+    }
+    writer.flush().await
+}
+
+/// Stops at the first record that cannot be read or does not fit its schema.
+async fn import(
+    arguments: &ProduceArguments,
+    mut input: Input,
+    mut importer: Importer,
+    writer: &mut Writer<'_>,
+) -> Result<(), Failure> {
+    let mut has_ended = false;
+    loop {
+        let next = importer.next_record();
+        for (line, warning) in importer.take_warnings() {
+            eprintln!("Warning: line {line} {warning}");
+        }
+        match next {
+            Ok(Some(imported)) => writer.send(imported.line, imported_record(arguments, imported)).await?,
+            Err(error) if matches!(error.kind, headwater_import::ErrorKind::Header(_)) => {
+                return writer.refuse(format!("{error}\nThe header row must be the first line. --skip-column NAME leaves a column out.")).await;
+            }
+            Err(error) => return writer.refuse(error).await,
+            Ok(None) if has_ended => return writer.flush().await,
+            Ok(None) => {
+                writer.flush().await?;
+                let bytes = input.fill_buf().map_err(|error| Failure::about("standard input", error))?;
+                has_ended = bytes.is_empty();
+                if has_ended {
+                    importer.end()
+                } else {
+                    importer.push(bytes)
+                }
+                input.consume(input.buffer().len());
+            }
+        }
+    }
+}
+
+fn imported_record(arguments: &ProduceArguments, mut imported: headwater_import::Record) -> Record {
+    imported.headers.extend_from_slice(&arguments.headers);
+    Record {
+        topic: arguments.topic.name().to_owned(),
+        partition: arguments.partition.or(imported.partition.filter(|_| !arguments.schema.repartition)),
+        timestamp: imported.timestamp.filter(|_| !arguments.schema.new_timestamps),
+        key: imported.key,
+        value: imported.value,
+        headers: imported.headers,
+    }
 }
 
 /// A producer that fails soon where records cannot be written, and takes records as large as the topic allows.
@@ -102,6 +191,8 @@ struct Writer<'a> {
     failures: Rc<RefCell<Vec<Error>>>,
     /// The number of records that were passed to [`Self::send`].
     lines: u64,
+    /// 0 until a record names its partition.
+    partition_count: i32,
 }
 
 impl<'a> Writer<'a> {
@@ -109,29 +200,43 @@ impl<'a> Writer<'a> {
         let producer = Producer::from_properties(&runtime, &given)?;
         let watch =
             Watch::new(&runtime, &given, Topics::Named(vec![topic.to_owned()]))?.of_producer(&producer);
-        Ok(Self { runtime, given, topic, producer, watch, failures: Rc::default(), lines: 0 })
+        Ok(Self {
+            runtime,
+            given,
+            topic,
+            producer,
+            watch,
+            failures: Rc::default(),
+            lines: 0,
+            partition_count: 0,
+        })
     }
 
-    /// Stops at the first line that does not fit its schema.
-    async fn send_all(&mut self, records: impl IntoIterator<Item = Numbered>) -> Result<(), Failure> {
-        for (line, record) in records {
-            match record {
-                Ok(record) => self.send(line, record).await?,
-                Err(problem) => {
-                    self.flush().await?;
-                    let written = if self.lines == 0 {
-                        "Nothing was written."
-                    } else {
-                        "The lines before it were written."
-                    };
-                    return Err(Failure(format!("line {line}: {problem}\n{written}")));
-                }
-            }
+    /// Writes the earlier records, and fails.
+    async fn refuse(&self, problem: impl std::fmt::Display) -> Result<(), Failure> {
+        self.flush().await?;
+        let written =
+            if self.lines == 0 { "Nothing was written." } else { "The lines before it were written." };
+        Err(Failure(format!("{problem}\n{written}")))
+    }
+
+    /// A producer would wait for a partition that does not exist.
+    async fn require_partition(&mut self, line: u64, partition: i32) -> Result<(), Failure> {
+        if partition >= self.partition_count {
+            let topic = self.watch.run(async { Ok(self.producer.partitions_for(self.topic).await?) }).await?;
+            self.partition_count = topic.partitions.len() as i32;
         }
-        Ok(())
+        if (0..self.partition_count).contains(&partition) {
+            return Ok(());
+        }
+        let topic = self.topic;
+        self.refuse(format!("line {line}: the topic {topic} has no partition {partition}. For an export, --repartition chooses partitions by key.")).await
     }
 
     async fn send(&mut self, line: u64, record: Record) -> Result<(), Failure> {
+        if let Some(partition) = record.partition {
+            self.require_partition(line, partition).await?;
+        }
         let bytes = [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum::<usize>();
         if bytes + BATCH_OVERHEAD_BYTES > DEFAULT_REQUEST_BYTES && !self.given.contains_key(REQUEST_SIZE_KEY)
         {
@@ -236,6 +341,8 @@ mod tests {
             topic: TopicArgument::default(),
             format: OutputFormat::Text,
             key_separator: separator.map(str::to_owned),
+            headers: Vec::new(),
+            partition: None,
             schema: SchemaArguments::default(),
             registry: RegistryOption::default(),
         };

@@ -1,30 +1,56 @@
-//! `produce --schema`: lines of JSON or rows of CSV become records of a registered schema.
+//! `produce --schema` and `--input-format`: the options of the importer, with their schemas.
 
 use std::path::Path;
+use std::sync::mpsc;
+use std::time::Duration;
 
-use csv_core::{ReadRecordResult, ReaderBuilder};
-use headwater_client::Record;
-use headwater_schema::RowEncoder;
-use headwater_schema::limits::MAX_RECORD_BYTES;
-use headwater_serdes::{Encoder, IdPlacement, Part, Version, block_on};
+use headwater_import::{DecimalSeparator, Format, Importer, KeySource, Options, RegisteredSchema};
+use headwater_serdes::{Part, SchemaId, Version, block_on, topic_subject};
 
 use super::ProduceArguments;
 use crate::failure::Failure;
 use crate::schema_file::{SchemaFileOptions, has_schema_extension};
 
-/// Arguments of `produce` about schemas.
+const HEADING: &str = "Schemas and files";
+/// How long `produce` without a schema waits to learn whether the topic has one.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Arguments of `produce` about schemas and structured input.
 #[derive(Debug, Default, clap::Args)]
+#[command(next_help_heading = HEADING)]
+#[command(group(clap::ArgGroup::new("structured").args(["schema", "key_schema", "input_format"]).multiple(true)))]
 pub struct SchemaArguments {
     /// Encode the values by a schema: a file, which is registered under TOPIC-value, or the latest version of a subject.
-    /// The input is JSON Lines, or CSV with a header row.
+    /// The input is JSON, or CSV with a header row.
     #[arg(long, value_name = "FILE|SUBJECT")]
     pub schema: Option<String>,
-    /// The format of the input. Without it, the first line decides.
-    #[arg(long, value_enum, ignore_case = true, requires = "schema", value_name = "FORMAT")]
+    /// Encode the keys by a schema. A file is registered under TOPIC-key.
+    #[arg(long, value_name = "FILE|SUBJECT")]
+    pub key_schema: Option<String>,
+    /// The format of the input. With --schema, the first line decides between JSON and CSV.
+    #[arg(long, value_enum, ignore_case = true, value_name = "FORMAT")]
     pub input_format: Option<InputFormat>,
-    /// The column of a CSV file whose text is the key.
-    #[arg(long, requires = "schema", conflicts_with = "key_separator", value_name = "NAME")]
+    /// The CSV column or JSON member that is the key.
+    #[arg(
+        long,
+        visible_alias = "key-field",
+        requires = "structured",
+        conflicts_with = "key_separator",
+        value_name = "NAME"
+    )]
     pub key_column: Option<String>,
+    /// Leave a CSV column out of the value. Can be repeated.
+    #[arg(long, requires = "structured", value_name = "NAME")]
+    pub skip_column: Vec<String>,
+    /// The decimal separator of the numbers in CSV. The other sign may then separate thousands.
+    #[arg(long, value_enum, requires = "schema", value_name = "SIGN")]
+    pub decimal_separator: Option<Sign>,
+    /// For an export: choose partitions by the keys instead of keeping them.
+    #[arg(long, requires = "input_format")]
+    pub repartition: bool,
+    /// For an export: use the current time instead of the records' timestamps.
+    #[arg(long, requires = "input_format")]
+    pub new_timestamps: bool,
     /// The message of a Protobuf schema. Without it, the first.
     #[arg(long, requires = "schema", value_name = "NAME")]
     pub message: Option<String>,
@@ -34,200 +60,99 @@ pub struct SchemaArguments {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum InputFormat {
+    /// JSON Lines, or with --schema also an array.
     Json,
+    /// With a header row.
     Csv,
+    /// The output of `consume --format json`, or a JSON Lines download of the console.
+    Export,
 }
 
-pub struct SchemaInput<'a> {
-    arguments: &'a ProduceArguments,
-    encoder: Encoder,
-    format: Option<InputFormat>,
-    csv: Option<CsvRows>,
-    header: Option<Header>,
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum Sign {
+    #[value(alias = ".")]
+    Point,
+    #[value(alias = ",")]
+    Comma,
 }
 
-struct Header {
-    rows: RowEncoder,
-    key_column: Option<usize>,
-    /// The key's column is no field of the schema.
-    is_key_separate: bool,
+/// `None` if the lines are sent as they are.
+pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failure> {
+    let given = &arguments.schema;
+    let format = match given.input_format {
+        Some(InputFormat::Json) => Some(Format::Json),
+        Some(InputFormat::Csv) => Some(Format::Csv),
+        Some(InputFormat::Export) => Some(Format::Export),
+        None if given.schema.is_none() && given.key_schema.is_none() => return Ok(None),
+        None => None,
+    };
+    let separator = arguments.key_separator.clone().filter(|it| !it.is_empty()).map(KeySource::Separator);
+    if separator.is_some() && matches!(format, Some(Format::Csv | Format::Export)) {
+        eprintln!("Warning: --key-separator has no effect on this input format.");
+    }
+    let key = separator.or(given.key_column.clone().map(KeySource::Field));
+    if given.key_schema.is_some() && key.is_none() && format != Some(Format::Export) {
+        return Err(Failure("--key-schema needs keys: add --key-separator or --key-column.".to_owned()));
+    }
+    Ok(Some(Importer::new(Options {
+        format,
+        key,
+        key_schema: given.key_schema.as_deref().map(|it| open(arguments, Part::Key, it)).transpose()?,
+        value_schema: given.schema.as_deref().map(|it| open(arguments, Part::Value, it)).transpose()?,
+        skipped_columns: given.skip_column.clone(),
+        decimal_separator: given.decimal_separator.map(|sign| match sign {
+            Sign::Point => DecimalSeparator::Point,
+            Sign::Comma => DecimalSeparator::Comma,
+        }),
+    })))
 }
 
-/// A record or the reason why there is none, with the line on which it starts.
-pub type Numbered = (u64, Result<Record, String>);
-
-impl<'a> SchemaInput<'a> {
-    pub fn open(arguments: &'a ProduceArguments, schema: &str) -> Result<Self, Failure> {
-        let registry = arguments.registry.require(&arguments.server)?;
-        let about = |error| Failure::about(schema, error);
-        let file = Path::new(schema);
-        let registered = (!file.is_file()).then(|| block_on(registry.version(schema, Version::Latest)));
-        let (text, registration) = match registered {
-            Some(Ok(latest)) => (latest.schema, Some(latest.registration)),
+/// The latest version of a subject, or a file after its registration. `--message`, `--schema-type` and `--reference` are for values.
+fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<RegisteredSchema, Failure> {
+    let registry = arguments.registry.require(&arguments.server)?;
+    let own_subject = topic_subject(arguments.topic.name(), part);
+    let options = if part == Part::Value { &arguments.schema } else { &SchemaArguments::default() };
+    let about = |error| Failure::about(name, error);
+    let file = Path::new(name);
+    let (subject, text, registration) =
+        match (!file.is_file()).then(|| block_on(registry.version(name, Version::Latest))) {
+            Some(Ok(latest)) => (latest.subject, latest.schema, Some(latest.registration)),
             Some(Err(error)) if !error.is_not_found() => return Err(error.into()),
             Some(Err(_)) if !file.exists() && !has_schema_extension(file) => {
                 return Err(Failure(format!(
-                    "{schema} is neither a file nor a subject. `headwater schemas` lists the subjects."
+                    "{name} is neither a file nor a subject. `headwater schemas` lists the subjects."
                 )));
             }
-            _ => (arguments.schema.file.read(file, &registry)?, None),
+            _ => (own_subject.clone(), options.file.read(file, &registry)?, None),
         };
-        let mut codec =
-            block_on(registry.resolve(text.clone())).and_then(|it| it.codec().cloned()).map_err(about)?;
-        if let Some(message) = &arguments.schema.message {
-            codec = codec.with_message(message).map_err(|error| Failure::about(schema, error))?;
-        }
-        let register =
-            || block_on(registry.register(&format!("{}-value", arguments.topic.name()), &text, false));
-        let registration = registration.map_or_else(register, Ok).map_err(about)?;
-        let encoder = Encoder::new(codec, registration, Part::Value, IdPlacement::Prefix)?;
-        let implied = arguments.key_separator.as_ref().map(|_| InputFormat::Json).or(arguments
-            .schema
-            .key_column
-            .as_ref()
-            .map(|_| InputFormat::Csv));
-        Ok(Self {
-            arguments,
-            encoder,
-            format: arguments.schema.input_format.or(implied),
-            csv: None,
-            header: None,
-        })
+    let schema = block_on(registry.resolve_in(&subject, text)).map_err(about)?;
+    let mut codec = schema.codec().map_err(about)?.clone();
+    if let Some(message) = &options.message {
+        codec = codec.with_message(message).map_err(|error| Failure::about(name, error))?;
     }
-
-    /// The records that end on this line. Blank lines and rows are skipped.
-    pub fn line(&mut self, number: u64, line: &[u8]) -> Vec<Numbered> {
-        let Ok(text) = str::from_utf8(line) else {
-            let problem = "the text is not UTF-8: `iconv -f WINDOWS-1252 -t UTF-8` converts what a spreadsheet has saved";
-            return vec![(number, Err(problem.to_owned()))];
-        };
-        if self.csv.is_none() && text.trim().is_empty() {
-            return Vec::new();
-        }
-        let is_json = || {
-            text.trim_start().starts_with(['{', '[']) || self.encoder.encode(text, &mut Vec::new()).is_ok()
-        };
-        let format =
-            self.format.unwrap_or_else(|| if is_json() { InputFormat::Json } else { InputFormat::Csv });
-        self.format = Some(format);
-        if format == InputFormat::Json {
-            return vec![(number, self.json(line))];
-        }
-        // Excel's way to name the separator.
-        if let (None, Some(&[separator])) =
-            (&self.csv, text.trim_end_matches(['\r', '\n']).strip_prefix("sep=").map(str::as_bytes))
-        {
-            self.csv = Some(CsvRows::new(separator));
-            return Vec::new();
-        }
-        let rows = self.csv.get_or_insert_with(|| CsvRows::new(separator_of(text))).line(number, text);
-        rows.into_iter()
-            .filter_map(|(number, cells)| Some((number, cells.and_then(|it| self.row(it)).transpose()?)))
-            .collect()
+    let register = || block_on(registry.register(&subject, schema.source(), false));
+    let id = SchemaId::Id(registration.map_or_else(register, Ok).map_err(about)?.id);
+    if subject != own_subject
+        && block_on(registry.schema_in(&own_subject, id))
+            .map_or_else(|error| error.is_not_found(), |found| !found.is_same(&schema))
+    {
+        eprintln!(
+            "Warning: readers look up schema id {id} by the subject {own_subject}, and find it in another context than that of {subject}, or not at all."
+        );
     }
-
-    /// An error if the input ends inside a row.
-    pub fn end(&self) -> Option<Numbered> {
-        Some((self.csv.as_ref()?.first_line?, Err("a quote is not closed".to_owned())))
-    }
-
-    fn json(&self, line: &[u8]) -> Result<Record, String> {
-        let mut record = super::record(self.arguments, line);
-        let json = String::from_utf8_lossy(record.value.as_deref().unwrap_or_default());
-        record.value =
-            Some(self.encoder.encode(&json, &mut record.headers).map_err(|error| error.to_string())?);
-        Ok(record)
-    }
-
-    fn row(&mut self, mut cells: Vec<String>) -> Result<Option<Record>, String> {
-        if cells.iter().all(|cell| cell.trim().is_empty()) {
-            return Ok(None);
-        }
-        let Some(header) = &self.header else {
-            self.header = Some(self.read_header(cells)?);
-            return Ok(None);
-        };
-        let key = header.key_column.and_then(|column| cells.get_mut(column));
-        let key = key.map(|cell| if header.is_key_separate { std::mem::take(cell) } else { cell.clone() });
-        let value = self.encoder.frame(64, &mut Vec::new(), |out| Ok(header.rows.encode(&cells, out)?));
-        let record = Record::new(self.arguments.topic.name(), value.map_err(|error| error.to_string())?);
-        Ok(Some(Record { key: key.filter(|key| !key.is_empty()).map(String::into_bytes), ..record }))
-    }
-
-    fn read_header(&self, mut names: Vec<String>) -> Result<Header, String> {
-        let find = |key: &String| {
-            let found = names.iter().position(|name| name.trim().eq_ignore_ascii_case(key));
-            found.ok_or_else(|| format!("the header row has no column {key}"))
-        };
-        let key_column = self.arguments.schema.key_column.as_ref().map(find).transpose()?;
-        let separate =
-            key_column.filter(|column| self.encoder.codec().rows(&names[*column..=*column]).is_err());
-        if let Some(column) = separate {
-            names[column].clear();
-        }
-        let rows = self
-            .encoder
-            .codec()
-            .rows(&names)
-            .map_err(|error| format!("in the header row of the CSV input: {error}"))?;
-        Ok(Header { rows, key_column, is_key_separate: separate.is_some() })
-    }
+    Ok(RegisteredSchema { id, codec })
 }
 
-/// The most frequent separator outside the quotes of a header row.
-fn separator_of(header: &str) -> u8 {
-    let count = |separator: &u8| {
-        header.split('"').step_by(2).flat_map(str::bytes).filter(|it| it == separator).count()
-    };
-    [b'|', b'\t', b';', b','].into_iter().max_by_key(count).unwrap_or(b',')
-}
-
-/// Splits lines into cells. A quoted cell may span lines.
-struct CsvRows {
-    reader: csv_core::Reader,
-    text: Vec<u8>,
-    /// Where each cell ends in `text`.
-    ends: Vec<usize>,
-    /// Where the unfinished row starts.
-    first_line: Option<u64>,
-}
-
-impl CsvRows {
-    fn new(separator: u8) -> Self {
-        Self {
-            reader: ReaderBuilder::new().delimiter(separator).build(),
-            text: Vec::new(),
-            ends: Vec::new(),
-            first_line: None,
-        }
-    }
-
-    fn line(&mut self, number: u64, line: &str) -> Vec<(u64, Result<Vec<String>, String>)> {
-        let line = [line.as_bytes(), if line.ends_with('\n') { b"" } else { b"\n" }].concat();
-        let (mut rest, mut rows) = (&line[..], Vec::new());
-        let (mut text, mut ends) = ([0; 1024], [0; 64]);
-        while !rest.is_empty() {
-            let (outcome, read, written, ended) = self.reader.read_record(rest, &mut text, &mut ends);
-            rest = &rest[read..];
-            self.text.extend_from_slice(&text[..written]);
-            self.ends.extend_from_slice(&ends[..ended]);
-            if outcome == ReadRecordResult::Record {
-                let starts = [0].into_iter().chain(self.ends.iter().copied());
-                let cells = starts
-                    .zip(&self.ends)
-                    .map(|(start, end)| String::from_utf8_lossy(&self.text[start..*end]).into_owned());
-                rows.push((self.first_line.take().unwrap_or(number), Ok(cells.collect())));
-                self.text.clear();
-                self.ends.clear();
-            } else if self.text.len() + self.ends.len() > MAX_RECORD_BYTES {
-                let problem =
-                    format!("the row has more than {MAX_RECORD_BYTES} bytes; is a quote not closed?");
-                rows.push((self.first_line.unwrap_or(number), Err(problem)));
-                break;
-            } else if !self.text.is_empty() {
-                self.first_line.get_or_insert(number);
-            }
-        }
-        rows
+/// Warns if the topic's values have a schema. Plain lines need no registry, so one that is slow or fails is ignored.
+pub fn warn_if_registered(arguments: &ProduceArguments) {
+    let Ok(Some(registry)) = arguments.registry.find(&arguments.server) else { return };
+    let subject = topic_subject(arguments.topic.name(), Part::Value);
+    let (sender, receiver) = mpsc::sync_channel(1);
+    std::thread::spawn(move || _ = sender.send(block_on(registry.version(&subject, Version::Latest))));
+    if let Ok(Ok(latest)) = receiver.recv_timeout(LOOKUP_TIMEOUT) {
+        eprintln!(
+            "Warning: the lines are written as text, although the topic has a schema. --schema {} encodes them.",
+            latest.subject
+        );
     }
 }

@@ -1,0 +1,84 @@
+//! `consume`: where reading starts, and which records are shown.
+
+use headwater_client::ConsumedRecord;
+use headwater_filter::{Data, Filter, Record};
+use headwater_serdes::Part;
+
+use super::decoder::Decoder;
+use crate::commands::time;
+use crate::failure::Failure;
+
+/// Arguments of `consume` that select records. A group's offsets could not say which records these have left out.
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "Selection")]
+pub struct SelectionArguments {
+    /// Only these partitions, such as 0,3.
+    #[arg(long = "partition", short, value_delimiter = ',', value_name = "PARTITION")]
+    pub partitions: Vec<i32>,
+    /// Begin at this offset in each partition.
+    #[arg(long, short, conflicts_with_all = ["group", "from_beginning"], value_parser = clap::value_parser!(i64).range(0..))]
+    pub offset: Option<i64>,
+    /// Begin with the last COUNT selected records of each partition. With --follow, 0 shows only new records.
+    #[arg(long, conflicts_with_all = ["group", "from_beginning"], value_name = "COUNT")]
+    pub tail: Option<u32>,
+    /// Only records from this time on: an age such as 30m, 2h or 7d, or a time such as 2030-01-31T08:00, in UTC unless it has an offset.
+    #[arg(long, conflicts_with = "group", value_name = "TIME")]
+    pub since: Option<String>,
+    /// Only records before this time.
+    #[arg(long, conflicts_with = "group", value_name = "TIME")]
+    pub until: Option<String>,
+    /// A filter of the console: words, key:KEY, or a CEL expression such as 'value.total > 100'.
+    #[arg(long, conflicts_with = "group")]
+    pub filter: Option<String>,
+}
+
+pub struct Selection {
+    pub since_ms: Option<i64>,
+    until_ms: Option<i64>,
+    filter: Filter,
+    decoder: Decoder,
+}
+
+impl Selection {
+    pub fn new(arguments: &SelectionArguments, decoder: Decoder, now_ms: i64) -> Result<Self, Failure> {
+        Ok(Self {
+            since_ms: time::of_flag("--since", arguments.since.as_deref(), now_ms)?,
+            until_ms: time::of_flag("--until", arguments.until.as_deref(), now_ms)?,
+            filter: Filter::parse(arguments.filter.as_deref().unwrap_or_default())
+                .map_err(|error| Failure::about("--filter", error))?,
+            decoder,
+        })
+    }
+
+    /// Timestamps need not increase with offsets, so each one is compared.
+    pub async fn contains(&mut self, record: &ConsumedRecord<'_>) -> Result<bool, Failure> {
+        let timestamp = record.timestamp();
+        let is_in_range = self.since_ms.is_none_or(|since| timestamp >= since)
+            && self.until_ms.is_none_or(|until| timestamp < until);
+        if !is_in_range || matches!(self.filter, Filter::All) {
+            return Ok(is_in_range);
+        }
+        let key =
+            self.decoder.json(record, Part::Key, record.key().filter(|_| self.filter.reads_key())).await?;
+        let value = self
+            .decoder
+            .json(record, Part::Value, record.value().filter(|_| self.filter.reads_value()))
+            .await?;
+        let seen = Record {
+            key: key.as_deref().map(Data::Json).or(record.key().map(Data::Raw)).unwrap_or_default(),
+            value: value.as_deref().map(Data::Json).or(record.value().map(Data::Raw)).unwrap_or_default(),
+            headers: &record.headers().collect::<Vec<_>>(),
+            partition: record.partition,
+            offset: record.offset(),
+            timestamp,
+            size: [record.key(), record.value()].into_iter().flatten().map(<[u8]>::len).sum(),
+        };
+        let too_costly = |_| {
+            Failure(format!(
+                "--filter is too costly for offset {} of partition {}.",
+                seen.offset, seen.partition
+            ))
+        };
+        self.filter.matches(&seen).map_err(too_costly)
+    }
+}

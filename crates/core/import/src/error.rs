@@ -1,0 +1,138 @@
+//! Why input is refused, or may not mean what its author intended.
+
+use std::fmt;
+
+use headwater_schema::RecordError;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Error {
+    pub line: u64,
+    pub kind: ErrorKind,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ErrorKind {
+    /// With the name of the expected encoding.
+    InvalidText(&'static str),
+    Binary,
+    TooLong,
+    DownloadTooLarge,
+    UnclosedQuote,
+    InvalidJson(String),
+    InvalidExport(String),
+    /// An export has only the decoded JSON of a key or value.
+    SchemaNeeded,
+    UnknownColumn(String),
+    DuplicateColumn(String),
+    MissingKeyField(String),
+    RowWidth {
+        cells: usize,
+        columns: usize,
+    },
+    Header(RecordError),
+    Key(RecordError),
+    Value(RecordError),
+}
+
+impl ErrorKind {
+    pub(crate) fn at(self, line: u64) -> Error {
+        Error { line, kind: self }
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.kind)
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl fmt::Display for ErrorKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::InvalidText(encoding) => write!(
+                f,
+                "the text is not {encoding}; save it as UTF-8, or convert it with `iconv -f WINDOWS-1252 -t UTF-8`"
+            ),
+            Self::Binary => {
+                f.write_str("the input is binary, or UTF-16 without a byte order mark; save it as UTF-8 text")
+            }
+            Self::TooLong => write!(
+                f,
+                "the line, row or JSON value has more than {} MiB; close its quotes, or write a long array as JSON Lines",
+                crate::MAX_ITEM_BYTES >> 20
+            ),
+            Self::DownloadTooLarge => write!(
+                f,
+                "a download is sorted in memory, up to {} MiB; use `consume --format json` for more",
+                crate::export::MAX_DOWNLOAD_BYTES >> 20
+            ),
+            Self::UnclosedQuote => f.write_str("a quote is not closed"),
+            Self::InvalidJson(problem) => write!(f, "this is not JSON: {problem}"),
+            Self::InvalidExport(problem) => write!(f, "this is not an exported record: {problem}"),
+            Self::SchemaNeeded => {
+                f.write_str("the export has a decoded key or value without its bytes; select its schema")
+            }
+            Self::UnknownColumn(name) => write!(f, "the header row has no column {name:.200}"),
+            Self::DuplicateColumn(name) => write!(f, "the header row has the column {name:.200} twice"),
+            Self::MissingKeyField(name) => write!(f, "there is no field {name:.200} for the key"),
+            Self::RowWidth { cells, columns } => {
+                write!(f, "the row has {cells} cells, and the header row has {columns}")
+            }
+            Self::Header(error) => write!(f, "in the header row of the CSV input: {error}"),
+            Self::Key(error) => write!(f, "in the key: {error}"),
+            Self::Value(error) => error.fmt(f),
+        }
+    }
+}
+
+/// Each is reported once, with the first line that it applies to. Its text continues the words "line N".
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Warning {
+    ShortRow,
+    AssumedDecimalPoint,
+    NumberInHeader,
+    CsvDownload,
+    Aborted,
+    OtherSchemaId,
+}
+
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::ShortRow => "has fewer cells than the header row. The last cells of such rows are taken as empty.",
+            Self::AssumedDecimalPoint => "has a number such as 2.500, which is read as 2.5 and not as 2500. Set the decimal separator to choose.",
+            Self::NumberInHeader => "is taken for the header row, but has a number as a name.",
+            Self::CsvDownload => "is the header row of a CSV download. Only a JSON Lines download restores records.",
+            Self::Aborted => "is a record of an aborted transaction. Such records are left out.",
+            Self::OtherSchemaId => "was written with another schema than the selected one. Such records keep their bytes and schema ids.",
+        })
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Warnings {
+    all: Vec<(u64, Warning)>,
+    taken: usize,
+}
+
+impl Warnings {
+    pub fn add(&mut self, line: u64, warning: Warning) {
+        if self.all.iter().all(|(_, earlier)| *earlier != warning) {
+            self.all.push((line, warning));
+        }
+    }
+
+    pub fn take(&mut self) -> &[(u64, Warning)] {
+        &self.all[std::mem::replace(&mut self.taken, self.all.len())..]
+    }
+}
+
+/// The message without its position, which counts from the start of one value and not of the input.
+pub(crate) fn json_problem(error: &serde_json::Error) -> String {
+    let message = error.to_string();
+    format!("{:.300}", message.rsplit_once(" at line ").map_or(&*message, |(problem, _)| problem))
+}

@@ -1,0 +1,165 @@
+//! Reads the console's JSON Lines downloads and the output of `consume --format json`.
+//!
+//! In both, a key or value is a string for text and JSON for decoded content. A second member has its bytes in Base64 where they
+//! do not follow from that. Only `consume` names the topic.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use headwater_schema::{Frame, RecordError};
+use serde::{Deserialize, Deserializer};
+use serde_json::value::RawValue;
+
+use crate::error::{Warnings, json_problem};
+use crate::json::text_of;
+use crate::{ErrorKind, Options, Record, RegisteredSchema, Warning};
+
+pub(crate) const MAX_DOWNLOAD_BYTES: usize = 1 << 30;
+
+#[derive(Deserialize)]
+struct Line<'a> {
+    topic: Option<String>,
+    partition: i32,
+    offset: i64,
+    timestamp: i64,
+    #[serde(borrow, default, deserialize_with = "present")]
+    key: Option<&'a RawValue>,
+    #[serde(borrow, default, deserialize_with = "present")]
+    value: Option<&'a RawValue>,
+    #[serde(alias = "keyBase64")]
+    key_base64: Option<String>,
+    #[serde(alias = "valueBase64")]
+    value_base64: Option<String>,
+    #[serde(borrow)]
+    headers: Vec<Header<'a>>,
+    transaction: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Header<'a> {
+    #[serde(alias = "key")]
+    name: String,
+    #[serde(borrow, default, deserialize_with = "present")]
+    value: Option<&'a RawValue>,
+    #[serde(alias = "valueBase64")]
+    value_base64: Option<String>,
+}
+
+/// Tells null from an absent member, which must not become a tombstone.
+fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de RawValue>, D::Error> {
+    Deserialize::deserialize(deserializer).map(Some)
+}
+
+/// Whether the text begins with an exported record.
+pub fn is_export(text: &str) -> bool {
+    let first = serde_json::Deserializer::from_str(text).into_iter::<Line<'_>>().next();
+    text.trim_start().starts_with('{')
+        && first.is_some_and(|line| line.is_ok_and(|it| it.value.is_some() || it.value_base64.is_some()))
+}
+
+/// A download can begin with the newest record, so its records wait here until the input ends.
+#[derive(Default)]
+pub(crate) struct Export {
+    /// With their offsets.
+    held: Vec<(i64, Record)>,
+    held_bytes: usize,
+}
+
+impl Export {
+    /// `None` if the record is held back or left out.
+    pub fn record(
+        &mut self,
+        number: u64,
+        text: &str,
+        options: &Options,
+        warnings: &mut Warnings,
+    ) -> Result<Option<Record>, ErrorKind> {
+        let line: Line<'_> =
+            serde_json::from_str(text).map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
+        if line.transaction.as_deref() == Some("aborted") {
+            warnings.add(number, Warning::Aborted);
+            return Ok(None);
+        }
+        let mut restore = |json: Option<&RawValue>,
+                           base64: Option<&str>,
+                           schema: Option<&RegisteredSchema>,
+                           kind: fn(RecordError) -> ErrorKind| {
+            let bytes = bytes_of(json, base64)?;
+            let decoded = json.map(RawValue::get).filter(|json| !json.starts_with('"') && *json != "null");
+            match (decoded, base64.and(bytes.as_deref()), schema) {
+                (Some(json), None, schema) if line.topic.is_some() => {
+                    schema.ok_or(ErrorKind::SchemaNeeded)?.encode(json).map(Some).map_err(kind)
+                }
+                (Some(json), Some(stored), Some(schema))
+                    if Frame::read(None, stored).is_ok_and(|frame| frame.id == schema.id) =>
+                {
+                    with_edits(schema, stored, json).map(Some).map_err(kind)
+                }
+                (.., Some(schema))
+                    if bytes.as_deref().is_some_and(|it| {
+                        !Frame::read(None, it).is_ok_and(|frame| frame.id == schema.id)
+                    }) =>
+                {
+                    warnings.add(number, Warning::OtherSchemaId);
+                    Ok(bytes)
+                }
+                _ => Ok(bytes),
+            }
+        };
+        let headers = line
+            .headers
+            .iter()
+            .map(|it| Ok((it.name.clone(), bytes_of(it.value, it.value_base64.as_deref())?)));
+        let record = Record {
+            line: number,
+            key: restore(line.key, line.key_base64.as_deref(), options.key_schema.as_ref(), ErrorKind::Key)?,
+            value: restore(
+                line.value,
+                line.value_base64.as_deref(),
+                options.value_schema.as_ref(),
+                ErrorKind::Value,
+            )?,
+            headers: headers.collect::<Result<_, ErrorKind>>()?,
+            partition: Some(line.partition),
+            timestamp: Some(line.timestamp).filter(|timestamp| *timestamp >= 0),
+        };
+        if line.topic.is_some() {
+            return Ok(Some(record));
+        }
+        self.held_bytes += text.len() + size_of::<Record>();
+        self.held.push((line.offset, record));
+        if self.held_bytes > MAX_DOWNLOAD_BYTES { Err(ErrorKind::DownloadTooLarge) } else { Ok(None) }
+    }
+
+    /// The records that were held back, in the order of the offsets of each partition. The highest partition comes first, so that a
+    /// topic with too few partitions is noticed before anything is written.
+    pub fn finish(&mut self) -> impl Iterator<Item = Record> {
+        self.held.sort_by_key(|(offset, record)| (std::cmp::Reverse(record.partition), *offset));
+        self.held.drain(..).map(|(_, record)| record)
+    }
+}
+
+fn bytes_of(json: Option<&RawValue>, base64: Option<&str>) -> Result<Option<Vec<u8>>, ErrorKind> {
+    match (base64, json) {
+        (Some(text), _) => BASE64_STANDARD
+            .decode(text)
+            .map(Some)
+            .map_err(|error| ErrorKind::InvalidExport(format!("invalid Base64: {error}"))),
+        (None, Some(json)) => Ok(text_of(json).map(String::into_bytes)),
+        (None, None) => Err(ErrorKind::InvalidExport("a key or value is missing".to_owned())),
+    }
+}
+
+/// The stored bytes, unless the JSON beside them was edited. It fails if the id means another schema here than in the export.
+fn with_edits(schema: &RegisteredSchema, stored: &[u8], json: &str) -> Result<Vec<u8>, RecordError> {
+    let (codec, record) = schema.codec.open(&Frame::read(None, stored)?)?;
+    let print = |record: &[u8]| {
+        let mut json = String::new();
+        codec.to_json(record, &mut json).map(|()| json)
+    };
+    let before = print(record)?;
+    if before == json {
+        return Ok(stored.to_vec());
+    }
+    let mut edited = Vec::new();
+    codec.edit(record, json, &mut edited)?;
+    Ok(if print(&edited)? == before { stored.to_vec() } else { [codec.prefix(schema.id), edited].concat() })
+}

@@ -1,0 +1,197 @@
+//! Detects the format, and passes each line through its steps.
+
+use std::collections::VecDeque;
+
+use serde::de::IgnoredAny;
+
+use crate::error::Warnings;
+use crate::export::{Export, is_export};
+use crate::table::Table;
+use crate::text::Lines;
+use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Warning, csv, json};
+
+/// A piece of the input that becomes at most one record. It is encoded only on request, because a record can be much larger.
+enum Item {
+    Text(String),
+    Row { cells: Vec<String>, delimiter: u8 },
+    Sorted(Box<Record>),
+}
+
+/// Converts one input. It must not be used after an error.
+pub struct Importer {
+    options: Options,
+    /// The whole input is one JSON array.
+    is_array: bool,
+    lines: Lines,
+    values: json::Values,
+    rows: Option<csv::Rows>,
+    table: Option<Table>,
+    export: Export,
+    items: VecDeque<(u64, Item)>,
+    warnings: Warnings,
+}
+
+impl Importer {
+    /// For a stream. Without a format in the options, the first line decides between JSON and CSV.
+    pub fn new(mut options: Options) -> Self {
+        if let (Some(KeySource::Separator(_)), None | Some(Format::Json)) = (&options.key, options.format) {
+            options.format = Some(Format::Lines);
+        }
+        Self {
+            options,
+            is_array: false,
+            lines: Lines::new(),
+            values: json::Values::default(),
+            rows: None,
+            table: None,
+            export: Export::default(),
+            items: VecDeque::new(),
+            warnings: Warnings::default(),
+        }
+    }
+
+    /// For a whole file, in which all formats are detected.
+    pub fn of_file(options: Options, file: &[u8]) -> Self {
+        let mut importer = Self::new(options);
+        importer.lines.push(file, true);
+        let text = importer.lines.rest().trim_start();
+        importer.is_array = serde_json::from_str::<Vec<IgnoredAny>>(text).is_ok();
+        // A log line can begin with a bracket too.
+        let mut first_values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>().take(2);
+        let begins_with_object = text.strip_prefix('[').unwrap_or(text).trim_start().starts_with('{');
+        let is_json = begins_with_object || text.starts_with('[') && first_values.all(|value| value.is_ok());
+        importer.options.format = match importer.options.format {
+            None if is_export(text) => Some(Format::Export),
+            None if is_json => Some(Format::Json),
+            None if importer.options.value_schema.is_some() => None,
+            None if csv::is_table(importer.lines.rest()) || importer.options.key.is_some() => {
+                Some(Format::Csv)
+            }
+            chosen => chosen.or(Some(Format::Lines)),
+        };
+        importer
+    }
+
+    pub fn push(&mut self, bytes: &[u8]) {
+        self.lines.push(bytes, false);
+    }
+
+    /// Marks the end of the input, after which [`Self::next_record`] returns the remaining records.
+    pub fn end(&mut self) {
+        self.lines.push(&[], true);
+    }
+
+    /// `None` until a line has been read.
+    pub fn format(&self) -> Option<Format> {
+        self.options.format
+    }
+
+    /// The warnings since the last call, with their lines.
+    pub fn take_warnings(&mut self) -> &[(u64, Warning)] {
+        self.warnings.take()
+    }
+
+    /// `None` if the bytes so far have no further record.
+    pub fn next_record(&mut self) -> Result<Option<Record>, Error> {
+        loop {
+            if let Some((line, item)) = self.items.pop_front() {
+                if let Some(record) = self.convert(line, item).map_err(|kind| kind.at(line))? {
+                    return Ok(Some(record));
+                }
+            } else if let Some((number, line)) = self.lines.next_line()? {
+                self.split(number, &line)?;
+            } else {
+                if self.lines.has_ended() {
+                    self.finish()?;
+                }
+                if self.items.is_empty() {
+                    return Ok(None);
+                }
+            }
+        }
+    }
+
+    fn finish(&mut self) -> Result<(), Error> {
+        self.rows.as_ref().map_or(Ok(()), csv::Rows::finish)?;
+        // Lines that are still collected have an open bracket, so they give an error and no value.
+        self.values.finish()?;
+        self.items.extend(self.export.finish().map(|record| (record.line, Item::Sorted(Box::new(record)))));
+        Ok(())
+    }
+
+    fn split(&mut self, number: u64, line: &str) -> Result<(), Error> {
+        let is_blank = line.trim().is_empty();
+        if self.options.format.is_none() && !is_blank {
+            let fits_schema =
+                self.options.value_schema.as_ref().is_some_and(|schema| schema.encode(line).is_ok());
+            let is_json = fits_schema || line.trim_start().starts_with(['{', '[']);
+            self.options.format = Some(if is_json { Format::Json } else { Format::Csv });
+        }
+        match self.options.format {
+            Some(Format::Json | Format::Export) => {
+                for (number, value) in self.values.push(number, line)? {
+                    let values =
+                        self.records_in_array(number, &value).unwrap_or_else(|| vec![(number, value)]);
+                    self.items.extend(values.into_iter().map(|(number, text)| (number, Item::Text(text))));
+                }
+            }
+            Some(Format::Csv) if !is_blank || self.rows.is_some() => {
+                let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line));
+                let delimiter = rows.delimiter;
+                self.items.extend(
+                    rows.push(number, line)?
+                        .into_iter()
+                        .map(|(number, cells)| (number, Item::Row { cells, delimiter })),
+                );
+            }
+            Some(Format::Lines) if !is_blank => {
+                self.items.push_back((number, Item::Text(line.trim_end_matches(['\r', '\n']).to_owned())))
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// The elements of an array that is a list of records: the whole file, or any array where the schema describes an object.
+    fn records_in_array(&self, line: u64, value: &str) -> Option<Vec<(u64, String)>> {
+        let expects_object =
+            || self.options.value_schema.as_ref().is_some_and(|it| !it.codec.field_names().is_empty());
+        let is_list = value.starts_with('[')
+            && (self.is_array || self.options.format == Some(Format::Export) || expects_object());
+        is_list.then(|| json::elements(line, value)).flatten()
+    }
+
+    fn convert(&mut self, line: u64, item: Item) -> Result<Option<Record>, ErrorKind> {
+        let Self { options, warnings, .. } = self;
+        match (item, &mut self.table) {
+            (Item::Sorted(record), _) => Ok(Some(*record)),
+            (Item::Text(text), _) if options.format == Some(Format::Export) => {
+                self.export.record(line, &text, options, warnings)
+            }
+            (Item::Text(text), _) => record_of_text(line, &text, options).map(Some),
+            (Item::Row { cells, .. }, Some(table)) => table.record(line, cells, options, warnings).map(Some),
+            (Item::Row { cells, delimiter }, None) => {
+                self.table = Some(Table::new(line, &cells, delimiter, options, warnings)?);
+                Ok(None)
+            }
+        }
+    }
+}
+
+fn record_of_text(line: u64, text: &str, options: &Options) -> Result<Record, ErrorKind> {
+    let (key, value) = match &options.key {
+        Some(KeySource::Separator(separator)) => match text.split_once(separator.as_str()) {
+            Some((key, value)) => (Some(options.encode_key(key)?), value),
+            None => (None, text),
+        },
+        Some(KeySource::Field(name)) => {
+            let member = json::member(text, name).ok_or_else(|| ErrorKind::MissingKeyField(name.clone()))?;
+            let key = json::text_of(member).map(|key| {
+                options.encode_key(if options.key_schema.is_some() { member.get() } else { &key })
+            });
+            (key.transpose()?, text)
+        }
+        None => (None, text),
+    };
+    Ok(Record { line, key, value: Some(options.encode_value(value)?), ..Record::default() })
+}

@@ -1,0 +1,40 @@
+//! Reads CSV, JSON, lines of text and exported records as Kafka records, for the console's import and for `headwater produce`.
+//!
+//! The caller pushes bytes into an [`Importer`] and takes records from it, so the input can be an endless pipe.
+//!
+//! **Invariants.** The records do not depend on how the bytes are split. Input with two readings is refused or reported in a
+//! warning. Memory holds the pushed bytes and one row or JSON value, except that a download is kept until it can be sorted.
+//!
+//! **It does not know** topics, producers or the registry: the caller passes the schemas.
+
+mod csv;
+mod error;
+mod export;
+mod importer;
+mod json;
+mod options;
+mod table;
+#[cfg(test)]
+mod tests;
+mod text;
+
+pub use error::{Error, ErrorKind, Warning};
+pub use export::is_export;
+pub use headwater_schema::DecimalSeparator;
+pub use importer::Importer;
+pub use options::{Format, KeySource, Options, RegisteredSchema};
+
+/// The longest line, CSV row or JSON value. An array counts as one value.
+const MAX_ITEM_BYTES: usize = 64 << 20;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Record {
+    /// The line of the input on which it starts.
+    pub line: u64,
+    pub key: Option<Vec<u8>>,
+    pub value: Option<Vec<u8>>,
+    /// Only an export has headers, partitions and timestamps.
+    pub headers: Vec<(String, Option<Vec<u8>>)>,
+    pub partition: Option<i32>,
+    pub timestamp: Option<i64>,
+}

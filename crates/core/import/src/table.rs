@@ -1,0 +1,114 @@
+//! From the rows of a CSV file to records, by its header row.
+
+use std::collections::BTreeSet;
+
+use headwater_schema::{DecimalSeparator, RowEncoder};
+use serde_json::Value;
+
+use crate::error::Warnings;
+use crate::{ErrorKind, Options, Record, Warning};
+
+const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
+
+pub(crate) struct Table {
+    /// Empty for the columns in `skipped`.
+    names: Vec<String>,
+    skipped: Vec<usize>,
+    key_column: Option<usize>,
+    /// With a schema: the prefix of each value, and the encoder.
+    encoder: Option<(Vec<u8>, RowEncoder)>,
+    /// Whether a number with two readings is read with a decimal point, after a warning.
+    may_assume_point: bool,
+}
+
+impl Table {
+    pub fn new(
+        line: u64,
+        header: &[String],
+        delimiter: u8,
+        options: &Options,
+        warnings: &mut Warnings,
+    ) -> Result<Self, ErrorKind> {
+        let mut names: Vec<String> = header.iter().map(|name| name.trim().to_owned()).collect();
+        let find = |wanted: &str| {
+            let exact = names.iter().position(|name| name == wanted);
+            let found = exact.or_else(|| names.iter().position(|name| name.eq_ignore_ascii_case(wanted)));
+            found.ok_or_else(|| ErrorKind::UnknownColumn(wanted.to_owned()))
+        };
+        let key_column = options.key_field().map(find).transpose()?;
+        let skipped = options.skipped_columns.iter().map(|name| find(name)).collect::<Result<Vec<_>, _>>()?;
+        skipped.iter().for_each(|column| names[*column].clear());
+        if names == DOWNLOAD_HEADER {
+            warnings.add(line, Warning::CsvDownload);
+        } else if names.iter().any(|name| name.parse().is_ok_and(f64::is_finite)) {
+            warnings.add(line, Warning::NumberInHeader);
+        }
+        // Spreadsheets write semicolons where the comma is the decimal separator, and tabs in every locale.
+        let by_delimiter =
+            if delimiter == b',' { DecimalSeparator::AssumedPoint } else { DecimalSeparator::Unknown };
+        let may_assume_point = options.decimal_separator.is_none() && !matches!(delimiter, b',' | b';');
+        let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point };
+        let Some(schema) = &options.value_schema else { return table.check_unique().map(|()| table) };
+        let mut rows = schema.codec.rows(&table.names);
+        // The key's column need not be a field.
+        if let (Err(_), Some(column)) = (&rows, key_column) {
+            table.names[column].clear();
+            table.skipped.push(column);
+            rows = schema.codec.rows(&table.names);
+        }
+        let mut rows = rows.map_err(ErrorKind::Header)?;
+        rows.set_decimal_separator(options.decimal_separator.unwrap_or(by_delimiter));
+        Ok(Self { encoder: Some((schema.codec.prefix(schema.id), rows)), ..table })
+    }
+
+    fn check_unique(&self) -> Result<(), ErrorKind> {
+        let mut seen = BTreeSet::new();
+        let repeated = self.names.iter().find(|name| !name.is_empty() && !seen.insert(*name));
+        repeated.map_or(Ok(()), |name| Err(ErrorKind::DuplicateColumn(name.clone())))
+    }
+
+    pub fn record(
+        &mut self,
+        line: u64,
+        mut cells: Vec<String>,
+        options: &Options,
+        warnings: &mut Warnings,
+    ) -> Result<Record, ErrorKind> {
+        if self.encoder.is_none() && cells.len() != self.names.len() {
+            return Err(ErrorKind::RowWidth { cells: cells.len(), columns: self.names.len() });
+        }
+        if cells.len() < self.names.len() {
+            warnings.add(line, Warning::ShortRow);
+            cells.resize(self.names.len(), String::new());
+        }
+        let key = self.key_column.map(|column| &cells[column]).filter(|cell| !cell.is_empty());
+        let key = key.map(|cell| options.encode_key(cell)).transpose()?;
+        self.skipped.iter().for_each(|column| cells[*column].clear());
+        let Some((prefix, rows)) = &mut self.encoder else {
+            return Ok(Record {
+                line,
+                key,
+                value: Some(self.object(cells).into_bytes()),
+                ..Record::default()
+            });
+        };
+        let mut value = prefix.clone();
+        if let Err(error) = rows.encode(&cells, &mut value) {
+            rows.set_decimal_separator(DecimalSeparator::AssumedPoint);
+            if !self.may_assume_point || rows.encode(&cells, &mut value).is_err() {
+                return Err(ErrorKind::Value(error));
+            }
+            warnings.add(line, Warning::AssumedDecimalPoint);
+        }
+        Ok(Record { line, key, value: Some(value), ..Record::default() })
+    }
+
+    fn object(&self, cells: Vec<String>) -> String {
+        let members =
+            self.names.iter().zip(cells).filter(|(name, cell)| !(name.is_empty() && cell.is_empty()));
+        let members: Vec<_> = members
+            .map(|(name, cell)| format!("{}:{}", Value::from(name.as_str()), Value::from(cell)))
+            .collect();
+        format!("{{{}}}", members.join(","))
+    }
+}

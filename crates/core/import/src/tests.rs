@@ -1,0 +1,184 @@
+//! Files as people save them, through the whole importer.
+
+use headwater_schema::{Schema, SchemaId, SchemaType};
+use headwater_testkit::{Random, seeds};
+use serde_json::json;
+
+use super::*;
+
+fn schema(text: &str) -> Option<RegisteredSchema> {
+    let codec = Schema::parse(SchemaType::Json, text, &[]).and_then(|schema| schema.codec()).expect("valid");
+    Some(RegisteredSchema { id: SchemaId::Id(1), codec })
+}
+
+fn keyed() -> Options {
+    Options { key: Some(KeySource::Field("City".to_owned())), ..Options::default() }
+}
+
+fn typed() -> Options {
+    Options {
+        value_schema: schema(r#"{"properties":{"city":{"type":"string"},"n":{"type":"number"}}}"#),
+        ..keyed()
+    }
+}
+
+/// Records, with `#` for a schema id, and then the error or the warnings.
+fn drain(importer: &mut Importer) -> Vec<String> {
+    let text = |bytes: Option<Vec<u8>>| {
+        String::from_utf8_lossy(bytes.as_deref().unwrap_or(b"-")).replace("\0\0\0\0\x01", "#")
+    };
+    let mut lines = Vec::new();
+    loop {
+        match importer.next_record() {
+            Ok(Some(record)) => lines.push(format!("{} {}", text(record.key), text(record.value))),
+            Ok(None) => {
+                break lines.extend(
+                    importer.take_warnings().iter().map(|(line, warning)| format!("{line} {warning:?}")),
+                );
+            }
+            Err(error) => break lines.push(error.to_string()),
+        }
+    }
+    lines
+}
+
+fn read(options: Options, file: impl AsRef<[u8]>) -> Vec<String> {
+    drain(&mut Importer::of_file(options, file.as_ref()))
+}
+
+fn utf16(text: &str) -> Vec<u8> {
+    format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
+}
+
+#[test]
+fn files_are_read_as_people_save_them() {
+    let object = r#"{"city":"Köln","n":"1,5"}"#;
+    for file in [
+        "city,n\nKöln,\"1,5\"".as_bytes(),
+        "\u{feff}\r\ncity; n\r\n;\r\nKöln;1,5\r\n\r\n".as_bytes(),
+        "sep=;\rcity;n;\rKöln;1,5;\r".as_bytes(),
+        "city, n\nKöln, \"1,5\"\n".as_bytes(),
+        &utf16("city\tn\r\nKöln\t1,5\r\n"),
+        format!("\n{object}\r\n\n").as_bytes(),
+        format!("[\n  {object}\n]").as_bytes(),
+    ] {
+        assert_eq!(read(keyed(), file), [format!("Köln {object}")], "{}", String::from_utf8_lossy(file));
+        assert_eq!(
+            read(Options::default(), file),
+            [format!("- {object}")],
+            "{}",
+            String::from_utf8_lossy(file)
+        );
+    }
+    assert_eq!(
+        read(Options::default(), "[12:00] started\n[12:01] a, b"),
+        ["- [12:00] started", "- [12:01] a, b"]
+    );
+}
+
+#[test]
+fn a_refusal_names_its_line_and_cause() {
+    for (file, cause) in [
+        (&b"city,n\nK\xf6ln,1"[..], "line 2: the text is not UTF-8"),
+        (b"c\0i\0", "line 1: the input is binary"),
+        (b"{\"city\":1}\n{\"city\":", "line 2: this is not JSON"),
+        (b"{\"city\":1\n{\"city\":2}", "line 1: this is not JSON"),
+        (b"[\n{\"city\":1},\n{\"town\":1}]", "line 3: there is no field City"),
+        (b"city,n\na,1\nb,2\nc", "line 4: the row has 1 cells"),
+        (b"city,n\na,\"1\nb,2", "line 2: a quote is not closed"),
+        (b"city,n,n\na,1,2", "line 1: the header row has the column n twice"),
+    ] {
+        let outcome = read(keyed(), file);
+        assert!(outcome.last().is_some_and(|error| error.starts_with(cause)), "{cause}: {outcome:?}");
+    }
+}
+
+#[test]
+fn the_delimiter_decides_how_an_ambiguous_number_is_read() {
+    let record = |number: &str| format!(r#"a #{{"city":"a","n":{number}}}"#);
+    assert_eq!(read(typed(), "city,n\na,2.500"), [record("2.500")]);
+    assert_eq!(read(typed(), "city;n\na;2,5"), [record("2.5")]);
+    assert_eq!(read(typed(), "city\tn\na\t2.500"), [&record("2.500"), "2 AssumedDecimalPoint"]);
+    assert!(read(typed(), "city;n\na;2.500")[0].contains("2500 with a decimal comma"));
+    let comma = Options { decimal_separator: Some(DecimalSeparator::Comma), ..typed() };
+    assert_eq!(read(comma, "city;n\na;2.500"), [record("2500")]);
+}
+
+#[test]
+fn columns_can_be_skipped_and_keys_encoded() {
+    let options = Options {
+        skipped_columns: vec!["note".to_owned()],
+        key_schema: schema(r#"{"type":"string"}"#),
+        ..typed()
+    };
+    assert_eq!(read(options, "city,Note,n\n7,x"), [r##"#"7" #{"city":"7"}"##, "2 ShortRow"]);
+}
+
+#[test]
+fn a_download_is_sorted_and_the_output_of_consume_is_not() {
+    let line = |offset: i64, rest: &str| {
+        format!(
+            "{{\"partition\":0,\"offset\":{offset},\"timestamp\":1,\"headers\":[],\"key\":null,{rest}}}\n"
+        )
+    };
+    let download = [
+        line(2, r#""value":null"#),
+        line(1, r#""value":"x","transaction":"aborted""#),
+        line(0, r#""value":{"n": 1}"#),
+    ];
+    assert_eq!(read(Options::default(), download.concat()), [r#"- {"n": 1}"#, "- -", "2 Aborted"]);
+    let consumed =
+        [line(1, r#""topic":"t","valueBase64":"YQ==""#), line(0, r#""topic":"t","value":{"n":1}"#)].concat();
+    assert!(read(Options::default(), &consumed)[1].ends_with("select its schema"));
+    assert_eq!(read(typed(), &consumed), ["- a", r#"- #{"n":1}"#, "1 OtherSchemaId"]);
+    // The bytes are the schema id and `{ }`.
+    for (json, value) in [("{}", "- #{ }"), (r#"{"n":2}"#, r#"- #{"n":2}"#)] {
+        assert_eq!(
+            read(typed(), line(0, &format!(r#""value":{json},"value_base64":"AAAAAAF7IH0=""#))),
+            [value]
+        );
+    }
+}
+
+#[test]
+fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
+    for seed in seeds(300) {
+        let mut random = Random::new(seed);
+        let mut text = |_| {
+            (0..=random.below(8))
+                .map(|_| *random.pick(&[',', ';', '\t', '"', '\n', '\r', '😀', ' ', '\\', '{', ']']))
+                .collect()
+        };
+        let texts: [String; 3] = std::array::from_fn(&mut text);
+        let objects = texts.each_ref().map(|text| json!({"city": text, "n": 1}));
+        let delimiter = random.pick(&[',', ';', '\t', '|']);
+        let end = *random.pick(&["\n", "\r\n", "\r"]);
+        let file = match random.below(4) {
+            0 => format!("{:#}", json!(objects)).replace('\n', end),
+            1 => objects.each_ref().map(|object| object.to_string()).join(end),
+            _ => {
+                let rows =
+                    texts.each_ref().map(|text| format!("1{delimiter}\"{}\"", text.replace('"', "\"\"")));
+                format!("n{delimiter}city{end}{}", rows.join(end))
+            }
+        };
+        let bytes = if random.one_in(2) { utf16(&file) } else { file.into_bytes() };
+        let mut importer = Importer::new(typed());
+        let mut found = Vec::new();
+        for piece in bytes.chunks(1 + random.below(9)).map(Some).chain([None]) {
+            match piece {
+                Some(piece) => importer.push(piece),
+                None => importer.end(),
+            }
+            while let Some(record) =
+                importer.next_record().unwrap_or_else(|error| panic!("seed {seed}: {error}"))
+            {
+                found.push(
+                    serde_json::from_slice::<serde_json::Value>(&record.value.expect("a value")[5..])
+                        .expect("JSON"),
+                );
+            }
+        }
+        assert_eq!(found, objects, "seed {seed}");
+    }
+}

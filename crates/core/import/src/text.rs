@@ -1,0 +1,105 @@
+//! From bytes to lines: UTF-8, or UTF-16 with a byte order mark. Lines end with LF or CRLF, or with CR if the first one does.
+
+use encoding_rs::{Decoder, DecoderResult, UTF_8};
+
+use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
+
+#[derive(Clone, Copy, PartialEq)]
+enum State {
+    Open,
+    Ended,
+    /// The text stops before bytes that cannot be decoded.
+    Malformed,
+}
+
+pub(crate) struct Lines {
+    decoder: Decoder,
+    state: State,
+    text: String,
+    /// Where the next line starts in `text`.
+    start: usize,
+    /// So many bytes from `start` on have no terminator.
+    searched: usize,
+    /// Known after the first line.
+    ends_with_cr: Option<bool>,
+    count: u64,
+}
+
+impl Lines {
+    pub fn new() -> Self {
+        Self {
+            decoder: UTF_8.new_decoder(),
+            state: State::Open,
+            text: String::new(),
+            start: 0,
+            searched: 0,
+            ends_with_cr: None,
+            count: 0,
+        }
+    }
+
+    pub fn push(&mut self, bytes: &[u8], is_last: bool) {
+        if self.state != State::Open {
+            return;
+        }
+        self.text.drain(..std::mem::take(&mut self.start));
+        let space = self.decoder.max_utf8_buffer_length_without_replacement(bytes.len());
+        let mut decoded = String::with_capacity(space.expect("the bytes are in memory"));
+        self.state = match self.decoder.decode_to_string_without_replacement(bytes, &mut decoded, is_last).0 {
+            DecoderResult::InputEmpty if is_last => State::Ended,
+            DecoderResult::InputEmpty => State::Open,
+            DecoderResult::Malformed(..) | DecoderResult::OutputFull => State::Malformed,
+        };
+        self.text.push_str(&decoded);
+    }
+
+    /// The text that has been pushed and not yet returned.
+    pub fn rest(&self) -> &str {
+        &self.text[self.start..]
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.state == State::Ended
+    }
+
+    /// The next line with its number and its terminator.
+    pub fn next_line(&mut self) -> Result<Option<(u64, String)>, Error> {
+        let number = self.count + 1;
+        let found = self.find_end();
+        let length = found.unwrap_or(self.rest().len());
+        let line = &self.rest()[..length];
+        let error = match (found, self.state) {
+            _ if length > MAX_ITEM_BYTES => ErrorKind::TooLong,
+            (None, State::Open) => return Ok(None),
+            (None, State::Ended) if length == 0 => return Ok(None),
+            _ if number == 1 && line.contains('\0') => ErrorKind::Binary,
+            (None, State::Malformed) => ErrorKind::InvalidText(self.decoder.encoding().name()),
+            _ => {
+                let line = line.to_owned();
+                self.ends_with_cr.get_or_insert(line.ends_with('\r'));
+                self.start += length;
+                self.searched = 0;
+                self.count = number;
+                return Ok(Some((number, line)));
+            }
+        };
+        Err(error.at(number))
+    }
+
+    fn find_end(&mut self) -> Option<usize> {
+        let rest = &self.text[self.start..];
+        let unsearched = &rest[self.searched..];
+        let found = if self.ends_with_cr == Some(false) {
+            unsearched.find('\n')
+        } else {
+            unsearched.find(['\r', '\n'])
+        };
+        self.searched += found.unwrap_or(unsearched.len());
+        match rest.as_bytes()[self.searched..] {
+            [] => None,
+            [b'\r'] if self.state == State::Open => None,
+            [b'\r', b'\n', ..] => Some(self.searched + 2),
+            _ => Some(self.searched + 1),
+        }
+    }
+}
