@@ -1,5 +1,4 @@
 """`schemas`, `produce --schema`, `consume`, Confluent's console tools and `schema-registry-start`, as a user runs them."""
-import os
 import pty
 import subprocess
 from pathlib import Path

@@ -116,6 +116,8 @@ check('one field takes words, a key and CEL, completes names and marks errors', 
   await filter('hnl')
   await see(records.first().locator('mark'), 'HNL')
   await filter('key:N14228')
+  await see(footer, '1 match in all 6,000 records')
+  await open('/topics/flights?filter=key:N14228&key_partitions=true')
   await see(footer, /1 match in all [\d,]+ records of the key's partition/)
   await click('Search all partitions')
   await see(footer, '1 match in all 6,000 records')
@@ -312,6 +314,40 @@ check('copies, downloads and files keep every byte, and CSV has no formulas', as
   await see(footer, '15 records')
   for (const offset of [0, 4, 6, 7, 9]) deepStrictEqual(await bytesOf(topic, 3 + offset), await bytesOf('difficult', offset))
   await api('DELETE', `/topics/${topic}`)
+})
+
+check('a tombstone for a copied key goes to the partition of the original', async () => {
+  const topic = fresh('keyed')
+  await api('POST', '/topics', { name: topic, partitions: 6 })
+  // librdkafka puts this key into partition 3, and Java into partition 0.
+  await api('POST', `/topics/${topic}/records`, { partition: 3, key: { type: 'text', text: 'c0' }, value: { type: 'text', text: 'v' } })
+  await open(`/topics/${topic}?record=3:0`)
+  await click('Produce again')
+  await field('Value format').selectOption('null')
+  await click('Produce', dialog)
+  await see(dialog, 'partition 3 at offset 1')
+  await api('DELETE', `/topics/${topic}`)
+})
+
+check('a misspelt field in a filter is named', async () => {
+  await open('/topics/flights?filter=value.dealy > 600')
+  await see(main, 'have no field dealy')
+  await inspect('unknown-field')
+})
+
+check('names stay readable in a window of 420 px', async () => {
+  const size = page.viewportSize()
+  await page.setViewportSize({ width: 420, height: 800 })
+  try {
+    for (const address of ['/topics', '/schemas', '/groups']) {
+      await open(address)
+      ok((await page.locator('tbody td').first().boundingBox()).width >= 150, address)
+    }
+    await open('/topics')
+    await inspect('topics-420')
+  } finally {
+    await page.setViewportSize(size)
+  }
 })
 
 check('a saved search appears in the sidebar', async () => {

@@ -59,6 +59,7 @@ function connector(name: string) {
 
 export const connect = {
   connector,
+  names: (signal: AbortSignal) => request<string[]>('GET', '/connect/connectors', { signal }),
   async list(signal: AbortSignal): Promise<Connector[]> {
     type Expanded = Record<string, { status: Connector; lag: number | null }>
     const expanded = await request<Expanded>('GET', '/connect/connectors?expand=status&expand=lag', { signal })

@@ -14,6 +14,9 @@ const settingsOf = (path: string) => ({
 })
 export type SettingsApi = ReturnType<typeof settingsOf>
 
+/** An address leaves out what is false, but `all_partitions` is true by default. */
+const scanParameters = (query: T.ScanQuery) => ({ ...query, all_partitions: query.all_partitions?.toString() })
+
 function topic(name: string) {
   const path = `/topics/${encodeURIComponent(name)}`
   const recordPath = (id: T.RecordId) => `${path}/records/${id.partition}/${id.offset}`
@@ -27,13 +30,13 @@ function topic(name: string) {
     producers: (signal: AbortSignal) => get<T.Producer[]>(`${path}/producers`, signal),
     schemas: (signal: AbortSignal) => get<T.TopicSchemas>(`${path}/schemas`, signal),
     history: (query: T.HistoryQuery, signal: AbortSignal) => get<T.Chart>(`${path}/history`, signal, query),
-    scan: (query: T.ScanQuery, signal: AbortSignal) => stream<T.ScanEvent>(`${path}/records`, query, signal),
-    tail: (query: T.ScanQuery, signal: AbortSignal) => stream<T.TailEvent>(`${path}/tail`, query, signal),
+    scan: (query: T.ScanQuery, signal: AbortSignal) => stream<T.ScanEvent>(`${path}/records`, scanParameters(query), signal),
+    tail: (query: T.ScanQuery, signal: AbortSignal) => stream<T.TailEvent>(`${path}/tail`, scanParameters(query), signal),
     timeline: (query: T.TimelineQuery, signal: AbortSignal) => get<T.Timeline>(`${path}/timeline`, signal, query),
     record: (id: T.RecordId, query: T.FormatQuery, signal: AbortSignal) => get<T.RecordDetail>(recordPath(id), signal, query),
     keyHistory: (id: T.RecordId, query: T.FormatQuery, signal: AbortSignal) =>
       get<T.KeyHistory>(`${recordPath(id)}/history`, signal, query),
-    downloadAddress: (query: T.ScanQuery & T.DownloadQuery) => withQuery(`/api${path}/download`, query),
+    downloadAddress: (query: T.ScanQuery & T.DownloadQuery) => withQuery(`/api${path}/download`, scanParameters(query)),
     produce: (body: T.NewRecord) => post<T.Produced>(`${path}/records`, body),
     check: (body: T.NewRecord, signal: AbortSignal) => post<T.RecordCheck>(`${path}/check`, body, signal),
     copy: (body: T.CopyRecords) => post<T.ProducedMany>(`${path}/copy`, body),
@@ -78,7 +81,8 @@ export const api = {
   brokers: (signal: AbortSignal) => get<T.Brokers>('/brokers', signal),
   transactions: (signal: AbortSignal) => get<T.Transaction[]>('/transactions', signal),
   abortTransaction: (body: T.AbortTransaction) => post('/transactions/abort', body),
-  outline: (id: number, signal: AbortSignal) => get<T.SchemaOutline>(`/schemas/${id}`, signal),
+  outline: (subject: string, id: number, signal: AbortSignal) =>
+    get<T.SchemaOutline>(withQuery(`/schemas/${id}`, { subject }), signal),
   access: (signal: AbortSignal) => get<T.Access>('/access', signal),
   setPassword: (body: T.SetPassword) => put('/access/users', body),
   deleteUser: (query: T.UserQuery) => remove('/access/users', query),

@@ -3,7 +3,16 @@
   import Search from '@lucide/svelte/icons/search'
   import { goto } from '$app/navigation'
   import { page } from '$app/state'
-  import { brokerAddress, groupAddress, recordAddress, routeName, subjectAddress, topicAddress } from '$lib/address'
+  import {
+    brokerAddress,
+    connectorAddress,
+    groupAddress,
+    recordAddress,
+    routeName,
+    subjectAddress,
+    topicAddress,
+  } from '$lib/address'
+  import { connect } from '$lib/api/connect'
   import { Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import { preferences } from '$lib/preferences.svelte'
@@ -20,6 +29,7 @@
 
   const frame = useFrame()
   const names = new Resource(api.names)
+  const connectors = new Resource(connect.names)
   frame.subjects.refresh()
   let search = $state('')
   let active = $state(0)
@@ -43,6 +53,7 @@
     ...(names.data?.topics ?? []).map(name => link('Topic', name, topicAddress(name))),
     ...(names.data?.groups ?? []).map(id => link('Group', id, groupAddress(id))),
     ...(frame.subjects.data ?? []).map(name => link('Schema', name, subjectAddress(name))),
+    ...(connectors.data ?? []).map(name => link('Connector', name, connectorAddress(name))),
     ...(names.data?.brokers ?? []).map(id => link('Broker', `Broker ${id}`, brokerAddress(id))),
     ...(['light', 'dark', 'system'] as const).map(theme => ({
       kind: 'Action',

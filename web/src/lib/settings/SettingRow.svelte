@@ -1,7 +1,7 @@
 <script lang="ts">
   import type { Setting } from '$lib/api/types'
   import Text from '$lib/ui/Text.svelte'
-  import { readable } from './readable'
+  import { inOwnUnit, readable } from './readable'
 
   interface Props {
     setting: Setting
@@ -27,8 +27,7 @@
   const [summary, more] = $derived(/^(.*?\.)\s+([A-Z].*)$/s.exec(setting.doc ?? '')?.slice(1) ?? [setting.doc ?? ''])
   let expanded = $state(false)
 
-  const edit = ({ currentTarget: { value } }: { currentTarget: { value: string } }) =>
-    onchange(value === (setting.value ?? '') ? undefined : value)
+  const edit = (value: string) => onchange(value === (setting.value ?? '') ? undefined : value)
 </script>
 
 <div class="setting">
@@ -49,14 +48,17 @@
   {#if locked || setting.read_only}
     <code class={['fixed', { muted: !value }]}><Text text={setting.sensitive ? 'hidden' : value || 'not set'} /></code>
   {:else if setting.value_type === 'BOOLEAN'}
-    <select class="mono" aria-label={setting.name} {value} onchange={edit}><option>true</option><option>false</option></select>
+    <select class="mono" aria-label={setting.name} {value} onchange={event => edit(event.currentTarget.value)}>
+      <option>true</option><option>false</option>
+    </select>
   {:else}
     <input
       class="mono"
       type={setting.sensitive ? 'password' : 'text'}
       aria-label={setting.name}
       {value}
-      oninput={edit}
+      oninput={event => edit(event.currentTarget.value)}
+      onchange={event => edit(inOwnUnit(setting.name, event.currentTarget.value))}
       spellcheck="false"
       autocomplete="off"
     />

@@ -12,3 +12,35 @@ export function readable(name: string, value: string | null): string {
   if (unit === 'bytes') return bytes(number)
   return Object.hasOwn(MS_PER_UNIT, unit) ? duration(number * MS_PER_UNIT[unit]) : ''
 }
+
+const MS_PER_SUFFIX: Record<string, number> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+}
+const BYTES_PER_SUFFIX: Record<string, number> = {
+  kb: 1e3,
+  mb: 1e6,
+  gb: 1e9,
+  tb: 1e12,
+  kib: 2 ** 10,
+  mib: 2 ** 20,
+  gib: 2 ** 30,
+  tib: 2 ** 40,
+}
+
+/** `259200000` for `3d`, if the setting's name ends in a unit. Any other text stays as it is. */
+export function inOwnUnit(name: string, text: string): string {
+  const [, amount, suffix] = /^(\d+(?:\.\d{1,2})?) ?([a-zA-Z]+)$/.exec(text.trim()) ?? []
+  if (!suffix) return text
+  const unit = name.split('.').at(-1)!
+  const number =
+    unit === 'bytes'
+      ? Number(amount) * BYTES_PER_SUFFIX[suffix.toLowerCase()]
+      : (Number(amount) * MS_PER_SUFFIX[suffix]) / MS_PER_UNIT[unit]
+  return Number.isSafeInteger(number) ? String(number) : text
+}

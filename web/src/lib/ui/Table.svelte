@@ -18,6 +18,7 @@
   import type { Snippet } from 'svelte'
   import { parameter, setParameters } from '$lib/address'
   import { useShortcuts } from '$lib/keys.svelte'
+  import { sum } from '$lib/text/numbers'
 
   interface Props {
     label: string
@@ -32,6 +33,9 @@
   const ROW_HEIGHT = 36
   /** Rows are added and removed in blocks of this many. */
   const BLOCK = 20
+  /** A column without a width gets at least this. In a narrower window the table scrolls sideways. */
+  const MIN_COLUMN_WIDTH = 180
+  const minWidth = (shown: Column<T>[]) => `${sum(shown, column => column.width ?? MIN_COLUMN_WIDTH)}px`
   const collator = new Intl.Collator('en', { numeric: true })
 
   let table: HTMLTableElement
@@ -88,6 +92,8 @@
   {@attach followScrolling}
   aria-label={label}
   aria-rowcount={rows.length + 1}
+  style:--min-width={minWidth(columns)}
+  style:--narrow-min-width={minWidth(columns.filter(column => !column.wide))}
   style:margin-bottom="{(sorted.length - first - shown.length) * ROW_HEIGHT}px"
 >
   <thead>
@@ -120,9 +126,15 @@
 <style>
   table {
     width: 100%;
+    min-width: var(--min-width);
     border-spacing: 0;
     table-layout: fixed;
     overflow-anchor: none;
+  }
+  @media (max-width: 900px) {
+    table {
+      min-width: var(--narrow-min-width);
+    }
   }
   /* Keeps the table's margin inside the scrolled area. */
   .end {

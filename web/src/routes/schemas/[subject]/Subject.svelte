@@ -36,7 +36,9 @@
   const baseNumber = $derived(Number(parameter('base')) || numbers.find(other => other < number))
   const version = new Resource(signal => (number ? subject.version(number, signal) : undefined), { keep: true })
   const base = new Resource(signal => (view === 'changes' && baseNumber ? subject.version(baseNumber, signal) : undefined))
-  const outline = new Resource(signal => version.data && api.outline(version.data.id, signal), { keep: true })
+  const outline = new Resource(signal => version.data && api.outline(version.data.subject, version.data.id, signal), {
+    keep: true,
+  })
   const missing = $derived(versions.error?.detail.kind === 'not_found')
 
   let open = $state<'compatibility' | 'version' | 'subject'>()

@@ -68,20 +68,36 @@
     tab('Metrics'),
   ])
 
+  const cannotBeEmptied = $derived(
+    details.data?.stats.can_be_emptied === false
+      ? 'A topic can be emptied only if its cleanup.policy includes delete.'
+      : undefined,
+  )
   let action = $state<'partitions' | 'empty' | 'delete'>()
   const items: MenuItem[] = $derived([
     { label: pinned ? 'Unpin' : 'Pin to the sidebar', run: togglePin },
     { label: 'Produce from a file…', forbidden: forbidden('WRITE'), run: () => produce('file') },
     { label: 'Redrive dead letters…', run: () => goto(deadLetters.address) },
     { label: 'Add partitions…', forbidden: forbidden('ALTER'), run: () => (action = 'partitions') },
-    { label: 'Empty the topic…', danger: true, divided: true, forbidden: forbidden('DELETE'), run: () => (action = 'empty') },
+    {
+      label: 'Empty the topic…',
+      danger: true,
+      divided: true,
+      forbidden: forbidden('DELETE') ?? cannotBeEmptied,
+      run: () => (action = 'empty'),
+    },
     { label: 'Delete the topic…', danger: true, forbidden: forbidden('DELETE'), run: () => (action = 'delete') },
   ])
 </script>
 
 <PageHead title={name} parent={['Topics', '/topics']} {facts} tabs={missing ? undefined : tabs}>
   {#if !missing}
-    <ActionButton primary label="Produce" forbidden={forbidden('WRITE')} onclick={() => produce('new')} />
+    <ActionButton
+      primary={page.url.pathname !== deadLetters.address}
+      label="Produce"
+      forbidden={forbidden('WRITE')}
+      onclick={() => produce('new')}
+    />
     <Menu label="More actions" {items} />
   {/if}
 </PageHead>

@@ -44,7 +44,7 @@
       from: Number(parameter('from')) || undefined,
       to: Number(parameter('to')) || undefined,
       uncommitted: !!parameter('uncommitted'),
-      all_partitions: !!parameter('all_partitions'),
+      all_partitions: parameter('key_partitions') ? false : undefined,
       latest: !!parameter('latest'),
       key_format: (parameter('key_format') as Format) || undefined,
       value_format: (parameter('value_format') as Format) || undefined,
@@ -201,12 +201,12 @@
       class="button"
       aria-pressed="true"
       title="Clear the time range"
-      onclick={() => show({ from: null, to: null })}
+      onclick={() => show({ from: null, to: null, start: null })}
     >
       {moment(query.from)} to {moment(query.to)}<X />
     </button>
   {/if}
-  <FilterField filter={query.filter ?? ''} rows={feed.sample} onapply={filter => show({ filter, all_partitions: null })} />
+  <FilterField filter={query.filter ?? ''} rows={feed.sample} onapply={filter => show({ filter, key_partitions: null })} />
   <button type="button" class="button" aria-pressed={live} onclick={toggleLive}>
     {#if live}<Pause />{:else}<Play />{/if}Live
   </button>
@@ -227,7 +227,7 @@
   timeline={timeline.data}
   {searched}
   onjump={time => show({ start: `time:${time}`, live: null, latest: null })}
-  onrange={(from, to) => show({ from, to, start: null, live: null })}
+  onrange={(from, to) => show({ from, to, start: query.latest ? null : 'oldest', live: null })}
 />
 
 {#if feed.error && !(feed.error.unreachable && hasRows)}

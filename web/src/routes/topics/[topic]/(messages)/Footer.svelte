@@ -51,7 +51,7 @@
     {#if progress.undecodable}<span class="warn">· {count(progress.undecodable)} could not be decoded</span>{/if}
   </p>
   {#if scanning}
-    {#if query.filter}<button type="button" class="link" onclick={() => feed.stop()}>Stop</button>{/if}
+    {#if query.filter || query.to}<button type="button" class="link" onclick={() => feed.stop()}>Stop</button>{/if}
   {:else if start}
     {#if feed.top.state !== 'exhausted'}<button type="button" class="link" onclick={() => feed.extend(feed.top)}>
         {forward ? 'Earlier' : 'Later'} records
@@ -64,8 +64,15 @@
         Search further
       </button>{/if}
   {/if}
-  {#if start?.key_partitions}<button type="button" class="link" onclick={() => setParameters({ all_partitions: true }, true)}>
+  {#if start?.key_partitions}<button type="button" class="link" onclick={() => setParameters({ key_partitions: null }, true)}>
       Search all partitions
+    </button>{:else if start?.filter.kind === 'key' && !complete && !query.partitions && query.all_partitions !== false}<button
+      type="button"
+      class="link"
+      title="Faster, but finds only text and integer keys that a default partitioner has placed"
+      onclick={() => setParameters({ key_partitions: true }, true)}
+    >
+      Search only the key's partition
     </button>{/if}
   <span class="grow"></span>
   <Menu label="Which records" class="clip" items={views}>{views.find(view => view.checked)?.label}</Menu>

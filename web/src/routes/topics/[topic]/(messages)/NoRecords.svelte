@@ -9,6 +9,7 @@
   import Skeleton from '$lib/ui/Skeleton.svelte'
   import { useTopic } from '../context'
   import type { Feed } from './feed.svelte'
+  import UnknownFields from './UnknownFields.svelte'
 
   let { feed }: { feed: Feed } = $props()
 
@@ -41,10 +42,15 @@
       <p>The search has not reached the {feed.start?.direction === 'forward' ? 'end' : 'start'} of the topic.</p>
     {:else if feed.start?.key_partitions}
       <p>
-        Only the partitions to which this key hashes were read. A producer with its own partitioner may have written it elsewhere.
+        Only the partitions to which this key hashes were read. A key with a schema, or of another partitioner, can be elsewhere.
       </p>
     {/if}
+    {#if feed.start?.filter.kind === 'expression'}<UnknownFields filter={query.filter} />{/if}
     <button type="button" class="button" onclick={() => setParameters({ filter: null }, true)}>Clear the filter</button>
+  </Empty>
+{:else if part && feed.bottom.state === 'paused'}
+  <Empty title="No records {part} so far">
+    <p>Timestamps can be in any order, and the search has not read all records yet.</p>
   </Empty>
 {:else if part}
   <Empty title="No records {part}"><a class="button" href={topicAddress(topic.name)}>Show the newest records</a></Empty>

@@ -18,7 +18,8 @@
   const topic = useTopic()
   let open = $state(false)
   let destination = $state(topic.name)
-  let keepPartition = $state(false)
+  // The key's producer may hash differently, so a copy within the topic stays in its partition.
+  let keepPartition = $derived(destination === topic.name)
 
   async function produce() {
     // In the order of the log, whatever the order of the selection.

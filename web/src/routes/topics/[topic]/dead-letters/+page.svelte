@@ -27,7 +27,18 @@
   type Plan = { request: RedriveRequest; report: DeadLetters }
 
   const MAX_SHOWN_TARGETS = 10
-  const OPTIONS = ['source', 'since', 'until', 'again', 'to', 'keep_timestamps', 'old', 'edits']
+  const OPTIONS = [
+    'source',
+    'since',
+    'until',
+    'again',
+    'trust_offsets',
+    'allow_duplicates',
+    'to',
+    'keep_timestamps',
+    'old',
+    'edits',
+  ]
   const causeColumns: Column<DeadLetterCause>[] = [
     { title: 'Cause', sort: row => row.cause },
     { title: 'Source', width: 180, sort: row => row.source },
@@ -102,6 +113,7 @@
   <button type="button" class="button" aria-pressed={showsOptions} onclick={() => (showsOptions = !showsOptions)}>Options</button>
   {#if preview.data?.selected && !redrive.running}
     <ActionButton
+      primary
       label="Send {plural(preview.data.selected, 'letter')} back…"
       forbidden={frame.forbidden('WRITE', [])}
       onclick={() => (confirming = { request: JSON.parse(request), report: preview.data! })}
@@ -141,6 +153,7 @@
           </code> has no limit.
         </p>
       {/if}
+      {#each report.warnings as warning (warning)}<p class="padded warn">{warning}</p>{/each}
       {#if report.causes.length}
         <Table label="Causes" columns={causeColumns} rows={report.causes} key={row => `${row.source} ${row.cause}`}>
           {#snippet row(group)}
@@ -171,7 +184,7 @@
           {#snippet row({ reason, message, letters, partition, offset })}
             <td title={message}>
               <Text text={message} />
-              {#if reason === 'failed_again' || reason === 'no_source'}
+              {#if ['failed_again', 'no_source', 'unidentified', 'maybe_sent'].includes(reason)}
                 <button type="button" class="link" onclick={() => (showsOptions = true)}>Show the options</button>
               {/if}
             </td>

@@ -44,6 +44,8 @@
     <Field label="Only from the topic">{@render input('source', 'Any')}</Field>
     <div class="inline wrap">{@render time('since', 'Since')}{@render time('until', 'Before')}</div>
     {@render choice('again', 'Also records that have failed again')}
+    {@render choice('trust_offsets', 'Also records that only their offset identifies')}
+    {@render choice('allow_duplicates', 'Also letters that may have been sent before a restore')}
   </div>
   <div class="stack">
     <Field label="Topic for letters that name no source">{@render input('to')}</Field>

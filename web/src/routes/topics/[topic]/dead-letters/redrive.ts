@@ -21,6 +21,8 @@ export function requestOfAddress(): RedriveRequest {
     to: text('to'),
     ignore_source: !!text('ignore_source'),
     max_redrives: text('again') ? ANY_REDRIVES : undefined,
+    trust_offsets: !!text('trust_offsets'),
+    allow_duplicates: !!text('allow_duplicates'),
     replace: text('old') ? [parameter('old'), parameter('new')] : undefined,
     edits: parameter('edits')
       .split('\n')

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { Failure } from '$lib/api/client'
   import { pause, Resource } from '$lib/api/resource.svelte'
-  import type { ImportFormat, ImportQuery } from '$lib/api/types'
+  import type { DecimalSign, ImportFormat, ImportQuery } from '$lib/api/types'
   import { bytes, plural } from '$lib/text/numbers'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Field from '$lib/ui/Field.svelte'
@@ -17,7 +17,7 @@
     json: 'JSON Lines or a JSON array',
     csv: 'CSV with a header row',
     lines: 'Lines of text',
-    download: 'A download of this console',
+    download: 'A download, or JSON of headwater consume',
   }
 
   const topic = useTopic()
@@ -25,18 +25,36 @@
   let format = $state<ImportFormat | ''>('')
   let keyField = $state('')
   let useSchema = $state(true)
+  let useKeySchema = $state(true)
+  let skipColumns = $state('')
+  let decimalSeparator = $state<DecimalSign | ''>('')
+  let keepPartitions = $state(true)
+  let keepTimestamps = $state(true)
+  /** It outlasts a check, so that the options of a format stay while they are changed. */
+  let detected = $state<ImportFormat | null>(null)
 
   const file = $derived(files?.[0])
   const tooLarge = $derived(!!file && file.size > MAX_BYTES)
   const schema = $derived(topic.schemas.data?.value)
+  const keySchema = $derived(topic.schemas.data?.key)
+  const shownFormat = $derived(format || detected)
   const query: ImportQuery = $derived({
     format: format || undefined,
     key_field: keyField.trim(),
     schema_id: useSchema ? schema?.outline.id : undefined,
+    key_schema_id: useKeySchema ? keySchema?.outline.id : undefined,
+    skip_columns: skipColumns,
+    decimal_separator: decimalSeparator || undefined,
+    repartition: !keepPartitions,
+    new_timestamps: !keepTimestamps,
   })
   const check = new Resource(signal => {
     const [body, trial] = [file, { ...query, validate_only: true }]
     return body && !tooLarge ? pause(200, signal).then(() => topic.api.import(body, trial, signal)) : undefined
+  })
+
+  $effect(() => {
+    if (check.data) detected = check.data.format
   })
 
   async function send() {
@@ -61,7 +79,7 @@
     hint="At most 8 MiB. Nothing is written unless the whole file is valid."
     error={tooLarge && `This file has ${bytes(file!.size)}; the limit is 8 MiB. Use “headwater produce” for larger ones.`}
   >
-    <input type="file" bind:files required data-autofocus />
+    <input type="file" bind:files onchange={() => (detected = null)} required data-autofocus />
   </Field>
   <Field label="Format">
     <select bind:value={format}>
@@ -69,12 +87,37 @@
       {#each Object.entries(FORMATS) as [value, label] (value)}<option {value}>{label}</option>{/each}
     </select>
   </Field>
-  <Field label="Key field" hint="The field or column that becomes each record's key.">
-    <input class="mono" bind:value={keyField} placeholder="No key" />
-  </Field>
+  {#if shownFormat === 'download'}
+    <label class="inline"><input type="checkbox" bind:checked={keepPartitions} /> Keep each record's partition number</label>
+    <label class="inline">
+      <input type="checkbox" bind:checked={keepTimestamps} /> Keep the timestamps, from which retention counts
+    </label>
+  {:else}
+    <Field label="Key field" hint="The field or column that becomes each record's key.">
+      <input class="mono" bind:value={keyField} placeholder="No key" />
+    </Field>
+  {/if}
+  {#if file && (shownFormat ?? 'csv') === 'csv'}
+    <Field label="Columns to leave out" hint="Separated by commas.">
+      <input class="mono" bind:value={skipColumns} placeholder="None" />
+    </Field>
+    {#if schema && useSchema}
+      <Field label="Decimal separator">
+        <select bind:value={decimalSeparator}>
+          <option value="">Detect</option>
+          <option value="point">Point: 1,234.5</option>
+          <option value="comma">Comma: 1.234,5</option>
+        </select>
+      </Field>
+    {/if}
+  {/if}
+  {#if keySchema}<label class="inline">
+      <input type="checkbox" bind:checked={useKeySchema} /> Encode keys with {keySchema.subject}, version {keySchema.version}
+    </label>{/if}
   {#if schema}<label class="inline">
       <input type="checkbox" bind:checked={useSchema} /> Encode with {schema.subject}, version {schema.version}
     </label>{/if}
+  {#each check.data?.warnings ?? [] as warning (warning)}<p class="warn">{warning}</p>{/each}
   {#if check.error}<ErrorNote what="This file cannot be produced" error={check.error} flush />{/if}
 </Sheet>
 

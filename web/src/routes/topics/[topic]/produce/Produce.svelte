@@ -12,7 +12,7 @@
   import Text from '$lib/ui/Text.svelte'
   import { parseRecordKey, recordKey } from '../(messages)/records'
   import { useTopic } from '../context'
-  import { copyDraft, inputOf, newDraft, type Draft } from './draft'
+  import { copyDraft, inputOf, isUnedited, newDraft, type Draft } from './draft'
   import DraftField from './DraftField.svelte'
 
   let { source, onclose }: { source: string; onclose: () => void } = $props()
@@ -46,9 +46,11 @@
   const sourceKey = $derived(source)
   const initial = new Resource(signal => initialForm(sourceKey, signal).then(loaded => (form = loaded)))
 
+  // The key's producer may hash differently, so a copy with the same key stays in its partition.
+  const keptPartition = $derived(form && isUnedited(form.key) ? parseRecordKey(sourceKey)?.partition : undefined)
   const record: NewRecord | undefined = $derived(
     form && {
-      partition: partition ?? undefined,
+      partition: partition ?? keptPartition,
       key: form.key.type === 'text' && !form.key.text && form.key.original?.text !== '' ? { type: 'null' } : inputOf(form.key),
       value: inputOf(form.value),
       headers: form.headers
@@ -128,7 +130,7 @@
           min="0"
           max={(topic.details.data?.partitions.length ?? 1) - 1}
           bind:value={partition}
-          placeholder="By the key"
+          placeholder={keptPartition === undefined ? 'By the key' : 'That of the original'}
         />
       </Field>
     {/if}
