@@ -1,1 +1,0 @@
-import"./CrYSCej8.js";import{o,s}from"./CnP_yob_.js";import{r}from"./CUBHnZbv.js";var n={name:`search`,size:24,node:[[`path`,{d:`m21 21-4.34-4.34`}],[`circle`,{cx:`11`,cy:`11`,r:`8`}]]};n.node;var i=new Set([`$$slots`,`$$events`,`$$legacy`]);function a(a,e){let t=o(e,i);r(a,s(()=>t,{get icon(){return n}}))}export{a as t};
