@@ -60,9 +60,10 @@ def exports(user: User) -> None:
 
 def selection(user: User) -> None:
     days = [1, 2, 9, 4, 5] + [8] * 40
-    lines = [{"partition": 1, "offset": at, "timestamp": (day - 1) * 86_400_000, "key": None, "value": {"n": at}, "headers": []} for at, day in enumerate(days)]
+    lines = [json.dumps({"partition": 1, "offset": at, "timestamp": (day - 1) * 86_400_000, "key": None, "value": {"n": at}, "headers": []})
+             for at, day in enumerate(days)]
     user.says(f"kafka-topics --bootstrap-server {user.bootstrap} --create --topic days --partitions 2 --config retention.ms=-1")
-    user.says("produce days --input-format export", stdin="\n".join(map(json.dumps, reversed(lines))))
+    user.says("produce days --input-format export", stdin="\n".join(reversed(lines)))
     for options, numbers in [("--since 1970-01-03 --until 1970-01-06", [3, 4]), ("-p 1 --offset 7 -n 2", [7, 8]), ("-p 0", []), ("--since 1h", []),
                              ("--tail 2", [43, 44]), ("--tail 2 --filter value.n<3", [1, 2]), ("--tail 0", [])]:
         user.prints("".join(f'{{"n": {number}}}\n' for number in numbers), f"consume days {options}")
