@@ -29,6 +29,7 @@ mod start;
 mod status;
 mod stop;
 mod storage;
+mod time;
 pub mod tools;
 mod topics;
 mod why;
