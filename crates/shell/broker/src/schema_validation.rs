@@ -235,30 +235,54 @@ impl Job {
         let records = batch.records(scratch, space, decompressed_limit(max_bytes)).ok()?;
         let deadline = self.runtime.now() + MAX_BATCH_TIME;
         let mut check = self.validator.begin(&self.partition.name.topic, self.strategy);
-        let (mut errors, mut has_unregistered) = (Vec::new(), false);
-        for (batch_index, record) in (0..).zip(records) {
-            let is_late = batch_index % 4 == 3 && self.runtime.now() > deadline;
-            let mut message = match check.check(&record.ok()?) {
-                Ok(()) if is_late => {
-                    format!("Validating the batch up to this record took more than {MAX_BATCH_TIME:?}.")
-                }
-                Ok(()) => continue,
-                Err(Violation::Invalid(message)) => message,
-                Err(Violation::Unregistered(message)) => {
-                    has_unregistered = true;
-                    message
-                }
-            };
+        let outcomes = records.map(|record| Some(check.check(&record.ok()?)));
+        verdict(outcomes, || self.runtime.now() > deadline)
+    }
+}
+
+/// The verdict on a batch, from the outcome for each record. `None` means that a record cannot be read.
+fn verdict(
+    outcomes: impl Iterator<Item = Option<Result<(), Violation>>>,
+    is_late: impl Fn() -> bool,
+) -> Option<Verdict> {
+    let mut errors = Vec::new();
+    let mut has_unregistered = false;
+    for (batch_index, outcome) in (0..).zip(outcomes) {
+        if let Err(violation) = outcome? {
+            has_unregistered |= matches!(violation, Violation::Unregistered(_));
+            let (Violation::Invalid(mut message) | Violation::Unregistered(mut message)) = violation;
             message.truncate(message.floor_char_boundary(MAX_MESSAGE_BYTES));
             errors.push(RecordError { batch_index, message });
-            if is_late || errors.len() == MAX_RECORD_ERRORS {
-                break;
-            }
         }
-        let Some(first) = errors.first() else { return Some(Verdict::Valid) };
-        let message =
-            format!("Schema validation refused record {} of the batch. {}", first.batch_index, first.message);
-        let refused = Refused { records: errors, ..refused(ErrorCode::InvalidRecord, message) };
-        Some(if has_unregistered { Verdict::Unregistered(refused) } else { Verdict::Refused(refused) })
+        let must_stop = batch_index % 4 == 3 && is_late();
+        if must_stop && errors.is_empty() {
+            // The limit is wall time, which also passes while the broker is paused or throttled.
+            let cause = format!("it took more than {MAX_BATCH_TIME:?}. If this repeats, lower batch.size");
+            return Some(Verdict::Refused(retry_later(&cause)));
+        }
+        if must_stop || errors.len() == MAX_RECORD_ERRORS {
+            break;
+        }
+    }
+    let Some(first) = errors.first() else { return Some(Verdict::Valid) };
+    let message =
+        format!("Schema validation refused record {} of the batch. {}", first.batch_index, first.message);
+    let refused = Refused { records: errors, ..refused(ErrorCode::InvalidRecord, message) };
+    Some(if has_unregistered { Verdict::Unregistered(refused) } else { Verdict::Refused(refused) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_batch_can_be_retried_unless_a_record_is_invalid() {
+        let refusal = |first| {
+            let outcomes = std::iter::once(first).chain(std::iter::repeat_n(Ok(()), 100)).map(Some);
+            let Some(Verdict::Refused(refused)) = verdict(outcomes, || true) else { panic!("not refused") };
+            (refused.code, refused.records.len())
+        };
+        assert_eq!(refusal(Ok(())), (ErrorCode::NotEnoughReplicas, 0));
+        assert_eq!(refusal(Err(Violation::Invalid("no id".to_owned()))), (ErrorCode::InvalidRecord, 1));
     }
 }
