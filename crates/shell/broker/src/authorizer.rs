@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use headwater_base::config::node::AuthorizerConfig;
 use headwater_base::{AclOperation, Offset, Principal, Resource};
 use headwater_runtime::{LineLimit, Runtime};
-use headwater_security::acl::{Client, Rule, StandardAuthorizer, advice};
+use headwater_security::acl::{Client, ProtectedResources, Rule, StandardAuthorizer, advice};
 
 use crate::machine::refusals::{Question, Refusals};
 use crate::quorum::QuorumHandle;
@@ -29,9 +29,20 @@ impl Authorizer {
     /// What the configuration asks for.
     #[must_use]
     pub fn new(config: Option<&AuthorizerConfig>, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
+        Self::protecting(ProtectedResources::default(), config, runtime, quorum)
+    }
+
+    /// As [`Self::new`], with protected resources.
+    pub(crate) fn protecting(
+        protected: ProtectedResources,
+        config: Option<&AuthorizerConfig>,
+        runtime: &Runtime,
+        quorum: &QuorumHandle,
+    ) -> Self {
         let Some(config) = config else { return Self::AllowAll };
         Self::Acls(Arc::new(AclAuthorizer {
             rules: StandardAuthorizer(config.clone()),
+            protected,
             runtime: runtime.clone(),
             quorum: quorum.clone(),
             refusals: Mutex::default(),
@@ -60,6 +71,10 @@ impl Authorizer {
             Self::Acls(acls) => acls.allows(client, operation, resource, is_told),
             Self::Rules(allows) => allows(client.principal, operation, resource),
         }
+    }
+
+    pub(crate) fn protects(&self, resource: Resource<'_>) -> bool {
+        matches!(self, Self::Acls(acls) if acls.protected.contains(resource.kind(), resource.name()))
     }
 
     /// Whether a client may do an operation with some topic.
@@ -96,6 +111,7 @@ impl Authorizer {
 /// Decides by ACLs, and remembers whom it refused what.
 pub struct AclAuthorizer {
     rules: StandardAuthorizer,
+    protected: ProtectedResources,
     runtime: Runtime,
     quorum: QuorumHandle,
     refusals: Mutex<Refusals>,
@@ -115,7 +131,7 @@ impl AclAuthorizer {
             // A controller's listener is open before the metadata are loaded: there may be ACLs that are not known yet.
             return false;
         }
-        let rule = self.rules.authorize(&image.acls, client, operation, resource);
+        let rule = self.rules.authorize_protecting(&self.protected, &image.acls, client, operation, resource);
         if is_told && !rule.allows() {
             self.refused(client, operation, resource, rule);
         }
@@ -129,7 +145,13 @@ impl AclAuthorizer {
             operation: operation.name(),
             resource: format!("{} {}", resource.kind(), resource.name()),
         };
-        let why = || (rule.to_string(), advice::command(rule, client.principal, operation, resource));
+        let cause = || match rule {
+            Rule::NoMatchingAcl if self.protected.contains(resource.kind(), resource.name()) => {
+                format!("{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.*")
+            }
+            _ => rule.to_string(),
+        };
+        let why = || (cause(), advice::command(rule, client.principal, operation, resource));
         let now_ms = self.runtime.wall_clock_ms();
         let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         let Some((count, refusal)) = refusals.note(now_ms, question, why) else { return };

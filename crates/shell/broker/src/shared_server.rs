@@ -16,6 +16,7 @@ use headwater_metadata::{Image, MetadataVersion};
 use headwater_protocol::ApiKey;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::MemoryPool;
+use headwater_security::acl::ProtectedResources;
 
 use crate::authorizer::Authorizer;
 use crate::client_quotas::ClientQuotas;
@@ -111,7 +112,9 @@ impl SharedServer {
         let names = config.file().listeners.bound.iter().map(|listener| listener.name.as_str());
         let mut decoy_key = [0; 16];
         runtime.random_bytes(&mut decoy_key);
-        let authorizer = Authorizer::new(config.file().authorizer.as_ref(), &runtime, &quorum);
+        let protected = ProtectedResources::of_node(config.file());
+        let authorizer =
+            Authorizer::protecting(protected, config.file().authorizer.as_ref(), &runtime, &quorum);
         let started = (runtime.now(), runtime.wall_clock_ms());
         Arc::new(Self {
             metrics: Metrics::new(runtime.cores(), names, started),

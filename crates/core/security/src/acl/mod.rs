@@ -13,6 +13,7 @@
 
 pub mod advice;
 mod by_resource_type;
+mod protected;
 #[cfg(test)]
 mod tests;
 
@@ -24,6 +25,8 @@ use headwater_base::acl::{
 use headwater_base::config::node::AuthorizerConfig;
 use headwater_base::{Principal, Resource};
 use headwater_metadata::acls::AclsImage;
+
+pub use protected::{NameList, ProtectedResources};
 
 /// Who asks, and from where.
 #[derive(Clone, Copy, Debug)]
@@ -88,14 +91,7 @@ impl StandardAuthorizer {
         operation: AclOperation,
         resource: Resource<'_>,
     ) -> Rule<'a> {
-        let (kind, name) = (resource.kind(), resource.name());
-        // The search is lazy, and a super user does not start it.
-        let prefixed = std::iter::once_with(|| acls.prefixes_of(kind, name)).flatten();
-        self.authorize_by(
-            std::iter::once_with(|| literal(acls, kind, name)).flatten().chain(prefixed),
-            client,
-            operation,
-        )
+        self.authorize_by(matching(acls, resource), client, operation)
     }
 
     /// As [`Self::authorize`], given the ACLs whose patterns match the resource.
@@ -127,6 +123,14 @@ impl StandardAuthorizer {
             None => Rule::NoAcl { allows: self.0.allow_everyone_if_no_acl_found },
         }
     }
+}
+
+/// The ACLs whose patterns match a resource. The search is lazy, so a super user does not start it.
+fn matching<'a: 'n, 'n>(acls: &'a AclsImage, resource: Resource<'n>) -> impl Iterator<Item = &'a AclBinding> {
+    let kind = resource.kind();
+    let name = resource.name();
+    let prefixed = std::iter::once_with(move || acls.prefixes_of(kind, name)).flatten();
+    std::iter::once_with(move || literal(acls, kind, name)).flatten().chain(prefixed)
 }
 
 /// The ACLs for exactly this resource and for every resource.

@@ -8,7 +8,7 @@ use headwater_base::config::node::AuthorizerConfig;
 use headwater_base::{LeaderEpoch, Offset, Principal, Resource, Uuid};
 use headwater_metadata::{Delta, Image, Provenance};
 
-use super::{Client, Rule, StandardAuthorizer};
+use super::{Client, ProtectedResources, Rule, StandardAuthorizer};
 
 /// A splitmix64 sequence.
 struct Seeded(u64);
@@ -207,4 +207,39 @@ fn questions() {
     let lines: Vec<String> = (0..1_000).map(|seed| Case::of(seed).text()).collect();
     let path = std::env::var("HEADWATER_QUESTIONS").expect("HEADWATER_QUESTIONS names the file");
     std::fs::write(path, lines.join("\n") + "\n").expect("the file can be written");
+}
+
+#[test]
+fn a_protected_resource_needs_an_acl_that_names_it() {
+    use AclPermissionType::{Allow, Deny};
+    use PatternType::{Literal, Prefixed};
+    let protected = ProtectedResources::read(|name| name.ends_with(".topics").then_some("_schemas, _sql-*"));
+    let rules =
+        StandardAuthorizer(AuthorizerConfig { allow_everyone_if_no_acl_found: true, ..Default::default() });
+    let ann = Principal::user("ann".to_owned());
+    let acl = |permission_type, pattern_type, name: &str| AclBinding {
+        pattern: ResourcePattern { resource_type: AclResourceType::Topic, name: name.into(), pattern_type },
+        entry: AccessControlEntry {
+            principal: ann.to_string(),
+            host: "*".to_owned(),
+            operation: AclOperation::All,
+            permission_type,
+        },
+    };
+    let resources = ["_schemas", "_sql-catalog", "_schemas2"].map(Resource::Topic);
+    for (acls, expected) in [
+        (vec![], [false, false, true]),
+        (vec![acl(Allow, Literal, "*")], [false, false, true]),
+        (vec![acl(Allow, Literal, "_schemas")], [true, false, true]),
+        (vec![acl(Allow, Prefixed, "_s")], [true, true, true]),
+        (vec![acl(Allow, Prefixed, "_s"), acl(Deny, Literal, "*")], [false, false, false]),
+    ] {
+        let image = image(&acls);
+        let client = Client { principal: &ann, host: "10.0.0.1" };
+        let allows = |resource| {
+            rules.authorize_protecting(&protected, &image.acls, client, AclOperation::Read, resource).allows()
+        };
+        assert_eq!(resources.map(allows), expected, "{acls:?}");
+        assert!(allows(Resource::Group("_schemas")));
+    }
 }

@@ -14,7 +14,7 @@ use headwater_base::{AclOperation, Principal, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{ConfigResource, QuotaEntity, QuotaEntityType, ResourceType, ScramAlteration};
 use headwater_client::shared::SaslMechanism;
-use headwater_security::acl::{Client, Rule, StandardAuthorizer};
+use headwater_security::acl::{Client, ProtectedResources, Rule, StandardAuthorizer};
 
 use super::DONE;
 use crate::api::*;
@@ -212,7 +212,7 @@ pub(super) async fn set_quota(call: Call, Json(quota): Json<Quota>) -> Result<St
 }
 
 /// The authorizer's settings as far as a broker reports them, and what it does not report.
-async fn authorizer(call: &Call) -> (AuthorizerConfig, Option<String>) {
+async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Option<String>) {
     let settings = async {
         let broker = call.kafka.metadata(Some(Vec::new())).await.ok()?.brokers.first()?.node_id;
         super::settings::describe(call, ConfigResource::new(ResourceType::Broker, &broker.to_string()))
@@ -241,6 +241,7 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, Option<String>) {
     };
     (
         config,
+        ProtectedResources::read(|name| find(name)?.value.as_deref()),
         (!hidden.is_empty()).then(|| {
             format!("The broker does not report {}, which can allow it anyway.", hidden.join(" or "))
         }),
@@ -261,12 +262,16 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         }
         acls => acls?,
     };
-    let (config, caveat) = authorizer(&call).await;
+    let (config, protected, caveat) = authorizer(&call).await;
     let client = Client {
         principal: &principal,
         host: query.host.as_deref().filter(|it| !it.is_empty()).unwrap_or(WILDCARD),
     };
-    let rule = StandardAuthorizer(config).authorize_by(acls.iter(), client, operation);
+    let is_protected = protected.contains(kind, &name);
+    let rule = match is_protected {
+        true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), client, operation),
+        false => StandardAuthorizer(config).authorize_by(acls.iter(), client, operation),
+    };
     // Only about the caller can the broker itself be asked, and it knows its super users.
     let resource = match kind {
         AclResourceType::Topic => Some(headwater_host::Resource::Topic(&name)),
@@ -285,6 +290,9 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         Rule::SuperUser => format!("{principal} is a super user."),
         Rule::Acl(_) if rule.allows() => "An ACL allows it, and none denies it.".to_owned(),
         Rule::Acl(_) => "An ACL denies it, and a denial wins.".to_owned(),
+        Rule::NoMatchingAcl if is_protected => {
+            "The resource is protected: it needs an ACL with its name or a prefix, not one for *.".to_owned()
+        }
         Rule::NoMatchingAcl => format!("The resource has ACLs, and none allows {principal} to {operation}."),
         Rule::NoAcl { allows } => {
             format!("The resource has no ACL, and allow.everyone.if.no.acl.found is {allows}.")

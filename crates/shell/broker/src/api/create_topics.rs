@@ -5,7 +5,7 @@
 //! The controller decides (`headwater_controller`, `create_topics.rs`); the answer comes when the topics are committed
 //! and this node serves them.
 
-use headwater_base::{AclOperation, ErrorCode, Resource};
+use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;
 use headwater_controller::topic_name::CLUSTER_METADATA;
 use headwater_protocol::api::ApiKey;
@@ -59,12 +59,9 @@ fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut CreateTopicsRequest,
 ) -> Vec<CreatableTopicResult> {
-    if request.allows_silently(AclOperation::Create, Resource::Cluster) {
-        return Vec::new();
-    }
     let counts = occurrences(message.topics.iter().map(|topic| topic.name.as_str()));
     let names = counts.keys().copied().filter(|name| *name != CLUSTER_METADATA);
-    let denied = request.peer.denied_topics(AclOperation::Create, names);
+    let denied = request.peer.uncreatable_topics(names);
     let refuse = |name: &String| {
         let (error, text) = match counts[name.as_str()] {
             1 => (ErrorCode::TopicAuthorizationFailed, "Authorization failed."),

@@ -61,8 +61,7 @@ fn creates_topics(broker: &Broker, version: i16, message: &MetadataRequest) -> b
 
 /// Whether the client may create a topic by asking for it.
 fn may_create(peer: &Peer, name: &str) -> bool {
-    peer.allows_silently(AclOperation::Create, Resource::Cluster)
-        || peer.allows(AclOperation::Create, Resource::Topic(name))
+    peer.uncreatable_topics([name]).is_empty()
 }
 
 fn may_describe(peer: &Peer, name: &str) -> bool {

@@ -125,11 +125,9 @@ async fn create_internal_topics(
     client_id: Option<String>,
     topics: Vec<CreatableTopic>,
 ) -> Result<(), String> {
-    if !peer.allows_silently(AclOperation::Create, Resource::Cluster) {
-        let denied = peer.denied_topics(AclOperation::Create, topics.iter().map(|topic| topic.name.as_str()));
-        if !denied.is_empty() {
-            return Err(format!("Unauthorized to CREATE on topics {}", Vec::from_iter(denied).join(", ")));
-        }
+    let denied = peer.uncreatable_topics(topics.iter().map(|topic| topic.name.as_str()));
+    if !denied.is_empty() {
+        return Err(format!("Unauthorized to CREATE on topics {}", Vec::from_iter(denied).join(", ")));
     }
     let request = CreateTopicsRequest { topics, timeout_ms: CREATE_TIMEOUT_MS.into(), validate_only: false };
     let sent = send_as_client(broker, peer, client_id, &request);

@@ -11,7 +11,7 @@ use headwater_protocol::group::RecordKey;
 use headwater_protocol::group::group_metadata_key::GroupMetadataKey;
 use headwater_records::Codec;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
-use headwater_security::acl::{Client, StandardAuthorizer};
+use headwater_security::acl::{Client, ProtectedResources, StandardAuthorizer};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
@@ -153,6 +153,7 @@ impl CoordinatorService for GroupService {
         surroundings: Surroundings,
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
+        let protected = ProtectedResources::of_node(self.config.file());
         Box::pin(async move {
             let Surroundings { runtime, partition, image } = surroundings;
             let image = image.get();
@@ -163,7 +164,14 @@ impl CoordinatorService for GroupService {
                     let client = Client { principal: &member.principal, host };
                     authorizer.as_ref().is_none_or(|it| {
                         let topic = Resource::Topic(topic);
-                        it.authorize(&image.acls, client, AclOperation::Describe, topic).allows()
+                        it.authorize_protecting(
+                            &protected,
+                            &image.acls,
+                            client,
+                            AclOperation::Describe,
+                            topic,
+                        )
+                        .allows()
                     })
                 };
                 effect.run(&image, wall_ms, may_describe)

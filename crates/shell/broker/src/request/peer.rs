@@ -124,6 +124,13 @@ impl Peer {
         denied.map(str::to_owned).collect()
     }
 
+    /// Those of the topics that the peer may not create. CREATE on the cluster covers all topics but the protected ones.
+    pub fn uncreatable_topics<'n>(&self, names: impl IntoIterator<Item = &'n str>) -> BTreeSet<String> {
+        let has_cluster_acl = self.allows_silently(AclOperation::Create, Resource::Cluster);
+        let needs_own_acl = |name: &&str| !has_cluster_acl || self.authorizer.protects(Resource::Topic(name));
+        self.denied_topics(AclOperation::Create, names.into_iter().filter(needs_own_acl))
+    }
+
     /// The operations that the peer may do with a resource, as Metadata and the Describe APIs tell them (KIP-430): bit n
     /// stands for the operation with Kafka's number n.
     #[must_use]
