@@ -30,6 +30,7 @@ pub const HOST_SETTINGS: &[Definition] = &[
         .doc("The SASL mechanisms with which Basic credentials are tried at the broker, in order."),
     text("bearer.sub.claim.name", is("sub")).doc("The claim of a token that names its principal, as on the brokers."),
     int("authentication.cache.ms", is("60000")).at_least(0.0).doc("How long credentials that the broker accepted are not checked again."),
+    int("resume.interval.ms", is("0")).at_least(0.0).doc("How often an unused service looks for work that another instance has stored. With 0, only at the start."),
     int("max.connections", is("1024")).at_least(1.0).doc("The most open connections."),
     int("max.request.bytes", is("8388608")).at_least(1.0).doc("The largest request body."),
     int("request.timeout.ms", is("30000")).at_least(1.0).doc("The time from a request's headers to its response's headers."),

@@ -197,7 +197,8 @@ impl Context {
         self.common.tasks.spawn(format!("{}/{name}", self.name), task(self.common.tasks.token()));
     }
 
-    /// Runs `task` as the named task `resume` if `topic` exists. One metadata request decides this for all services.
+    /// Runs `task` as the named task `resume` if `topic` exists. One metadata request decides this for all services; with
+    /// `resume.interval.ms` it is repeated until the topic exists.
     ///
     /// # Panics
     /// When called after the service's `start` has returned.
@@ -218,5 +219,10 @@ impl Context {
     /// Adds metrics to `/metrics`: `collect` writes them at each scrape. Name them `headwater_SERVICE_…`.
     pub fn add_metrics(&self, collect: impl Fn(&mut Text) + Send + Sync + 'static) {
         self.common.metrics.add_collector(Box::new(collect));
+    }
+
+    /// As [`Self::add_metrics`], for metrics whose labels name users' objects. A caller needs DESCRIBE on the cluster to see them.
+    pub fn add_restricted_metrics(&self, collect: impl Fn(&mut Text) + Send + Sync + 'static) {
+        self.common.metrics.add_restricted_collector(Box::new(collect));
     }
 }

@@ -125,7 +125,9 @@ impl Host {
         }
         let stored_work = common.stored_work.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(stored_work) = stored_work.filter(|work| !work.is_empty()) {
-            let (token, resume) = (host.tasks.token(), resume(base, host.tasks.clone(), stored_work));
+            let token = host.tasks.token();
+            let resume =
+                resume(base, host.tasks.clone(), stored_work, config.host.millis("resume.interval.ms"));
             host.tasks.spawn("host/resume".to_owned(), async move {
                 token.run_until_cancelled(resume).await;
                 Ok(())
@@ -199,9 +201,21 @@ fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> V
         .collect()
 }
 
-/// Starts the stored work whose topics exist. The client and its thread end with this function.
-async fn resume(base: BaseConfig, tasks: Tasks, stored_work: Vec<StoredWork>) {
+/// Starts the stored work whose topics exist, and looks again for the rest unless `interval` is zero. The client and its thread
+/// end with this function.
+async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>, interval: Duration) {
     let clients = Clients::new(&base, "host");
+    loop {
+        stored_work = resume_existing(&clients, &tasks, stored_work).await;
+        if stored_work.is_empty() || interval.is_zero() {
+            return;
+        }
+        tokio::time::sleep(interval).await;
+    }
+}
+
+/// Returns the work whose topics do not exist.
+async fn resume_existing(clients: &Clients, tasks: &Tasks, stored_work: Vec<StoredWork>) -> Vec<StoredWork> {
     let request = metadata_request(stored_work.iter().map(|work| work.topic.as_str()));
     let topics = loop {
         let request = request.clone();
@@ -217,6 +231,7 @@ async fn resume(base: BaseConfig, tasks: Tasks, stored_work: Vec<StoredWork>) {
         }
         tokio::time::sleep(RESUME_BACKOFF).await;
     };
+    let mut remaining = Vec::new();
     for work in stored_work {
         let topic = topics.iter().find(|topic| topic.name.as_ref() == Some(&work.topic));
         match topic.map(|topic| topic.error_code) {
@@ -229,7 +244,8 @@ async fn resume(base: BaseConfig, tasks: Tasks, stored_work: Vec<StoredWork>) {
             Some(code) if code != ErrorCode::UnknownTopicOrPartition.code() => {
                 tasks.spawn(work.task_name, work.task)
             }
-            _ => {}
+            _ => remaining.push(work),
         }
     }
+    remaining
 }

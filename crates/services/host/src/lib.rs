@@ -29,8 +29,9 @@
 //! - A handler sees only a request that passed the `Host`, `Origin` and content type checks, whose caller is authenticated
 //!   (except on its [`Service::open_paths`]), and whose whole body has arrived within the limits of size and nesting.
 //! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends the process.
-//! - No connection to a broker exists before a service uses one, except for one metadata request that finds stored work.
+//! - No connection to a broker exists before a service uses one, except for the metadata requests that find stored work.
 //! - Callers' credentials stay in memory, for a limited time. They are never logged or written.
+//! - A streaming response ends when its credentials or its session do.
 //!
 //! What it does not know: any service, and the broker other than through the client.
 

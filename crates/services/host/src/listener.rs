@@ -58,13 +58,15 @@ impl Listeners {
 
     /// The address for other instances.
     pub(crate) fn advertised(&self, config: &Config) -> HostPort {
-        config.advertised.clone().unwrap_or_else(|| {
-            let host = match self.main.ip().is_unspecified() {
-                true => rustix::system::uname().nodename().to_string_lossy().into_owned(),
-                false => config.listener.host.clone(),
-            };
-            HostPort { host, port: self.main.port() }
-        })
+        let host = match &config.advertised {
+            Some(advertised) if advertised.port != 0 => return advertised.clone(),
+            Some(advertised) => advertised.host.clone(),
+            None if self.main.ip().is_unspecified() => {
+                rustix::system::uname().nodename().to_string_lossy().into_owned()
+            }
+            None => config.listener.host.clone(),
+        };
+        HostPort { host, port: self.main.port() }
     }
 }
 

@@ -20,6 +20,8 @@ struct Requests {
 pub(crate) struct Metrics {
     requests: Mutex<BTreeMap<(&'static str, StatusCode), Requests>>,
     collectors: RwLock<Vec<Collector>>,
+    /// Those whose labels name users' objects.
+    restricted: RwLock<Vec<Collector>>,
 }
 
 impl Metrics {
@@ -32,6 +34,16 @@ impl Metrics {
 
     pub(crate) fn add_collector(&self, collector: Collector) {
         self.collectors.write().unwrap_or_else(PoisonError::into_inner).push(collector);
+    }
+
+    pub(crate) fn add_restricted_collector(&self, collector: Collector) {
+        self.restricted.write().unwrap_or_else(PoisonError::into_inner).push(collector);
+    }
+
+    pub(crate) fn write_restricted(&self, text: &mut Text) {
+        for collect in self.restricted.read().unwrap_or_else(PoisonError::into_inner).iter() {
+            collect(text);
+        }
     }
 
     pub(crate) fn write(&self, text: &mut Text) {

@@ -1,19 +1,25 @@
 //! The host's own routes: the index, `/health` and `/metrics`.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
 use axum::{Json, Router};
+use headwater_base::AclOperation;
 use headwater_runtime::metrics::text::{Format, Kind, Text};
 use serde_json::json;
 
 use super::routes::{HEALTH, INDEX, METRICS, Mount};
+use crate::caller::{Caller, Resource};
 use crate::config::Config;
 use crate::context::{Common, Context};
 use crate::service::Service;
+
+/// How long a scrape waits for a broker to authorize it. The unrestricted metrics are also served during an outage.
+const AUTHORIZATION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The host's routes as a service, so that the same guards and limits apply to them.
 pub(crate) static HOST: Service = Service::new("host", "", start);
@@ -41,8 +47,10 @@ async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
     }
 }
 
-async fn metrics(State(common): State<Arc<Common>>, headers: HeaderMap) -> impl IntoResponse {
+async fn metrics(State(common): State<Arc<Common>>, caller: Caller, headers: HeaderMap) -> impl IntoResponse {
     const FAILED: &str = "headwater_services_task_failed";
+    let authorization = caller.may(AclOperation::Describe, Resource::Cluster);
+    let sees_all = matches!(tokio::time::timeout(AUTHORIZATION_TIMEOUT, authorization).await, Ok(Ok(true)));
     let accept = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
     let format = Format::of_accept(accept.unwrap_or_default());
     let mut text = Text::new(format);
@@ -57,6 +65,15 @@ async fn metrics(State(common): State<Arc<Common>>, headers: HeaderMap) -> impl 
         text.sample(FAILED, &[("task", &task)], true);
     }
     common.metrics.write(&mut text);
+    if sees_all {
+        common.metrics.write_restricted(&mut text);
+    }
+    text.single(
+        "headwater_services_metrics_omitted",
+        Kind::Gauge,
+        "1 if this response omits the metrics that need DESCRIBE on the cluster.",
+        !sees_all,
+    );
     text.finish();
     ([(header::CONTENT_TYPE, format.content_type())], text.take())
 }

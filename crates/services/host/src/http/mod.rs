@@ -5,4 +5,5 @@ pub(crate) mod builtin;
 pub(crate) mod connections;
 pub(crate) mod guards;
 pub(crate) mod request;
+mod revocation;
 pub(crate) mod routes;

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _, to_bytes};
 use axum::extract::{OriginalUri, Request};
-use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
@@ -15,6 +16,7 @@ use tower::ServiceExt as _;
 
 use super::body::{BodyReader, Reservation, check_nesting};
 use super::guards;
+use super::revocation::Credentials;
 use super::routes::{HEALTH, Mount, Routes};
 use crate::caller::Caller;
 use crate::config::Config;
@@ -69,12 +71,19 @@ impl Handler {
     pub(super) async fn handle(&self, routes: &Routes, connection: Connection, request: Request) -> Response {
         let start = Instant::now();
         let (method, uri) = (request.method().clone(), request.uri().clone());
-        let (mount, prefix) = routes.find(uri.path());
+        let accept = request.headers().get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
+        let (mount, prefix) = routes.find(uri.path(), accept.unwrap_or_default());
         let deadline = start + self.timeout;
         let outcome = async {
             let is_health = Arc::ptr_eq(mount, &routes.host) && uri.path() == HEALTH;
-            let (request, reservation) = self.admit(mount, connection, is_health, request, deadline).await?;
-            self.call(mount, without_prefix(request, prefix)?, reservation, deadline).await
+            let (mut request, reservation) =
+                self.admit(mount, connection, is_health, request, deadline).await?;
+            let credentials = request.extensions_mut().remove::<Credentials>();
+            let response = self.call(mount, without_prefix(request, prefix)?, reservation, deadline).await?;
+            Ok(match credentials {
+                Some(credentials) => response.map(|body| credentials.guard(&self.common, body)),
+                None => response,
+            })
         };
         let response = outcome.await.unwrap_or_else(HttpError::into_response);
         let mut response = render_error(mount, response).await;
@@ -116,7 +125,7 @@ impl Handler {
         }
         let is_open = mount.service.open_paths.is_some_and(|is_open| is_open(parts.uri.path()));
         let is_small = body.size_hint().upper().is_some_and(|bytes| bytes <= MAX_OPEN_BODY_BYTES);
-        match self.caller(mount, &mut parts.headers, deadline).await {
+        match self.caller(mount, &mut parts, deadline).await {
             Ok(caller) => drop(parts.extensions.insert(caller)),
             Err(_) if is_open && is_small => {}
             Err(error) => return Err(error),
@@ -138,24 +147,26 @@ impl Handler {
     }
 
     /// A session's credentials are put into the headers, so that a service can act for the caller at another service.
-    async fn caller(
-        &self,
-        mount: &Mount,
-        headers: &mut HeaderMap,
-        deadline: Instant,
-    ) -> Result<Caller, HttpError> {
+    async fn caller(&self, mount: &Mount, parts: &mut Parts, deadline: Instant) -> Result<Caller, HttpError> {
         let Some(authenticator) = &self.common.authenticator else {
             return Ok(Caller::anonymous(mount.clients.clone()));
         };
-        if mount.service.open_paths.is_some()
+        let Parts { headers, extensions, .. } = parts;
+        let credentials = if mount.service.open_paths.is_some()
             && let Some(authorization) = self.common.sessions.authorization(headers)
         {
             headers.insert(header::AUTHORIZATION, authorization);
-        }
+            Some(Credentials::Session(headers.clone()))
+        } else {
+            headers.get(header::AUTHORIZATION).cloned().map(Credentials::Header)
+        };
         let late = |_| self.timed_out(StatusCode::SERVICE_UNAVAILABLE, "No broker checked the credentials");
-        timeout_at(deadline, authenticator.authenticate(headers.get(header::AUTHORIZATION)))
-            .await
-            .map_err(late)?
+        let authenticated = authenticator.authenticate(headers.get(header::AUTHORIZATION));
+        let caller = timeout_at(deadline, authenticated).await.map_err(late)??;
+        if let Some(credentials) = credentials {
+            extensions.insert(credentials);
+        }
+        Ok(caller)
     }
 
     /// Runs the router in a task of its own: a panic ends only that task, and a client that disconnects does not cancel it.

@@ -35,8 +35,9 @@ pub(crate) struct Routes {
 }
 
 impl Routes {
-    /// The mount for a path, and the prefix to remove from it.
-    pub(super) fn find(&self, path: &str) -> (&Arc<Mount>, &'static str) {
+    /// The mount for a path, and the prefix to remove from it. On the path of a page, a request that accepts a service's own media type
+    /// goes to that service, so `/schemas` is a page for a browser and a listing for a registry's client.
+    pub(super) fn find(&self, path: &str, accept: &str) -> (&Arc<Mount>, &'static str) {
         let is_below =
             |prefix: &str| path.strip_prefix(prefix).is_some_and(|it| it.is_empty() || it.starts_with('/'));
         let mut services = self.services.iter();
@@ -47,8 +48,15 @@ impl Routes {
         }
         let by_root_path =
             services.clone().find(|(_, mount)| mount.service.root_paths.iter().any(|it| is_below(it)));
-        let at_root =
-            services.find(|(prefix, _)| prefix.is_empty() && ![HEALTH, METRICS, INDEX].contains(&path));
-        (by_root_path.or(at_root).map_or(&self.host, |(_, mount)| mount), "")
+        let at_root = services
+            .clone()
+            .find(|(prefix, _)| prefix.is_empty() && ![HEALTH, METRICS, INDEX].contains(&path));
+        let is_page =
+            at_root.and_then(|(_, mount)| mount.service.open_paths).is_some_and(|is_open| is_open(path));
+        let is_accepted = |name: &&str| name.starts_with("application/vnd.") && accept.contains(name);
+        let by_media_type = services.find(|(prefix, mount)| {
+            is_page && !prefix.is_empty() && mount.service.media_types.iter().any(is_accepted)
+        });
+        (by_root_path.or(by_media_type).or(at_root).map_or(&self.host, |(_, mount)| mount), "")
     }
 }
