@@ -27,6 +27,7 @@ mod references;
 mod register;
 mod state;
 mod tags;
+mod usage;
 
 pub use association::{Association, AssociationFilter};
 pub use config::{CompatibilityLevel, Config};

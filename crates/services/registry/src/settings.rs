@@ -15,4 +15,5 @@ pub(crate) const ROWS: &[Definition] = &[
         .check(Check::OneOfAnyCase(&["none", "backward", "backward_transitive", "forward", "forward_transitive", "full", "full_transitive"]))
         .doc("The compatibility level where none is configured."),
     boolean("mode.mutability", is("true")).doc("Whether modes can be changed."),
+    boolean("strict.acls", is("false")).doc("Whether configuring a subject needs ALTER_CONFIGS and deleting it DELETE, even if the brokers do not set headwater.acl.strict.subjects."),
 ];

@@ -1,69 +1,87 @@
-//! What Kafka's ACLs allow a caller to do with schemas.
+//! What Kafka's ACLs allow a caller to do with schemas. `docs/secure/service-access.md` has the table.
 //!
-//! | Scope | Read | Change |
-//! | --- | --- | --- |
-//! | `T-key`, `T-value` | DESCRIBE on topic `T`, which READ and WRITE imply | WRITE on topic `T` |
-//! | any other subject `S` | any authenticated user | WRITE on topic `S` |
-//! | a context, or the whole registry | any authenticated user | ALTER on the cluster |
-//!
-//! An id or a GUID is readable if one of its subjects is. Listings leave out what is not readable.
+//! A subject has the ACLs of its topic. A version is also readable if a readable schema references it, because that schema cannot
+//! be used without it.
 
 use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
+use headwater_client::ErrorCode;
+use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_host::{AclOperation, Resource};
-use headwater_subjects::{Entry, Reference, Registry, Subject};
+use headwater_subjects::{Entry, Error, Reference, Registry, Subject, VersionSelector};
 
 use super::call::Call;
 use crate::failure::Failure;
 
+/// A setting of the brokers, so that all instances agree on it and a new cluster can have another value than an upgraded one.
+const STRICT_SETTING: &str = "headwater.acl.strict.subjects";
+
+/// A kind of change to a subject.
+#[derive(Clone, Copy)]
+pub(super) enum Change {
+    Register,
+    Configure,
+    Delete,
+}
+
+/// The topic whose records have this subject.
+fn topic_of(subject: &Subject) -> Option<&str> {
+    subject.topic().or_else(|| subject.topic_before_record_name())
+}
+
+/// The topic names whose ACLs apply to a subject; at least one. An ACL for any of them is enough.
+fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
+    topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
+}
+
+/// Reading.
 impl Call {
     pub(super) async fn require_read(&self, subject: &Subject) -> Result<(), Failure> {
-        let Some(topic) = subject.topic() else { return Ok(()) };
-        Ok(self.caller.require(AclOperation::Describe, Resource::Topic(topic)).await?)
-    }
-
-    pub(super) async fn require_change(&self, scope: &Subject) -> Result<(), Failure> {
-        if scope.is_context() {
-            return self.require_cluster_alter().await;
+        if topic_of(subject).is_none() {
+            return Ok(());
         }
-        let topic = scope.topic().unwrap_or(scope.unqualified());
-        Ok(self.caller.require(AclOperation::Write, Resource::Topic(topic)).await?)
+        self.require(AclOperation::Describe, subject).await
     }
 
-    pub(super) async fn require_cluster_alter(&self) -> Result<(), Failure> {
-        Ok(self.caller.require(AclOperation::Alter, Resource::Cluster).await?)
+    /// The outcome of a search in `subject`. A caller that may not read the subject gets only a version that a readable schema
+    /// references, and no error of the search.
+    pub(super) async fn readable_version(
+        &self,
+        state: &Registry,
+        subject: &Subject,
+        found: Result<Entry, Error>,
+    ) -> Result<Entry, Failure> {
+        let Err(denial) = self.require_read(subject).await else { return Ok(found?) };
+        match found {
+            Ok(entry) if self.is_referenced(state, &entry).await? => Ok(entry),
+            _ => Err(denial),
+        }
     }
 
     /// A schema's resolved form, and messages about it, show the schemas that it references.
     pub(super) async fn require_references(
         &self,
+        state: &Registry,
         subject: &Subject,
         references: &[Reference],
     ) -> Result<(), Failure> {
-        let subjects: BTreeSet<Subject> =
-            references.iter().map(|reference| subject.sibling(&reference.subject)).collect();
-        let readable = self.readable(subjects.iter().collect(), |subject| subject).await?;
-        match subjects
-            .iter()
-            .zip(readable.into_iter().map(Some).chain([None]))
-            .find(|(all, readable)| Some(*all) != *readable)
-        {
-            Some((denied, _)) => Err(self.denied(&format!("subject '{denied}'"))),
-            None => Ok(()),
+        let targets: BTreeSet<(Subject, i32)> =
+            references.iter().map(|it| (subject.sibling(&it.subject), it.version)).collect();
+        let readable = self.readable(targets.iter().collect(), |target| &target.0).await?;
+        for target @ (subject, version) in &targets {
+            if readable.binary_search(&target).is_err() {
+                let found = state.version(subject, VersionSelector::Number(*version), true).cloned();
+                self.readable_version(state, subject, found).await?;
+            }
         }
+        Ok(())
     }
 
     /// The path's subject, or the one that it is an alias of, if the caller may read that.
     pub(super) async fn readable_subject(&self, state: &Registry) -> Result<Subject, Failure> {
         let subject = state.resolve_alias(self.scope());
         self.require_read(&subject).await.map(|()| subject)
-    }
-
-    /// As [`Call::readable_subject`], for a change.
-    pub(super) async fn changeable_subject(&self, state: &Registry) -> Result<Subject, Failure> {
-        let subject = state.resolve_alias(self.scope());
-        self.require_change(&subject).await.map(|()| subject)
     }
 
     /// The items whose subjects the caller may read.
@@ -75,28 +93,125 @@ impl Call {
         if !self.caller.is_authenticated() {
             return Ok(items);
         }
-        let topics: BTreeSet<String> =
-            items.iter().filter_map(|item| subject(item).topic()).map(str::to_owned).collect();
-        let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
-        let allowed = self.caller.may_on_topics(AclOperation::Describe, &topics).await?;
-        items.retain(|item| {
-            subject(item)
-                .topic()
-                .is_none_or(|topic| topics.binary_search(&topic).is_ok_and(|index| allowed[index]))
-        });
+        let mut names = BTreeSet::new();
+        for restricted in items.iter().map(&subject).filter(|it| topic_of(it).is_some()) {
+            names.extend(acl_names(restricted).map(str::to_owned));
+        }
+        let names: Vec<&str> = names.iter().map(String::as_str).collect();
+        let allowed = self.caller.may_on_topics(AclOperation::Describe, &names).await?;
+        let is_allowed = |name: &str| names.binary_search(&name).is_ok_and(|index| allowed[index]);
+        items.retain(|item| topic_of(subject(item)).is_none() || acl_names(subject(item)).any(is_allowed));
         Ok(items)
     }
 
     /// The readable ones among the versions of one id or GUID; at least one.
-    pub(super) async fn readable_versions(&self, entries: Vec<Entry>) -> Result<Vec<Entry>, Failure> {
-        let entries = self.readable(entries, |entry| &entry.subject).await?;
-        if entries.is_empty() { Err(self.denied("any subject of this schema")) } else { Ok(entries) }
+    pub(super) async fn readable_versions(
+        &self,
+        state: &Registry,
+        entries: Vec<Entry>,
+    ) -> Result<Vec<Entry>, Failure> {
+        let readable = self.readable(entries.clone(), |entry| &entry.subject).await?;
+        if !readable.is_empty() {
+            return Ok(readable);
+        }
+        for entry in entries {
+            if self.is_referenced(state, &entry).await? {
+                return Ok(vec![entry]);
+            }
+        }
+        Err(self.denied("DESCRIBE on the topic of any subject of this schema"))
+    }
+
+    /// Whether a schema that the caller may read references this version.
+    async fn is_referenced(&self, state: &Registry, entry: &Entry) -> Result<bool, Failure> {
+        let dependents = Vec::from_iter(state.dependent_subjects(entry));
+        Ok(!self.readable(dependents, |subject| subject).await?.is_empty())
+    }
+}
+
+/// Changing.
+impl Call {
+    pub(super) async fn require_change(&self, change: Change, scope: &Subject) -> Result<(), Failure> {
+        if scope.is_context() {
+            return self.require_cluster_alter().await;
+        }
+        let operation = match change {
+            Change::Configure if self.is_strict().await? => AclOperation::AlterConfigs,
+            Change::Delete if self.is_strict().await? => AclOperation::Delete,
+            _ => AclOperation::Write,
+        };
+        self.require(operation, scope).await
+    }
+
+    /// As [`Call::readable_subject`], for a change.
+    pub(super) async fn changeable_subject(
+        &self,
+        change: Change,
+        state: &Registry,
+    ) -> Result<Subject, Failure> {
+        let subject = state.resolve_alias(self.scope());
+        self.require_change(change, &subject).await.map(|()| subject)
+    }
+
+    /// For a new version or an alias. In another context, a producer would escape the mode and the compatibility level of its subject.
+    pub(super) async fn require_context(&self, state: &Registry, subject: &Subject) -> Result<(), Failure> {
+        let purpose = if state.contexts().all(|context| context != subject.context()) {
+            format!("create the context '{}'", subject.context())
+        } else if let Some(displaced) = state.displaced_by(subject) {
+            format!("create a subject that takes precedence over '{displaced}'")
+        } else {
+            return Ok(());
+        };
+        if self.caller.may(AclOperation::Alter, Resource::Cluster).await? {
+            return Ok(());
+        }
+        Err(self.denied(&format!("ALTER on the cluster, which is needed to {purpose}")))
+    }
+
+    pub(super) async fn require_cluster_alter(&self) -> Result<(), Failure> {
+        Ok(self.caller.require(AclOperation::Alter, Resource::Cluster).await?)
+    }
+
+    /// Whether configuring and deleting need ACLs of their own.
+    async fn is_strict(&self) -> Result<bool, Failure> {
+        let context = &self.instance.context;
+        if !self.caller.is_authenticated() || context.settings().boolean("strict.acls") {
+            return Ok(true);
+        }
+        let admin = context.clients().admin()?;
+        let described = admin.run(async |admin| {
+            let brokers = admin.describe_cluster(false).await?.brokers;
+            let id = brokers.first().map(|broker| broker.broker_id.to_string()).unwrap_or_default();
+            let wanted =
+                (ConfigResource::new(ResourceType::Broker, &id), Some(vec![STRICT_SETTING.to_owned()]));
+            admin.describe_configs(vec![wanted], false, false).await.swap_remove(0).1
+        });
+        match described.await? {
+            // In front of another cluster, the services' principal need not have DESCRIBE_CONFIGS on it.
+            Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => Ok(false),
+            settings => Ok(settings?.iter().any(|it| {
+                it.name == STRICT_SETTING
+                    && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
+            })),
+        }
+    }
+
+    async fn require(&self, operation: AclOperation, subject: &Subject) -> Result<(), Failure> {
+        let names: Vec<&str> = acl_names(subject).collect();
+        if self.caller.may_on_topics(operation, &names).await?.contains(&true) {
+            return Ok(());
+        }
+        let hint = match topic_of(subject) {
+            Some(_) => "",
+            None => ". A subject without a topic has the topic ACLs that match its own name",
+        };
+        Err(self.denied(&format!("{operation} on topic {}{hint}", names[0])))
     }
 
     fn denied(&self, what: &str) -> Failure {
         Failure::http(
             StatusCode::FORBIDDEN,
-            format!("User:{} is not authorized for DESCRIBE on the topic of {what}.", self.caller.name()),
+            format!("User:{} is not authorized for {what}.", self.caller.name()),
         )
     }
 }

@@ -11,7 +11,7 @@ pub(super) async fn check(call: Call) -> Reply {
     let version = call.path("version").map(str::parse).transpose()?;
     let state = call.latest().await?;
     let subject = call.readable_subject(&state).await?;
-    call.require_references(&subject, &request.references).await?;
+    call.require_references(&state, &subject, &request.references).await?;
     let (normalize, verbose) = (call.flag("normalize"), call.flag("verbose"));
     let messages =
         match call.instance.compute(move || state.check(&subject, version, &request, normalize)).await? {

@@ -2,9 +2,10 @@
 
 use headwater_subjects::{ErrorCode, Mode, Subject};
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Map, Value, json};
 
 use super::Reply;
+use super::access::Change;
 use super::call::Call;
 use crate::failure::Failure;
 
@@ -19,10 +20,17 @@ pub(super) async fn get_config(call: Call) -> Reply {
 }
 
 pub(super) async fn put_config(call: Call) -> Reply {
-    let (scope, update) = (call.scope(), call.body()?);
-    call.require_change(&scope).await?;
+    let scope = call.scope();
+    let update: Map<String, Value> = call.body()?;
+    call.require_change(Change::Configure, &scope).await?;
+    let state = call.latest().await?;
+    if let Some(alias) = update.get("alias").and_then(Value::as_str).filter(|alias| !alias.is_empty()) {
+        // The broker's validation follows the alias, and its errors name the fields of the target.
+        call.require_read(&scope.sibling(alias)).await?;
+        call.require_context(&state, &scope).await?;
+    }
     call.write(
-        call.latest().await?,
+        state,
         move |state| state.update_config(&scope, &update),
         async |config| call.json(&config.to_update()),
     )
@@ -31,7 +39,7 @@ pub(super) async fn put_config(call: Call) -> Reply {
 
 pub(super) async fn delete_config(call: Call) -> Reply {
     let scope = call.scope();
-    call.require_change(&scope).await?;
+    call.require_change(Change::Configure, &scope).await?;
     call.write(
         call.latest().await?,
         move |state| state.delete_config(&scope),

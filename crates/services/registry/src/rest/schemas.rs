@@ -52,7 +52,7 @@ async fn find_id(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
             Ok(entries.into_iter().cloned().collect())
         })
         .await?;
-    let entry = call.readable_versions(entries).await?.swap_remove(0);
+    let entry = call.readable_versions(&state, entries).await?.swap_remove(0);
     let entry = call.formatted(&state, entry).await?;
     Ok((state, entry))
 }
@@ -70,8 +70,9 @@ pub(super) async fn text(call: Call) -> Reply {
 /// The readable versions that have the path's id.
 async fn users(call: &Call) -> Result<Vec<Entry>, Failure> {
     let (id, state) = (id(call)?, call.latest().await?);
-    let mut entries =
-        call.readable_versions(state.by_id(id, &hint(call, &state))?.into_iter().cloned().collect()).await?;
+    let mut entries = call
+        .readable_versions(&state, state.by_id(id, &hint(call, &state))?.into_iter().cloned().collect())
+        .await?;
     entries.retain(|entry| !entry.deleted || call.flag("deleted"));
     Ok(entries)
 }
@@ -97,13 +98,14 @@ fn with_guid(state: &Registry, guid: Guid) -> Result<Vec<Entry>, Error> {
 pub(super) async fn by_guid(call: Call) -> Reply {
     let guid = call.path("guid").unwrap_or_default().parse()?;
     let (state, entries) = call.find(|state| with_guid(state, guid)).await?;
-    let entry = call.formatted(&state, call.readable_versions(entries).await?.swap_remove(0)).await?;
+    let entry = call.formatted(&state, call.readable_versions(&state, entries).await?.swap_remove(0)).await?;
     call.json(&View { subject: None, version: None, id: None, ..View::from(&entry) })
 }
 
 pub(super) async fn ids(call: Call) -> Reply {
     let guid = call.path("guid").unwrap_or_default().parse()?;
-    let entries = call.readable_versions(with_guid(&*call.latest().await?, guid)?).await?;
+    let state = call.latest().await?;
+    let entries = call.readable_versions(&state, with_guid(&state, guid)?).await?;
     let mut ids: Vec<_> =
         entries.iter().map(|entry| json!({"context": entry.subject.context(), "id": entry.id})).collect();
     ids.dedup();

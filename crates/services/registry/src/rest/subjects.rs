@@ -7,6 +7,7 @@ use headwater_subjects::{
 };
 
 use super::Reply;
+use super::access::Change;
 use super::call::Call;
 use super::view::View;
 use crate::failure::Failure;
@@ -31,8 +32,9 @@ pub(super) async fn versions(call: Call) -> Reply {
 /// The version that the path names.
 async fn find_version(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
     let (version, state) = (call.version()?, call.latest().await?);
-    let subject = call.readable_subject(&state).await?;
-    let entry = state.version(&subject, version, call.flag("deleted"))?.clone();
+    let subject = state.resolve_alias(call.scope());
+    let found = state.version(&subject, version, call.flag("deleted")).cloned();
+    let entry = call.readable_version(&state, &subject, found).await?;
     Ok((state, entry))
 }
 
@@ -61,40 +63,58 @@ pub(super) async fn latest_with_metadata(call: Call) -> Reply {
 
 pub(super) async fn lookup(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
-    let subject = call.readable_subject(&state).await?;
-    call.require_references(&subject, &request.references).await?;
+    let subject = state.resolve_alias(call.scope());
+    call.require_references(&state, &subject, &request.references).await?;
     let (snapshot, normalize, deleted) = (Arc::clone(&state), call.flag("normalize"), call.flag("deleted"));
-    let entry =
-        call.instance.compute(move || snapshot.lookup(&subject, &request, normalize, deleted)).await??;
+    let searched = subject.clone();
+    let found =
+        call.instance.compute(move || snapshot.lookup(&searched, &request, normalize, deleted)).await?;
+    let entry = call.readable_version(&state, &subject, found).await?;
     call.json(&View::from(&call.formatted(&state, entry).await?))
 }
 
 pub(super) async fn register(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
-    let subject = call.changeable_subject(&state).await?;
-    call.require_references(&subject, &request.references).await?;
+    let subject = state.resolve_alias(call.scope());
+    call.require_references(&state, &subject, &request.references).await?;
     // An import chooses an id, and ids belong to all subjects of a context.
     if request.id.is_some_and(|id| id >= 0) {
         call.require_cluster_alter().await?;
     }
     let normalize = call.flag("normalize");
+    let target = subject.clone();
+    let decide = move |state: &Registry| state.register(&target, &request, normalize);
     let respond = async |entry| {
         let entry = call.formatted(&call.instance.store().await?.snapshot(), entry).await?;
         call.json(&View { subject: None, ..View::from(&entry) })
     };
-    call.write(state, move |state| state.register(&subject, &request, normalize), respond).await
+    let Err(denial) = call.require_change(Change::Register, &subject).await else {
+        call.require_context(&state, &subject).await?;
+        return call.write(state, decide, respond).await;
+    };
+    // Serializers register their schemas and imports at each start. A registration that changes nothing is a read.
+    let snapshot = Arc::clone(&state);
+    match call.instance.compute(move || decide(&snapshot)).await? {
+        Ok(decision) if decision.records.is_empty() => {
+            let entry = call.readable_version(&state, &subject, Ok(decision.response)).await;
+            // Another error would confirm a guess of the schema.
+            respond(entry.map_err(|_| denial)?).await
+        }
+        _ => Err(denial),
+    }
 }
 
 pub(super) async fn edit_tags(call: Call) -> Reply {
     let (request, version, state): (TagRequest, _, _) = (call.body()?, call.version()?, call.latest().await?);
-    let subject = call.changeable_subject(&state).await?;
+    let subject = call.changeable_subject(Change::Register, &state).await?;
     let respond = async |entry| call.json(&View { subject: None, ..View::from(&entry) });
     call.write(state, move |state| state.edit_tags(&subject, version, &request), respond).await
 }
 
 pub(super) async fn delete(call: Call) -> Reply {
     let state = call.latest().await?;
-    let (subject, permanent) = (call.changeable_subject(&state).await?, call.flag("permanent"));
+    let (subject, permanent) =
+        (call.changeable_subject(Change::Delete, &state).await?, call.flag("permanent"));
     call.write(
         state,
         move |state| state.delete_subject(&subject, permanent),
@@ -105,7 +125,8 @@ pub(super) async fn delete(call: Call) -> Reply {
 
 pub(super) async fn delete_version(call: Call) -> Reply {
     let (version, state): (VersionSelector, _) = (call.version()?, call.latest().await?);
-    let (subject, permanent) = (call.changeable_subject(&state).await?, call.flag("permanent"));
+    let (subject, permanent) =
+        (call.changeable_subject(Change::Delete, &state).await?, call.flag("permanent"));
     call.write(
         state,
         move |state| state.delete_version(&subject, version, permanent),

@@ -77,6 +77,8 @@ fn the_acls_of_a_subjects_topic_decide() {
     let referencing = json!({"schema": "[\"R\"]", "references": [{"name": "R", "subject": "salaries-value", "version": 1}]});
     let cases = [
         (WRITER, "POST /subjects/orders-value/versions", record("order"), 200),
+        (WRITER, "POST /subjects/:.c:orders-key/versions", record("order"), 403),
+        (ADMIN, "POST /subjects/:.c:common/versions", record("common"), 200),
         (WRITER, "POST /subjects/:.c:orders-key/versions", record("order"), 200),
         (WRITER, "POST /subjects/orders%2Fitem.proto/versions", record("item"), 200),
         (WRITER, "PUT /config/orders-value", json!({"compatibility": "FULL"}), 200),
@@ -96,7 +98,8 @@ fn the_acls_of_a_subjects_topic_decide() {
         (WRITER, "PUT /config/:.c:", json!({"compatibility": "NONE"}), 403),
         (WRITER, "PUT /mode/orders-value", json!({"mode": "IMPORT"}), 403),
         // An alias gives no access to its target.
-        (WRITER, "PUT /config/orders-nick", json!({"alias": "salaries-value"}), 200),
+        (WRITER, "PUT /config/orders-nick", json!({"alias": "salaries-value"}), 403),
+        (ADMIN, "PUT /config/orders-nick", json!({"alias": "salaries-value"}), 200),
         (WRITER, "GET /subjects/orders-nick/versions/1", none.clone(), 403),
         (WRITER, "DELETE /subjects/orders-nick", none.clone(), 403),
         // An id is readable once one of its subjects is.

@@ -1,0 +1,83 @@
+//! Which topics and schemas use a subject. Authorization and the broker's validation build on this.
+
+use std::collections::BTreeSet;
+
+use crate::{Entry, Registry, Subject};
+
+/// A subject with one of these endings is named after an imported file.
+const FILE_EXTENSIONS: [&str; 4] = ["proto", "avsc", "avro", "json"];
+
+impl Subject {
+    /// The topic of a subject that follows the topic and record name strategy: `orders` for `orders-com.acme.Order`.
+    ///
+    /// The record name must have a namespace or begin with a capital, so `common-types` has no topic.
+    pub fn topic_before_record_name(&self) -> Option<&str> {
+        let (topic, record) = self.unqualified().rsplit_once('-')?;
+        let is_identifier = |part: &str| {
+            part.starts_with(|it: char| it.is_alphabetic() || it == '_')
+                && part.chars().all(|it| it.is_alphanumeric() || it == '_')
+        };
+        let is_record = match record.rsplit_once('.') {
+            Some((_, last)) => !FILE_EXTENSIONS.contains(&last),
+            None => record.starts_with(char::is_uppercase),
+        };
+        let is_topic =
+            !topic.is_empty() && topic.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it));
+        (is_topic && is_record && record.split('.').all(is_identifier)).then_some(topic)
+    }
+}
+
+impl Registry {
+    /// The one subject by which records are validated whose subject name is `name`. That is `name` in the default context, or the
+    /// target of its alias. If that has no version, it is the same name in the first context that has one.
+    pub fn validating_subject(&self, name: &str) -> Subject {
+        let subject = self.resolve_alias(Subject::new(name));
+        let found = self.candidates(&subject).find(|candidate| self.has_versions(candidate));
+        found.unwrap_or(subject)
+    }
+
+    /// The subject of another context that would no longer be the [validating one](Self::validating_subject) if `subject` existed.
+    pub fn displaced_by(&self, subject: &Subject) -> Option<Subject> {
+        let in_default_context = Subject::new(subject.unqualified());
+        let first = self.candidates(&in_default_context).find(|candidate| self.has_versions(candidate))?;
+        (subject.context() < first.context()).then_some(first)
+    }
+
+    /// The subjects whose schemas reference a version, directly or indirectly. Soft-deleted schemas count.
+    pub fn dependent_subjects(&self, entry: &Entry) -> BTreeSet<&Subject> {
+        let mut visited = BTreeSet::new();
+        let mut pending: Vec<&Entry> = self.referrers(entry).collect();
+        while let Some(entry) = pending.pop() {
+            if visited.insert((&entry.subject, entry.version)) {
+                pending.extend(self.referrers(entry));
+            }
+        }
+        visited.into_iter().map(|(subject, _)| subject).collect()
+    }
+
+    fn has_versions(&self, subject: &Subject) -> bool {
+        self.entries(subject).next().is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_record_name_ties_a_subject_to_a_topic() {
+        for (name, topic) in [
+            ("orders-com.acme.Order", Some("orders")),
+            (":.eu:new-orders-acme.order", Some("new-orders")),
+            ("orders-Order", Some("orders")),
+            ("com.acme.Order", None),
+            ("common-types", None),
+            ("common-money.proto", None),
+            ("common/big-Money", None),
+            ("types-v1.2", None),
+            ("-Order", None),
+        ] {
+            assert_eq!(Subject::new(name).topic_before_record_name(), topic, "{name}");
+        }
+    }
+}
