@@ -15,6 +15,7 @@ use serde_json::value::RawValue;
 use tokio::sync::watch;
 
 use crate::failure::{Failure, Result};
+use crate::ownership::Owners;
 
 /// Shorter than the host's limit for a request, so that the response names the cause.
 const STEP_TIMEOUT: Duration = Duration::from_secs(15);
@@ -30,6 +31,9 @@ pub(crate) struct Entry {
     /// Tells its writer whether this command or another one got the sequence number.
     pub nonce: u64,
     pub user: String,
+    /// The topics that the name of a stream or table was authorized to hide. Absent if it may hide any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub may_hide: Option<Vec<String>>,
     /// For `/status`, such as `stream/NAME/create`.
     pub command_id: String,
     pub message: String,
@@ -53,8 +57,7 @@ pub(crate) struct State {
     nonces: Vec<u64>,
     /// By query id.
     pub origins: BTreeMap<String, Origin>,
-    /// The user who created each stream and table.
-    pub owners: BTreeMap<String, String>,
+    pub owners: Owners,
     /// The last message of each command id.
     pub messages: BTreeMap<String, String>,
     /// The [`State::application`] of each query that has been terminated.
@@ -114,12 +117,7 @@ impl State {
                 .user
                 .clone_from(&user);
         }
-        self.owners.retain(|name, _| self.catalog.source(name).is_some());
-        for source in self.catalog.sources() {
-            if !self.owners.contains_key(&source.name) {
-                self.owners.insert(source.name.clone(), user.clone());
-            }
-        }
+        self.owners.apply(command, user, entry.may_hide);
         self.messages.insert(entry.command_id, entry.message);
         self.nonces.push(entry.nonce);
     }

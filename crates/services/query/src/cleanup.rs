@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::server::Server;
+use crate::session_timeout;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -53,7 +54,10 @@ pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<b
     match server.context.clients().admin()?.delete_group(&server.name(application)).await {
         Err(error) if error.is(ErrorCode::NonEmptyGroup) => Ok(false),
         Err(error) if !error.is(ErrorCode::GroupIdNotFound) => Err(error.into()),
-        _ => Ok(true),
+        _ => {
+            session_timeout::forget(server, application).await;
+            Ok(true)
+        }
     }
 }
 

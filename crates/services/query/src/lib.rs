@@ -5,6 +5,7 @@
 //! | `rest.rs`, `api.rs` | ksqlDB's resources, and those for the shell and the console |
 //! | `statements/` | one statement: authorization, its effects, and its result as JSON |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
+//! | `ownership.rs` | the user who created each stream, table and type |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
 //! | `engine.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, the log of bad records |
@@ -20,11 +21,13 @@ mod catalog;
 mod cleanup;
 mod engine;
 mod failure;
+mod ownership;
 mod persistent;
 mod processing_log;
 mod properties;
 mod rest;
 mod server;
+mod session_timeout;
 mod settings;
 pub mod shell;
 mod statements;

@@ -20,6 +20,7 @@ use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::properties::{self, OFFSET_RESET, STREAMS};
 use crate::server::{Server, lock};
+use crate::session_timeout;
 use crate::transient::offsets;
 
 /// The pause before a failed query is started again doubles within this range.
@@ -123,6 +124,7 @@ async fn supervise(
     query: PersistentQuery,
     stop: CancellationToken,
 ) {
+    stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;
     let mut pause = *BACKOFF.start();
     loop {
         let began = Instant::now();

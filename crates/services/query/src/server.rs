@@ -69,6 +69,10 @@ impl Server {
         server
             .context
             .add_metrics(move |text| measured.upgrade().iter().for_each(|server| server.write_metrics(text)));
+        let measured = Arc::downgrade(&server);
+        server.context.add_restricted_metrics(move |text| {
+            measured.upgrade().iter().for_each(|server| server.persistent.write_metrics(text));
+        });
         server
     }
 
@@ -91,7 +95,6 @@ impl Server {
 
     fn write_metrics(&self, text: &mut Text) {
         const LOOKUPS: &str = "headwater_sql_key_lookups_total";
-        self.persistent.write_metrics(text);
         self.processing_log.write_metrics(text);
         text.single(
             "headwater_sql_transient_queries",

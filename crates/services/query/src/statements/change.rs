@@ -56,17 +56,21 @@ impl Execution<'_> {
             let state = log.complete().await?;
             let prepared = match self.plan(&state, self.statement).await? {
                 Planned::Command(prepared) => prepared,
-                Planned::Nothing(message) => return Ok(warning(message)),
+                Planned::Nothing(message) => {
+                    return self.require_same_definition(&state).map(|()| warning(message));
+                }
                 Planned::Insert(_) | Planned::Select(_) => unreachable!("`run` takes these statements"),
             };
             let mut after = state.catalog.clone();
             after.apply(&prepared.command)?;
+            let may_hide = self.authorize_name(&state, &prepared.command).await?;
             self.authorize(&state, &after, &prepared).await?;
             self.prepare(&state, &after, &prepared).await?;
             let entry = Entry {
                 sequence: state.sequence(),
                 nonce: random(),
                 user: self.call.caller.name().to_owned(),
+                may_hide,
                 command_id: command_id(self.statement),
                 message: prepared.message.clone(),
                 statement: self.text.to_owned(),
@@ -94,7 +98,6 @@ impl Execution<'_> {
     }
 
     /// Queries run as the services' principal, so starting, changing or stopping one needs the rights that running it would need.
-    /// Changing or dropping another user's stream or table needs WRITE on its topic.
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
@@ -103,11 +106,6 @@ impl Execution<'_> {
                 query.plan.sources().into_iter().map(|source| (AclOperation::Read, source.topic.as_str())),
             );
             needed.extend(query.plan.sink.as_ref().map(|sink| (AclOperation::Write, sink.topic.as_str())));
-        }
-        for source in state.catalog.sources().filter(|source| after.source(&source.name) != Some(source)) {
-            if state.owners.get(&source.name).is_none_or(|owner| owner != self.call.caller.name()) {
-                needed.push((AclOperation::Write, &source.topic));
-            }
         }
         needed.extend(
             after

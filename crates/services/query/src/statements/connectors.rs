@@ -28,6 +28,14 @@ async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -
     }
 }
 
+/// A resource with connectors' settings, which need more rights than their statuses. It is null for a caller without them.
+async fn settings(call: &Call, path: &str) -> Result<Value> {
+    match request(call, Method::GET, path, None).await {
+        Err(failure) if failure.status() == StatusCode::FORBIDDEN => Ok(Value::Null),
+        outcome => outcome,
+    }
+}
+
 fn path(name: &str, resource: &str) -> String {
     format!("/connectors/{}{resource}", path_segment(name))
 }
@@ -71,7 +79,8 @@ pub(super) async fn delete(call: &Call, name: &str, if_exists: bool) -> Result<V
 }
 
 pub(super) async fn list(call: &Call, what: Listing) -> Result<Value> {
-    let all = request(call, Method::GET, "/connectors?expand=status&expand=info", None).await?;
+    let all = request(call, Method::GET, "/connectors?expand=status", None).await?;
+    let settings = settings(call, "/connectors?expand=info").await?;
     let wanted = [(Listing::SourceConnectors, "source"), (Listing::SinkConnectors, "sink")]
         .into_iter()
         .find(|it| it.0 == what);
@@ -86,7 +95,7 @@ pub(super) async fn list(call: &Call, what: Listing) -> Result<Value> {
             tasks.len()
         );
         if wanted.is_none_or(|(_, kind)| status["type"] == kind) {
-            let class = &connector["info"]["config"]["connector.class"];
+            let class = settings[name]["info"]["config"]["connector.class"].as_str().unwrap_or_default();
             connectors
                 .push(json!({"name": name, "type": status["type"], "className": class, "state": state}));
         }
@@ -103,11 +112,11 @@ pub(super) async fn plugins(call: &Call) -> Result<Value> {
 
 pub(super) async fn describe(call: &Call, name: &str) -> Result<Value> {
     let status = request(call, Method::GET, &path(name, "/status"), None).await?;
-    let info = request(call, Method::GET, &path(name, ""), None).await?;
+    let info = settings(call, &path(name, "")).await?;
     // A worker can have topic tracking turned off.
     let topics = request(call, Method::GET, &path(name, "/topics"), None).await.unwrap_or_default();
     let topics = topics[name]["topics"].as_array().cloned().unwrap_or_default();
-    let class = &info["config"]["connector.class"];
+    let class = info["config"]["connector.class"].as_str().unwrap_or_default();
     Ok(
         json!({"@type": "connector_description", "connectorClass": class, "status": status, "sources": [], "topics": topics}),
     )

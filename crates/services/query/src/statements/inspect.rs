@@ -12,6 +12,7 @@ use headwater_sql::{
 use serde_json::{Map, Value, json};
 
 use super::Session;
+use super::names::visible_statement;
 use crate::api::{Names, RunningQuery, SourceNames};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
@@ -271,6 +272,7 @@ async fn source_description(
     visible: &BTreeSet<String>,
     extended: bool,
 ) -> Result<Value> {
+    let statement = visible_statement(call, state, source).await?;
     let described = match extended {
         true => call
             .caller
@@ -290,7 +292,7 @@ async fn source_description(
             .collect()
     };
     Ok(json!({
-        "name": source.name, "type": kind_name(source.kind), "topic": source.topic, "statement": source.statement, "extended": extended,
+        "name": source.name, "type": kind_name(source.kind), "topic": source.topic, "statement": statement, "extended": extended,
         "fields": source.columns.iter().map(column).collect::<Vec<_>>(), "windowType": source.window.as_ref().map(|it| it.name()),
         "keyFormat": source.key_format.format.name(), "valueFormat": source.value_format.format.name(),
         "timestamp": source.timestamp.as_ref().map_or("", |it| it.column.as_str()),

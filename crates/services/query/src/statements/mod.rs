@@ -5,6 +5,7 @@ mod change;
 mod connectors;
 pub(crate) mod insert;
 pub(crate) mod inspect;
+mod names;
 pub(crate) mod present;
 
 use std::collections::BTreeMap;
@@ -125,6 +126,7 @@ impl Execution<'_> {
         // The planner's errors name columns and types.
         for source in statement.relations().iter().filter_map(|name| state.catalog.source(&name.text)) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
+            self.require_unambiguous(state, source).await?;
         }
         let mut properties = properties::effective(self.call.server.context.settings(), &self.properties);
         properties

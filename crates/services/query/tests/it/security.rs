@@ -92,7 +92,7 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
         (&bob, "CREATE STREAM copy AS SELECT * FROM orders;", "on topic COPY"),
         (&bob, "TERMINATE ALL;", "WRITE on topic ANN_"),
         (&bob, "PAUSE ALL;", "WRITE on topic ANN_"),
-        (&bob, "DROP STREAM salaries;", "WRITE on topic salaries"),
+        (&bob, "DROP STREAM salaries;", "SALARIES belongs to User:admin"),
     ] {
         user.refused(statement, 40300, missing);
     }

@@ -1,0 +1,41 @@
+//! The owners of streams, tables and types. They follow from the catalog's records, each of which names its user.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_sql::{Change, Command};
+
+/// What authorization needs to know of a stream or table.
+#[derive(Clone, Default)]
+pub(crate) struct Ownership {
+    /// The user who created it. A replacement keeps the owner.
+    pub user: String,
+    /// The topics that its name was authorized to hide; `None` for any topic.
+    pub may_hide: Option<Vec<String>>,
+    /// The topics that its statement reads. They stay after the query is terminated, as the statement does.
+    pub read_topics: BTreeSet<String>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Owners {
+    pub sources: BTreeMap<String, Ownership>,
+    pub types: BTreeMap<String, String>,
+}
+
+impl Owners {
+    /// Notes a command that has taken effect.
+    pub(crate) fn apply(&mut self, command: &Command, user: String, may_hide: Option<Vec<String>>) {
+        match &command.change {
+            Change::Create { source, query, .. } => {
+                let created = || Ownership { user, ..Ownership::default() };
+                let ownership = self.sources.entry(source.name.clone()).or_insert_with(created);
+                ownership.may_hide = may_hide;
+                let read = query.iter().flat_map(|query| query.plan.sources());
+                ownership.read_topics.extend(read.map(|source| source.topic.clone()));
+            }
+            Change::Drop(name) => drop(self.sources.remove(name)),
+            Change::CreateType(name, _) => drop(self.types.insert(name.clone(), user)),
+            Change::DropType(name) => drop(self.types.remove(name)),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! Authorization of names, which all users share.
+//!
+//! A statement resolves a name to a stream or table first, and only then to a topic, in any case. So the owner of a name decides
+//! which rows other users read under it, and where their inserts go.
+
+use axum::http::StatusCode;
+use headwater_host::{AclOperation, Clients, Resource};
+use headwater_sql::ast::{Create, Statement};
+use headwater_sql::{Change, Command, Source};
+
+use super::Execution;
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::properties;
+use crate::server::Call;
+
+/// The topics that the name of a stream or table hides, among those that `clients` can list.
+async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>> {
+    let names = clients.admin()?.list_topics().await?.into_iter().map(|topic| topic.name);
+    Ok(names.filter(|name| name.eq_ignore_ascii_case(&source.name) && *name != source.topic).collect())
+}
+
+/// The statement that created a stream or table. It is empty if it reads a topic that the caller may not describe.
+pub(super) async fn visible_statement<'a>(call: &Call, state: &State, source: &'a Source) -> Result<&'a str> {
+    let read_topics = &state.owners.sources[&source.name].read_topics;
+    let topics: Vec<&str> = read_topics.iter().map(String::as_str).collect();
+    let allowed = call.caller.may_on_topics(AclOperation::Describe, &topics).await?;
+    Ok(if allowed.contains(&false) { "" } else { &source.statement })
+}
+
+impl Execution<'_> {
+    /// Authorizes what a command does to a name. Returns the topics that the name may hide; `None` for any topic.
+    pub(super) async fn authorize_name(
+        &self,
+        state: &State,
+        command: &Command,
+    ) -> Result<Option<Vec<String>>> {
+        if self.call.caller.may(AclOperation::Alter, Resource::Cluster).await? {
+            return Ok(None);
+        }
+        let owner_of_source = |name: &String| state.owners.sources.get(name).map(|it| &it.user);
+        match &command.change {
+            Change::Create { source, .. } => {
+                self.require_owner(&source.name, owner_of_source(&source.name))?;
+                return self.authorize_hiding(source).await.map(Some);
+            }
+            Change::Drop(name) => self.require_owner(name, owner_of_source(name))?,
+            Change::DropType(name) => self.require_owner(name, state.owners.types.get(name))?,
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    fn require_owner(&self, name: &str, owner: Option<&String>) -> Result<()> {
+        let Some(owner) = owner.filter(|owner| *owner != self.call.caller.name()) else { return Ok(()) };
+        let message = format!(
+            "{name} belongs to User:{owner}. Other users need ALTER on the cluster to change or drop it."
+        );
+        Err(Failure::http(StatusCode::FORBIDDEN, message))
+    }
+
+    /// A name receives the rows that were meant for a topic that it hides, and supplies rows in its place.
+    async fn authorize_hiding(&self, source: &Source) -> Result<Vec<String>> {
+        let hidden = hidden_topics(self.call.server.context.clients(), source).await?;
+        for topic in &hidden {
+            for operation in [AclOperation::Read, AclOperation::Write] {
+                self.call.require(operation, topic).await.map_err(|denial| {
+                    let message =
+                        format!("The name {} would hide the topic {topic}. {}", source.name, denial.message);
+                    Failure::new(denial.code, message)
+                })?;
+            }
+        }
+        Ok(hidden)
+    }
+
+    /// Refuses another user's name that hides a topic without authorization, because the topic was created later.
+    pub(super) async fn require_unambiguous(&self, state: &State, source: &Source) -> Result<()> {
+        let caller = &self.call.caller;
+        let ownership = &state.owners.sources[&source.name];
+        let Some(may_hide) = ownership.may_hide.as_ref().filter(|_| ownership.user != caller.name()) else {
+            return Ok(());
+        };
+        let hidden = hidden_topics(caller.clients(), source).await?;
+        let Some(hidden) = hidden.iter().find(|topic| !may_hide.contains(topic)) else { return Ok(()) };
+        let Source { name, kind, topic, .. } = source;
+        Err(Failure::statement(format!(
+            "The name {name} is ambiguous: it is the topic {hidden}, and a {kind} of User:{} on the topic {topic}. \
+             Drop the {kind}, or create one with another name.",
+            ownership.user
+        )))
+    }
+
+    /// IF NOT EXISTS must not let a script continue with an object other than the one that it defines.
+    pub(super) fn require_same_definition(&self, state: &State) -> Result<()> {
+        match self.statement {
+            Statement::Create(create)
+                if let Some(Source { kind, name, topic, .. }) = state.catalog.source(&create.name.text)
+                    && let Some(wanted) = self.topic_of(create).filter(|wanted| wanted != topic) =>
+            {
+                Err(Failure::statement(format!(
+                    "The {kind} {name} exists already, but not on the topic {wanted}."
+                )))
+            }
+            Statement::CreateType { name, ty, .. }
+                if state.catalog.types().any(|(known, existing)| known == name.text && existing != ty)
+                    && state.owners.types[&name.text] != self.call.caller.name() =>
+            {
+                Err(Failure::statement(format!(
+                    "Another user has defined the type {} differently.",
+                    name.text
+                )))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The topic that a statement names, or else the default topic of its query.
+    fn topic_of(&self, create: &Create) -> Option<String> {
+        if let Some((_, topic)) = create.properties.iter().find(|(name, _)| name.text == "KAFKA_TOPIC") {
+            return Some(topic.text());
+        }
+        let mut properties = properties::effective(self.call.server.context.settings(), &self.properties);
+        let prefix = properties.remove("ksql.output.topic.name.prefix").unwrap_or_default();
+        create.query.is_some().then(|| prefix + &create.name.text)
+    }
+}
