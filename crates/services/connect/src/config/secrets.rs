@@ -1,10 +1,14 @@
 //! Keeps passwords out of logs, statuses and responses that ask for it.
 
+use std::ops::Range;
+
 use headwater_connect_data::{ConfigDef, Properties, SettingType};
 
 pub(crate) const HIDDEN: &str = "[hidden]";
 /// A shorter secret is not searched for in messages, where it would match parts of words.
 const MIN_SCRUBBED_BYTES: usize = 3;
+/// A secret of letters up to this length, such as `postgres`, can be in a message by coincidence.
+const MAX_WORD_BYTES: usize = 16;
 /// Parts of the names of secret settings that no definition describes, such as those of clients and converters.
 const SECRET_NAMES: [&str; 8] = [
     "password",
@@ -16,66 +20,134 @@ const SECRET_NAMES: [&str; 8] = [
     "private.key",
     "api.key",
 ];
+/// The endings of the names of secret parameters in a URL.
+const SECRET_PARAMETERS: [&str; 7] = ["password", "pwd", "secret", "token", "key", "sig", "signature"];
 
 /// The secret texts of one connector.
 #[derive(Clone, Default)]
-pub(crate) struct Secrets(Vec<String>);
+pub(crate) struct Secrets(Vec<Secret>);
+
+#[derive(Clone)]
+struct Secret {
+    text: String,
+    /// A setting that is not secret has the same value, such as a user name that is also the password.
+    is_public_too: bool,
+}
 
 impl Secrets {
-    /// The values of secret settings, passwords inside URLs, and every value that came from a variable.
+    /// The values of secret settings, credentials inside URLs, and every value that came from a variable.
     pub(crate) fn of(definition: &ConfigDef, raw: &Properties, resolved: &Properties) -> Self {
         let mut secrets = Vec::new();
+        let mut public = Vec::new();
         for (name, value) in resolved {
             let has_variable = raw.get(name).is_some_and(|raw| raw != value && raw.contains("${"));
-            if has_variable || is_secret(definition, name) {
+            if has_variable || is_secret(definition, name, value) {
                 secrets.push(value.trim());
+            } else {
+                public.push(value.trim());
             }
-            secrets.extend(passwords_in_url(value).into_iter().map(|range| &value[range]));
+            secrets.extend(secrets_in_url(value, is_secret_parameter).into_iter().map(|range| &value[range]));
         }
         secrets.retain(|secret| secret.len() >= MIN_SCRUBBED_BYTES);
-        // A secret may contain another.
-        secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-        Self(secrets.into_iter().map(str::to_owned).collect())
+        let secret = |text: &str| Secret { text: text.to_owned(), is_public_too: public.contains(&text) };
+        Self(secrets.into_iter().map(secret).collect())
     }
 
     pub(crate) fn scrub(&self, message: &str) -> String {
-        self.0.iter().fold(message.to_owned(), |message, secret| message.replace(secret, HIDDEN))
+        hide(message, self.0.iter().flat_map(|secret| secret.occurrences(message)).collect())
+    }
+}
+
+impl Secret {
+    fn occurrences(&self, message: &str) -> impl Iterator<Item = Range<usize>> {
+        let all = message.match_indices(&self.text).map(|(start, text)| start..start + text.len());
+        all.filter(|range| !self.is_coincidence(&message[..range.start], &message[range.end..]))
+    }
+
+    /// Whether the text between `before` and `after` is part of a name that the reader knows. Hiding it there would reveal the
+    /// secret, as in `connector.[hidden]ql`.
+    fn is_coincidence(&self, before: &str, after: &str) -> bool {
+        let is_word =
+            self.text.len() <= MAX_WORD_BYTES && self.text.bytes().all(|it| it.is_ascii_alphabetic());
+        let continues = after.strip_prefix('.').unwrap_or(after).starts_with(char::is_alphabetic);
+        // The last character of an escape such as `%3D` or `\n` does not begin a name.
+        let is_continuation = before.strip_suffix('.').unwrap_or(before).ends_with(char::is_alphabetic)
+            && !before.chars().rev().take(3).any(|it| it == '%' || it == '\\');
+        let label =
+            before.trim_end_matches([' ', '"', '\'', '=', ':']).rsplit(' ').next().unwrap_or_default();
+        let is_credential = is_secret_parameter(label) || before.ends_with(':') && after.starts_with('@');
+        is_word
+            && !is_credential
+            && (continues || is_continuation || after.starts_with("://") || self.is_public_too)
     }
 }
 
 /// A setting's value as it may be shown. A variable such as `${file:…}` is no secret.
 pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String {
-    let is_variable = |text: &str| text.starts_with("${") && text.find('}') == Some(text.len() - 1);
-    if is_secret(definition, name) && !value.is_empty() && !is_variable(value) {
+    let is_literal =
+        |text: &str| !(text.is_empty() || text.starts_with("${") && text.find('}') == Some(text.len() - 1));
+    if is_secret(definition, name, value) && is_literal(value) {
         return HIDDEN.to_owned();
     }
-    let mut shown = value.to_owned();
-    for range in passwords_in_url(value).into_iter().rev().filter(|range| !is_variable(&value[range.clone()]))
-    {
-        shown.replace_range(range, HIDDEN);
+    // An HTTP API can take its credentials under any name.
+    let mut ranges = secrets_in_url(value, |parameter| is_http(value) || is_secret_parameter(parameter));
+    ranges.retain(|range| is_literal(&value[range.clone()]));
+    hide(value, ranges)
+}
+
+/// Replaces the ranges, which may overlap.
+fn hide(text: &str, mut ranges: Vec<Range<usize>>) -> String {
+    ranges.sort_by_key(|range| range.start);
+    let mut shown = String::new();
+    let mut position = 0;
+    for range in ranges {
+        if range.start >= position {
+            shown.extend([&text[position..range.start], HIDDEN]);
+        }
+        position = position.max(range.end);
     }
-    shown
+    shown + &text[position..]
 }
 
-fn is_secret(definition: &ConfigDef, name: &str) -> bool {
+fn is_secret(definition: &ConfigDef, name: &str, value: &str) -> bool {
     let is_password = definition.setting(name).is_some_and(|it| it.setting_type == SettingType::Password);
-    is_password || SECRET_NAMES.iter().any(|part| name.to_ascii_lowercase().contains(part))
+    let name = name.to_ascii_lowercase();
+    // The headers and parameters of HTTP requests. A list of the names of record headers has no values.
+    let is_of_request =
+        ["headers", "request.params", "request.parameters"].iter().any(|it| name.ends_with(it));
+    is_password
+        || is_of_request && value.contains([':', '='])
+        || SECRET_NAMES.iter().any(|it| name.contains(it))
 }
 
-/// Where `scheme://user:PASSWORD@host?password=PASSWORD` has them, in order and without overlap.
-fn passwords_in_url(value: &str) -> Vec<std::ops::Range<usize>> {
+fn is_secret_parameter(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    SECRET_PARAMETERS.iter().any(|ending| name.ends_with(ending))
+}
+
+fn is_http(url: &str) -> bool {
+    url.trim_start().get(..4).is_some_and(|scheme| scheme.eq_ignore_ascii_case("http"))
+}
+
+/// Where `scheme://user:SECRET@host?parameter=SECRET` has them, for the parameters that `is_chosen` accepts.
+fn secrets_in_url(value: &str, is_chosen: impl Fn(&str) -> bool) -> Vec<Range<usize>> {
     let Some(mut position) = value.find("://").map(|index| index + 3) else { return Vec::new() };
     let mut ranges = Vec::new();
     let before_query = value[position..].split(['?', ';']).next().unwrap_or_default();
     if let Some(at) = before_query.rfind('@') {
-        ranges.extend(before_query[..at].find(':').map(|colon| position + colon + 1..position + at));
+        // HTTP APIs also take a token in place of a user name.
+        let start = before_query[..at].find(':').map(|colon| colon + 1).or(is_http(value).then_some(0));
+        ranges.extend(start.map(|start| position + start..position + at));
         position += at;
     }
-    let lowercase = value.to_ascii_lowercase();
-    while let Some(index) = lowercase[position..].find("password=") {
-        let start = position + index + "password=".len();
-        position = value[start..].find(['&', ';']).map_or(value.len(), |length| start + length);
-        ranges.push(start..position);
+    while let Some(index) = value[position..].find('=') {
+        let is_secret = is_chosen(&value[position..position + index]);
+        position += index + 1;
+        if is_secret {
+            let start = position;
+            position = value[start..].find(['&', ';']).map_or(value.len(), |length| start + length);
+            ranges.push(start..position);
+        }
     }
     ranges
 }
@@ -100,6 +172,12 @@ mod tests {
                 "jdbc:postgresql://h:1/d?user=a@b&Password=[hidden]&x=y",
             ),
             ("url", "mysql://ann:p@s/s@h/d?sslpassword=é", "mysql://ann:[hidden]@h/d?sslpassword=[hidden]"),
+            ("url", "https://h/a?code=k1&id=${key}", "https://h/a?code=[hidden]&id=${key}"),
+            ("url", "https://t0ken@h/a", "https://[hidden]@h/a"),
+            ("url", "jdbc:x://h;PWD=a=b;ssl=true", "jdbc:x://h;PWD=[hidden];ssl=true"),
+            ("headers", "Authorization:Bearer t0ken", HIDDEN),
+            ("http.request.parameters", "api_key=k1", HIDDEN),
+            ("transforms.drop.headers", "a,b", "a,b"),
             ("topic", "orders", "orders"),
         ] {
             assert_eq!(redact(&definition, name, value), shown);
@@ -108,5 +186,29 @@ mod tests {
         let resolved = properties([("pin", "1234"), ("url", "a://u:swordfish@h"), ("user", "ann")]);
         let scrubbed = Secrets::of(&definition, &raw, &resolved).scrub("ann, 1234 or swordfish at h");
         assert_eq!(scrubbed, "[hidden], [hidden] or [hidden] at h");
+    }
+
+    #[test]
+    fn a_known_name_that_contains_the_password_does_not_reveal_it() {
+        for (user, password, message, expected) in [
+            (
+                "ann",
+                "postgres",
+                "connector.postgresql.Source: postgres.",
+                "connector.postgresql.Source: [hidden].",
+            ),
+            (
+                "ann",
+                "mysql",
+                "connector.mysql.X mysql://ann:mysql@h",
+                "connector.mysql.X mysql://ann:[hidden]@h",
+            ),
+            ("root", "root", "user 'root', password: 'root'", "user 'root', password: '[hidden]'"),
+            ("ann", "swordfish", "x%3Dswordfish", "x%3D[hidden]"),
+            ("ann", "s3cret", "as3cretb", "a[hidden]b"),
+        ] {
+            let config = properties([("user", user), ("password", password)]);
+            assert_eq!(Secrets::of(&ConfigDef::new(), &config, &config).scrub(message), expected);
+        }
     }
 }
