@@ -8,6 +8,7 @@ use headwater_client::config::providers;
 use headwater_tools::files::parse_properties;
 
 use crate::failure::Failure;
+use crate::services::state::SCHEMAS_TOPIC;
 use crate::services::{self, Plan};
 
 /// Said of a file that Kafka 3 and older versions had.
@@ -51,11 +52,13 @@ pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String
 pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
     let of_zookeeper = texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
     let (mut texts, unknown) = providers::resolve(texts)?;
-    texts.retain(|key, _| !services::is_setting(key));
-    let (config, warnings) = NodeConfig::parse(&texts).map_err(|error| match of_zookeeper {
+    // The broker's schema validation reads the registry's topic.
+    texts.retain(|key, _| !services::is_setting(key) || key == SCHEMAS_TOPIC);
+    let (config, mut warnings) = NodeConfig::parse(&texts).map_err(|error| match of_zookeeper {
         true => Failure(format!("{error}\n{ZOOKEEPER}")),
         false => error.into(),
     })?;
+    warnings.retain(|warning| !warning.starts_with(SCHEMAS_TOPIC));
     for warning in unknown.into_iter().chain(warnings).chain(directory_warnings(&texts)) {
         tracing::warn!("{warning}");
     }

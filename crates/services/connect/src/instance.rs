@@ -1,5 +1,6 @@
 //! The worker behind the REST API. The service starts it at the first write, or when its config topic exists.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -39,7 +40,8 @@ pub(crate) struct Instance {
 
 impl Instance {
     pub(crate) fn start(context: Context, mode: Mode, plugins: &'static [Plugin]) -> Arc<Self> {
-        let files = context.directory().map(|directory| directory.join(DEFAULT_FILES_DIRECTORY));
+        let parent = context.settings().text("files.parent").map(Path::new).or(context.directory());
+        let files = parent.map(|directory| directory.join(DEFAULT_FILES_DIRECTORY));
         let config = Arc::new(WorkerConfig::new(mode, context.settings().clone(), plugins, files));
         let worker = watch::Sender::new(Err("It is reading its topics.".to_owned()));
         let java = java::is_enabled(&config).then(|| JavaWorker::new(context.clone()));

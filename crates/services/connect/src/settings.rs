@@ -61,6 +61,7 @@ pub(crate) const ROWS: &[Definition] = &[
     text("java.command", is("java")).doc("The program that runs the Java worker."),
     text("java.options", is("-Xmx2G")).doc("The options of its JVM, separated by spaces."),
     text("java.worker.*", NULL).doc("Further settings of the Java worker."),
+    text("files.parent", NULL).internal().doc("The directory that has connect-files, if the workers of one machine share it."),
     text("initial.connectors", NULL).internal().doc("The connectors of connect-standalone's arguments, as JSON."),
 ];
 

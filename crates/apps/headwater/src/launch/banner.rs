@@ -34,7 +34,10 @@ pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
         let (address, data) = (node.address().unwrap_or_default(), node.data.join(", "));
         text.push_str(&format!("  node {}  {address}  {data}\n", node.node_id));
     }
-    text.extend(nodes.iter().filter_map(|node| Some(format!("\n  console  {}\n", node.services.as_ref()?))));
+    for (index, url) in nodes.iter().filter_map(|node| node.services.as_ref()).enumerate() {
+        let label = if index == 0 { "\n  console" } else { "       or" };
+        text.push_str(&format!("{label}  {url}\n"));
+    }
     text + &next_steps(&nodes[0], program, ending)
 }
 
@@ -45,6 +48,11 @@ fn next_steps(node: &Running, program: &str, ending: &str) -> String {
         text.push_str(&to_try(program, &address));
         if let Some(file) = &node.client_config {
             text.push_str(&for_clients(Path::new(file), &address));
+            if node.services.is_some() {
+                text.push_str(
+                    "Sign in to the console as the user admin, with the password in these files.\n",
+                );
+            }
         }
     }
     text.push_str(&format!("\n{ending}\n"));

@@ -16,6 +16,7 @@ mod mirror;
 mod outbox;
 #[cfg(feature = "services")]
 mod sql_shell;
+pub mod state;
 #[cfg(feature = "services")]
 mod table;
 #[cfg(feature = "services")]
@@ -40,7 +41,10 @@ pub const USUAL_PORTS: &str = "headwater.services.usual.ports";
 pub const ALLOW_PUBLIC: &str = "headwater.services.allow.public";
 pub const DIRECTORY: &str = "headwater.services.dir";
 pub const COMMAND_CONFIG: &str = "headwater.services.command.config";
+pub const RESUME_INTERVAL: &str = "headwater.services.resume.interval.ms";
 
+/// The directory that has the connectors' default directory for files.
+pub const FILES_PARENT: &str = "headwater.connect.files.parent";
 /// The directories that no connector may use.
 const DENIED_PATHS: &str = "headwater.connect.denied.paths";
 

@@ -79,3 +79,20 @@ mod crashes {
         if black_box(depth) == u64::MAX { 0 } else { black_box(recurse(depth + 1)) + 1 }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::services::state::ROWS;
+
+    #[test]
+    fn the_protected_names_follow_from_the_defaults_of_the_services() {
+        for row in ROWS.iter().filter(|row| row.default.is_some()) {
+            let default = SERVICES.iter().find_map(|service| {
+                let name = row.setting.strip_prefix(&format!("headwater.{}.", service.name))?;
+                Some(service.settings.iter().find(|it| it.name == name)?.default_value().to_string())
+            });
+            assert_eq!(default.as_deref(), row.default, "{}", row.setting);
+        }
+    }
+}

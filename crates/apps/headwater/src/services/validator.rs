@@ -1,7 +1,8 @@
 //! The broker's schema validation: the registry's state (`headwater-subjects`) and its codecs (`headwater-schema`).
 //!
 //! A value needs a schema that its subject has, also in a soft-deleted version: running producers keep their ids. A key
-//! needs one only if the subject `TOPIC-key` exists, because most topics with schemas have plain keys.
+//! needs one only if the subject `TOPIC-key` exists, because most topics with schemas have plain keys. Only one
+//! context counts for a subject, so a subject of the same name in another context does not get a record past its rules.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,13 +17,14 @@ use headwater_runtime::sync::lock;
 use headwater_schema::{Frame, KEY_ID_HEADER, RecordCodec, SchemaId, VALUE_ID_HEADER};
 use headwater_subjects::{Deleted, Entry, Guid, Registry, Subject};
 
-const TOPIC_SETTING: &str = "headwater.registry.kafkastore.topic";
+use super::state::SCHEMAS_TOPIC;
+
 /// The most schema text whose codecs are kept. Each schema counts at least [`MIN_SCHEMA_BYTES`].
 const MAX_CACHED_BYTES: usize = 32 << 20;
 const MIN_SCHEMA_BYTES: usize = 4 << 10;
 
 pub fn record_validator(config: &NodeConfig) -> Option<Arc<dyn RecordValidator>> {
-    let topic = config.file_texts().get(TOPIC_SETTING).map_or("_schemas", |topic| topic.trim());
+    let topic = config.file_texts().get(SCHEMAS_TOPIC).map_or("_schemas", |topic| topic.trim());
     Some(Arc::new(Validator {
         topic: topic.to_owned(),
         registry: Mutex::default(),
@@ -159,30 +161,29 @@ impl Check<'_> {
     /// The codec and the record of a frame whose schema belongs to the right subject.
     fn open<'d>(&self, is_key: bool, frame: &Frame<'d>) -> Result<(RecordCodec, &'d [u8]), Violation> {
         let strategy = if is_key { SubjectNameStrategy::Topic } else { self.strategy };
-        let subject = |name| {
-            Some(self.registry.resolve_alias(Subject::new(&strategy.subject(self.topic, is_key, name)?)))
+        let subject = |record_name: Option<&str>| {
+            Some(self.registry.validating_subject(&strategy.subject(self.topic, is_key, record_name)?))
         };
         let id = frame.id;
+        let known_subject = subject(None);
         let entries = match id {
             SchemaId::Id(id) => {
-                self.registry.by_id(id, &subject(None).unwrap_or_default()).unwrap_or_default()
+                self.registry.by_id(id, &known_subject.clone().unwrap_or_default()).unwrap_or_default()
             }
             SchemaId::Guid(guid) => self.registry.by_guid(Guid(guid)),
         };
         let first = entries
             .first()
             .ok_or_else(|| Violation::Unregistered(format!("schema {id} is not registered")))?;
-        let require = |subject: Subject| {
-            let is_there = entries.iter().any(|entry| entry.subject.unqualified() == subject.unqualified());
-            is_there.then_some(()).ok_or_else(|| {
-                Violation::Unregistered(format!("schema {id} is not a version of the subject '{subject}'"))
-            })
-        };
-        // Where possible this comes first, so that no error tells the fields of another topic's schema.
-        subject(None).map_or(Ok(()), require)?;
-        let (codec, record) = self.validator.codec(&self.registry, first)?.open(frame).map_err(invalid)?;
+        let open = |entry: &Entry| self.validator.codec(&self.registry, entry)?.open(frame).map_err(invalid);
+        // The schema is opened first only if its name is needed, so that no error names the fields of another topic's schema.
         let unnamed = || Violation::Invalid(format!("schema {id} has no name from which to make a subject"));
-        let name = strategy.subject(self.topic, is_key, codec.record_name()).ok_or_else(unnamed)?;
-        require(self.registry.resolve_alias(Subject::new(&name))).map(|()| (codec, record))
+        let subject = match known_subject {
+            Some(subject) => subject,
+            None => subject(open(first)?.0.record_name()).ok_or_else(unnamed)?,
+        };
+        let foreign =
+            || Violation::Unregistered(format!("schema {id} is not a version of the subject '{subject}'"));
+        open(entries.iter().find(|entry| entry.subject == subject).ok_or_else(foreign)?)
     }
 }

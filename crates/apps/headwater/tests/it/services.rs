@@ -186,6 +186,7 @@ fn a_plain_start_runs_services_and_only_a_default_port_gives_way() {
     assert_ne!(first, second);
     assert_has(&http(&second, "GET /services"), &["200 OK", r#""path":"/crashes""#]);
     assert_has(&http(&second, "GET /"), &["200 OK", "text/html", "frame-ancestors 'none'"]);
+    assert_has(&user.run(0, &format!("schemas --url {second}")), &["There are no subjects."]);
     assert!(!start("--data three --services off").contains("  console"));
     let taken = format!("start --data four --listen 0 --services {}", first.trim_start_matches("http://"));
     assert_has(&user.run(1, &taken), &["The services cannot listen on 127.0.0.1:"]);
@@ -194,11 +195,11 @@ fn a_plain_start_runs_services_and_only_a_default_port_gives_way() {
 }
 
 #[test]
-fn of_a_cluster_the_first_node_runs_the_services() {
+fn every_node_of_a_cluster_runs_the_services() {
     let user = User::new();
     let url = url_in(&user.run(0, "start --cluster 2 --background --listen 0 --services"));
     assert_has(&http(&url, "POST /crashes/use"), &["200 OK", "node-1.services"]);
-    assert_eq!(user.run(0, "list").matches("http://").count(), 1);
+    assert_eq!(user.run(0, "list").matches("http://").count(), 2);
 }
 
 #[test]

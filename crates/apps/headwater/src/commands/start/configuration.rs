@@ -8,7 +8,9 @@ use super::StartArguments;
 use super::member::Member;
 use super::private;
 use super::secure::{self, Secured};
+use super::services;
 use crate::failure::Failure;
+use crate::services::{Plan, state};
 use crate::settings;
 
 /// The configuration with which a directory was last started, apart from its overrides.
@@ -46,9 +48,11 @@ pub fn configuration(
     if !arguments.preparations.faults.is_empty() {
         texts.insert("headwater.faults".to_owned(), arguments.preparations.faults.join(","));
     }
+    services::allow_short_sessions(member, arguments, &mut texts);
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     if secured.is_some() {
         secure::add_super_users(&mut texts);
+        state::protect(&Plan::of_node(&texts)?.settings, &mut texts);
     }
     let config = settings::check(&texts)?;
     if !arguments.allow_public {

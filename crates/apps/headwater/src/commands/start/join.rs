@@ -60,6 +60,13 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
 
 fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArguments) -> Result<(), Failure> {
     let own = reach(server)?;
+    // Services listen on loopback by default, so only those of one machine can work together.
+    let local =
+        credentials::node_at(server).filter(|node| node.command == "start" && node.services.is_some());
+    if let Some(directory) = local.as_ref().and_then(|node| node.data.first()).map(Path::new) {
+        member.shared_services =
+            Some(Member::of(directory, &StartArguments::default())?.services_to_share(directory));
+    }
     let secured = Secured::of_joining(folder, server, arguments)?;
     let given = client(server, secured.as_ref(), FIRST_TIMEOUT_MS)?;
     headwater_client::run(async |runtime| {
@@ -259,7 +266,13 @@ mod tests {
                 at.host = controller.to_owned();
             }
             let listen = headwater_base::config::host_port::HostPort { host: own.to_owned(), port: 1 };
-            let member = Member { node_id: 2, listen, controller_port: None, controllers: String::new() };
+            let member = Member {
+                node_id: 2,
+                listen,
+                controller_port: None,
+                controllers: String::new(),
+                shared_services: None,
+            };
             check_addresses(&view, server, &member).err().map(|failure| failure.0).unwrap_or_default()
         };
         assert_eq!(check("127.0.0.1", "localhost:9092", "127.0.0.1"), "");
@@ -279,7 +292,13 @@ mod tests {
             at.host = "127.0.0.1".to_owned();
         }
         let listen = headwater_base::config::host_port::HostPort { host: "host".to_owned(), port: 9094 };
-        let member = Member { node_id: 3, listen, controller_port: None, controllers: String::new() };
+        let member = Member {
+            node_id: 3,
+            listen,
+            controller_port: None,
+            controllers: String::new(),
+            shared_services: None,
+        };
         let said = check_addresses(&view, "host:9092", &member).expect_err("it is private").0;
         assert!(said.contains("--listen host:9092 --controller-port 9095 "), "{said}");
     }

@@ -1,7 +1,7 @@
 //! What a folder remembers once its node is meant for a cluster: the others look for it where it was.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::start_properties;
@@ -10,9 +10,10 @@ use headwater_base::properties;
 use super::StartArguments;
 use super::files::{self, PUBLIC};
 use crate::failure::Failure;
-use crate::{address, settings, storage};
+use crate::{address, services, settings, storage};
 
 const FILE: &str = ".headwater_member";
+const SHARED_SERVICES: &str = "shared.services";
 
 /// The name of the controllers' listener.
 pub const CONTROLLER: &str = "CONTROLLER";
@@ -27,6 +28,9 @@ pub struct Member {
     pub controller_port: Option<u16>,
     /// Where it asks for the quorum's leader, between commas.
     pub controllers: String,
+    /// The services' directory of the first node, if this node runs services together with it. Connectors move between the nodes of a
+    /// machine, so all use its files.
+    pub shared_services: Option<PathBuf>,
 }
 
 impl Member {
@@ -47,6 +51,7 @@ impl Member {
             listen: HostPort { host: if address::is_any(&host) { String::new() } else { host }, port },
             controller_port: arguments.controller_port.or(kept_port),
             controllers: kept.remove("controllers").unwrap_or_default(),
+            shared_services: kept.remove(SHARED_SERVICES).map(|path| parent(folder).join(path)),
         })
     }
 
@@ -54,16 +59,23 @@ impl Member {
     pub fn save(&self, folder: &Path) -> Result<(), Failure> {
         let Some(port) = self.controller_port else { return Ok(()) };
         let (listen, port) = (self.listen.to_string(), port.to_string());
-        let text = properties::write([
-            ("listen", &*listen),
-            ("controller.port", &port),
-            ("controllers", &self.controllers),
-        ]);
+        // Relative where possible, so that the directory of a whole cluster can move.
+        let shared =
+            self.shared_services.as_deref().map(|path| path.strip_prefix(parent(folder)).unwrap_or(path));
+        let entries = [("listen", &*listen), ("controller.port", &port), ("controllers", &self.controllers)];
+        let text = properties::write(
+            entries.into_iter().chain(shared.and_then(Path::to_str).map(|path| (SHARED_SERVICES, path))),
+        );
         // A node starts on a full disk too.
         if std::fs::read_to_string(folder.join(FILE)).is_ok_and(|found| found == text) {
             return Ok(());
         }
         files::put(folder, FILE, PUBLIC, &text)
+    }
+
+    /// The services' directory that a node shares if it joins this one, whose data directory is `directory`.
+    pub fn services_to_share(&self, directory: &Path) -> PathBuf {
+        self.shared_services.clone().unwrap_or_else(|| services::directory_beside(directory))
     }
 
     /// The node's configuration.
@@ -89,4 +101,9 @@ impl Member {
         }
         texts
     }
+}
+
+/// The absolute path of the directory that has a data directory and its services' directory.
+fn parent(directory: &Path) -> PathBuf {
+    services::directory_beside(directory).with_file_name("")
 }

@@ -18,7 +18,7 @@ mod several;
 use std::path::Path;
 use std::process::ExitCode;
 
-use headwater_base::config::node::cluster_level_defaults;
+use headwater_base::config::node::{NodeConfig, cluster_level_defaults};
 use headwater_runtime::{end_with_parent, leave_terminal};
 
 use crate::data_directory;
@@ -145,15 +145,7 @@ fn run_in(
         secured.write(&config, services::host_names(services.as_ref()))?;
     }
     let is_new_cluster = !data_directory::is_of_node(directory);
-    first_format::if_new(
-        &config,
-        &storage::random_uuid()?.to_string(),
-        storage::Levels::SINGLE_NODE,
-        cluster_level_defaults(1),
-    )?;
-    if secured.is_some() {
-        Secured::protect_logs(&config)?;
-    }
+    prepare_storage(&config, secured.is_some())?;
     if crate::nodes::node_on(directory).ok().flatten().is_none() {
         member.save(directory)?;
     }
@@ -192,6 +184,19 @@ fn run_in(
         ..Ready::default()
     };
     launch::run(config, &ready).map_err(with_way_out)
+}
+
+/// Formats the directories if they are new, and makes those of a secured node private.
+fn prepare_storage(config: &NodeConfig, is_secured: bool) -> Result<(), Failure> {
+    let mut defaults = cluster_level_defaults(1);
+    defaults.extend(secure::new_cluster_settings(config).filter(|_| is_secured));
+    first_format::if_new(
+        config,
+        &storage::random_uuid()?.to_string(),
+        storage::Levels::SINGLE_NODE,
+        defaults,
+    )?;
+    if is_secured { Secured::protect_logs(config) } else { Ok(()) }
 }
 
 /// Where a first node wants to listen, a Kafka often does already.

@@ -244,6 +244,12 @@ pub fn add_super_users(texts: &mut BTreeMap<String, String>) {
     *users = ours.iter().map(String::as_str).chain(others).collect::<Vec<_>>().join(";");
 }
 
+/// The cluster-wide settings of a new secured cluster. An existing cluster keeps the defaults, on which its clients may rely.
+pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
+    const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
+    (!config.is_set(STRICT_SUBJECTS)).then(|| (STRICT_SUBJECTS.to_owned(), "true".to_owned()))
+}
+
 /// Configures services in front of the secured node that has this client file.
 pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failure> {
     let folder = client_file.parent().unwrap_or(client_file).to_owned();

@@ -1,19 +1,27 @@
 //! Whether a node of `start` runs the services, and with what.
 
+use std::path::Path;
+
+use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::NodeConfig;
-use headwater_client::config::Properties;
+use headwater_client::config::{Properties, properties};
 
 use super::StartArguments;
 use super::member::Member;
 use super::secure::Secured;
 use crate::failure::Failure;
-use crate::services::{ADVERTISED_LISTENER, ALLOW_PUBLIC, Demand, LISTENER, OFF, Plan, USUAL_PORTS};
+use crate::services::{
+    ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Demand, FILES_PARENT, LISTENER, OFF, Plan, RESUME_INTERVAL,
+    USUAL_PORTS, directory_beside,
+};
 use crate::{address, settings};
 
 /// The value of `--services` without an address.
 pub const ON: &str = "on";
 /// The value with which `--cluster` tells its first node to act as a plain `start`.
 const AUTO: &str = "auto";
+/// How soon the services of a cluster's node notice the first connector or query that another node has created.
+const RESUME_INTERVAL_MS: &str = "2000";
 
 /// The services of a node, if it has any. Nothing is written or bound.
 pub fn plan(
@@ -42,40 +50,83 @@ pub fn plan(
             plan.set(key, "true");
         }
     }
+    if member.controller_port.is_some() {
+        plan.set_default(RESUME_INTERVAL, RESUME_INTERVAL_MS);
+    }
+    if let Some(shared) = member.shared_services.as_ref().filter(|_| plan.get(DIRECTORY).is_none()) {
+        plan.set_default(FILES_PARENT, shared.display().to_string());
+    }
     if let Some(secured) = secured {
         secured.configure_services(&mut plan);
     }
-    plan.beside(config, demand)
+    let mut plan = plan.beside(config, demand)?;
+    // The default port stays free for the first node.
+    if let Some(plan) = plan
+        .as_mut()
+        .filter(|_| arguments.services.is_none() && member.node_id != 1 && demand == Demand::Default)
+    {
+        plan.set_default(LISTENER, "0");
+    }
+    Ok(plan)
 }
 
 fn demand(member: &Member, arguments: &StartArguments) -> Demand {
     let is_for_tests = arguments.ephemeral || arguments.with_parent || member.listen.port == 0;
     // A node that has joined is started later without --join.
-    let is_first = arguments.join.is_none() && member.node_id == 1;
+    let is_first = arguments.cluster.is_some() || arguments.join.is_none() && member.node_id == 1;
     match arguments.services.as_deref() {
         Some(AUTO) if is_for_tests => Demand::None,
         Some(AUTO) => Demand::Default,
         Some(_) => Demand::Asked,
         None if arguments.usual_ports => Demand::Asked,
-        None if is_first && !is_for_tests => Demand::Default,
+        None if (is_first || member.shared_services.is_some()) && !is_for_tests => Demand::Default,
         None => Demand::None,
     }
 }
 
-/// The arguments about services for one node of `--cluster`.
-pub fn arguments_in_cluster(arguments: &StartArguments, is_first: bool) -> Vec<String> {
+/// Lets SQL give the groups of its queries a short session timeout. Other groups keep the default.
+pub fn allow_short_sessions(member: &Member, arguments: &StartArguments, texts: &mut Properties) {
+    if member.controller_port.is_some() || demand(member, arguments) != Demand::None {
+        texts.extend(properties([
+            ("group.streams.min.session.timeout.ms", "10000"),
+            ("group.streams.min.heartbeat.interval.ms", "2000"),
+        ]));
+    }
+}
+
+/// The arguments about services for the first node of `--cluster`.
+pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
     let has_listener =
         || arguments.overrides.iter().any(|pair| pair.split('=').next().map(str::trim) == Some(LISTENER));
     let choice = match &arguments.services {
-        _ if !is_first => OFF,
         Some(choice) => choice,
         None if arguments.usual_ports => ON,
         // The node is not told that its directory is temporary.
         None if arguments.ephemeral && !has_listener() => OFF,
         None => AUTO,
     };
-    let usual_ports = (is_first && arguments.usual_ports).then(|| "--usual-ports".to_owned());
+    let usual_ports = arguments.usual_ports.then(|| "--usual-ports".to_owned());
     std::iter::once(format!("--services={choice}")).chain(usual_ports).collect()
+}
+
+/// The same for another node. It runs the services if the first does, on a free port of the same host and with its own state.
+pub fn arguments_of_other(first: Option<&Plan>, directory: &Path) -> Vec<String> {
+    let Some(first) = first else { return vec![format!("--services={OFF}")] };
+    let with_free_port = |setting| {
+        let (host, _) = address::split(first.get(setting)?).ok()?;
+        Some(HostPort { host, port: 0 }.to_string())
+    };
+    let overrides = [
+        (LISTENER, with_free_port(LISTENER).or(Some("0".to_owned()))),
+        (ADVERTISED_LISTENER, with_free_port(ADVERTISED_LISTENER)),
+        (USUAL_PORTS, Some("false".to_owned())),
+        (DIRECTORY, Some(directory_beside(directory).display().to_string())),
+        (FILES_PARENT, first.get(FILES_PARENT).or(first.get(DIRECTORY)).map(str::to_owned)),
+    ];
+    overrides
+        .into_iter()
+        .filter_map(|(setting, value)| Some(format!("--override={setting}={}", value?)))
+        .collect()
 }
 
 /// The names by which the services are reached, for the node's certificate.
@@ -123,11 +174,17 @@ mod tests {
     }
 
     #[test]
-    fn of_a_cluster_only_the_first_node_runs_them() {
-        let of = |line, is_first| arguments_in_cluster(&parse(line), is_first).join(" ");
-        assert_eq!(of("--cluster 3", true), "--services=auto");
-        assert_eq!(of("--cluster 3 --ephemeral", true), "--services=off");
-        assert_eq!(of("--cluster 3 --services 7 --usual-ports", true), "--services=7 --usual-ports");
-        assert_eq!(of("--cluster 3 --services 7 --usual-ports", false), "--services=off");
+    fn of_a_cluster_only_the_first_node_takes_the_given_ports() {
+        let of = |line| arguments_of_first(&parse(line)).join(" ");
+        assert_eq!(of("--cluster 3"), "--services=auto");
+        assert_eq!(of("--cluster 3 --ephemeral"), "--services=off");
+        assert_eq!(of("--cluster 3 --services 7 --usual-ports"), "--services=7 --usual-ports");
+        assert_eq!(arguments_of_other(None, "/node-2".as_ref()), ["--services=off"]);
+        let first =
+            Plan { settings: properties([(LISTENER, "[::1]:7"), (DIRECTORY, "/one")]), ..Plan::default() };
+        let other = arguments_of_other(Some(&first), "/node-2".as_ref()).join(" ");
+        for part in ["listener=[::1]:0", "usual.ports=false", "dir=/node-2.services", "files.parent=/one"] {
+            assert!(other.contains(part), "{other}");
+        }
     }
 }

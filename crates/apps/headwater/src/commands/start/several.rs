@@ -32,6 +32,7 @@ use crate::launch::port_file::PortFile;
 use crate::launch::{self, Ready};
 use crate::launch::{banner, first_topics};
 use crate::nodes::{self, Running};
+use crate::services::Plan;
 use crate::storage::first_format;
 use crate::storage::{self, Levels, Membership, Voter};
 use crate::{address, data_directory};
@@ -51,15 +52,18 @@ pub fn run(
     let ephemeral = arguments.ephemeral.then(|| Ephemeral::at(ephemeral::new_path()?)).transpose()?;
     let root =
         data_directory::of_cluster(ephemeral.as_ref().map(Ephemeral::path).or(arguments.data.as_deref()))?;
-    let folders = prepare(&root, count, arguments)?;
+    let (folders, plan) = prepare(&root, count, arguments)?;
     headwater_client::run(async |runtime| {
         let mut started = Started(Vec::new());
         let mut signal = pin!(runtime.shutdown_signal());
         if let Some(companion) = companion {
-            let nodes = match select2(signal.as_mut(), started.start(&runtime, &folders, arguments)).await {
-                Either::First(_) => return Ok(ExitCode::SUCCESS),
-                Either::Second(nodes) => nodes?,
-            };
+            let nodes =
+                match select2(signal.as_mut(), started.start(&runtime, &folders, plan.as_ref(), arguments))
+                    .await
+                {
+                    Either::First(_) => return Ok(ExitCode::SUCCESS),
+                    Either::Second(nodes) => nodes?,
+                };
             announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
             let addresses: Vec<String> = nodes.iter().filter_map(Running::address).collect();
             let client_config = nodes[0].client_config.as_deref().map(Path::new);
@@ -68,7 +72,7 @@ pub fn run(
                 .await;
         }
         let serve = async {
-            let nodes = started.start(&runtime, &folders, arguments).await?;
+            let nodes = started.start(&runtime, &folders, plan.as_ref(), arguments).await?;
             let _port_file = announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
             if arguments.background {
                 started.0.clear();
@@ -83,8 +87,12 @@ pub fn run(
     })
 }
 
-/// The nodes' folders, formatted.
-fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<PathBuf>, Failure> {
+/// The nodes' directories, formatted, and the services of the first node.
+fn prepare(
+    root: &Path,
+    count: u16,
+    arguments: &StartArguments,
+) -> Result<(Vec<PathBuf>, Option<Plan>), Failure> {
     if data_directory::is_of_node(root) {
         return Err(Failure(format!(
             "{} holds a single node. Others join it with `headwater start --join`.",
@@ -121,8 +129,12 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Vec<Pa
     if is_new {
         format(&folders, &mut members, arguments)?;
     }
+    if services.is_some() {
+        let shared = members[0].services_to_share(&folders[0]);
+        members.iter_mut().for_each(|member| member.shared_services = Some(shared.clone()));
+    }
     members.iter().zip(&folders).try_for_each(|(member, folder)| member.save(folder))?;
-    Ok(folders)
+    Ok((folders, services))
 }
 
 fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArguments) -> Result<(), Failure> {
@@ -152,6 +164,7 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
         let mut defaults = cluster_level_defaults(folders.len());
         // They would win over what the command line says.
         defaults.retain(|key, _| !config.is_set(key));
+        defaults.extend(secure::new_cluster_settings(&config).filter(|_| arguments.secure));
         member.save(folder)?;
         first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;
     }
@@ -167,11 +180,16 @@ impl Started {
         &mut self,
         runtime: &Runtime,
         folders: &[PathBuf],
+        plan: Option<&Plan>,
         arguments: &StartArguments,
     ) -> Result<Vec<Running>, Failure> {
         for folder in folders {
             if nodes::node_on(folder)?.is_none() {
-                self.0.push(Detached::spawn(folder, words(arguments, *folder == folders[0]))?);
+                let services = match *folder == folders[0] {
+                    true => services::arguments_of_first(arguments),
+                    false => services::arguments_of_other(plan, folder),
+                };
+                self.0.push(Detached::spawn(folder, words(arguments, services))?);
             }
         }
         if self.0.is_empty() {
@@ -219,7 +237,7 @@ impl Drop for Started {
 }
 
 /// The command line of one node. The rest stands in its folder.
-fn words(arguments: &StartArguments, is_first: bool) -> impl Iterator<Item = OsString> {
+fn words(arguments: &StartArguments, services: Vec<String>) -> impl Iterator<Item = OsString> {
     let flags = [
         ("start", true),
         ("--allow-public", arguments.allow_public),
@@ -230,8 +248,7 @@ fn words(arguments: &StartArguments, is_first: bool) -> impl Iterator<Item = OsS
     let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned());
     let overrides = arguments.overrides.iter().map(|pair| format!("--override={pair}"));
     let faults = arguments.preparations.faults.iter().map(|fault| format!("--fault={fault}"));
-    let services = services::arguments_in_cluster(arguments, is_first);
-    flags.chain(services).chain(overrides).chain(faults).chain(arguments.logging.clone()).map(OsString::from)
+    flags.chain(overrides).chain(services).chain(faults).chain(arguments.logging.clone()).map(OsString::from)
 }
 
 async fn announce(

@@ -1,0 +1,125 @@
+//! The topics, groups and transactional ids in which the services keep their state.
+//!
+//! A node without services protects them too, so this does not use the services' crates. A test compares the defaults with theirs.
+
+use std::collections::BTreeSet;
+
+use headwater_base::acl::AclResourceType::{self, Group, Topic, TransactionalId};
+use headwater_client::config::Properties;
+use headwater_security::acl::{NameList, ProtectedResources};
+
+/// The setting that names the registry's topic.
+pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
+
+/// A setting, and the names that follow from it. In a name, `{}` is the setting's value, and `*` at the end makes it a prefix.
+pub(super) struct Row {
+    pub setting: &'static str,
+    pub default: Option<&'static str>,
+    names: &'static [(AclResourceType, &'static str)],
+}
+
+#[rustfmt::skip]
+pub(super) const ROWS: &[Row] = &[
+    Row { setting: SCHEMAS_TOPIC, default: Some("_schemas"), names: &[(Topic, "{}"), (TransactionalId, "headwater-registry-{}")] },
+    Row { setting: "headwater.registry.schema.registry.group.id", default: Some("schema-registry"), names: &[(Group, "{}")] },
+    Row { setting: "headwater.connect.config.storage.topic", default: Some("_headwater-connect-configs"), names: &[(Topic, "{}"), (Topic, "{}-java")] },
+    Row { setting: "headwater.connect.status.storage.topic", default: Some("_headwater-connect-status"), names: &[(Topic, "{}"), (Topic, "{}-java")] },
+    Row { setting: "headwater.connect.offset.storage.topic", default: Some("_headwater-connect-offsets"), names: &[(Topic, "{}")] },
+    Row { setting: "headwater.connect.group.id", default: Some("headwater-connect"), names: &[
+        (Group, "{}"), (Group, "{}-java"), (TransactionalId, "{}-*"), (TransactionalId, "connect-cluster-{}"), (TransactionalId, "connect-cluster-{}-java"),
+    ] },
+    Row { setting: "headwater.connect.java.worker.config.storage.topic", default: None, names: &[(Topic, "{}")] },
+    Row { setting: "headwater.connect.java.worker.status.storage.topic", default: None, names: &[(Topic, "{}")] },
+    Row { setting: "headwater.connect.java.worker.offset.storage.topic", default: None, names: &[(Topic, "{}")] },
+    Row { setting: "headwater.connect.java.worker.group.id", default: None, names: &[(Group, "{}"), (TransactionalId, "{}-*"), (TransactionalId, "connect-cluster-{}")] },
+    Row { setting: "headwater.sql.service.id", default: Some("default_"), names: &[
+        (Topic, "_headwater-sql-*"), (Group, "_headwater-sql-*"), (TransactionalId, "_headwater-sql-*"), (Topic, "{}ksql_processing_log"),
+    ] },
+    Row { setting: "headwater.sql.logging.processing.topic.name", default: None, names: &[(Topic, "{}")] },
+];
+
+impl Row {
+    /// The default names count too: they keep their records after a setting has changed.
+    fn names(&self, kind: AclResourceType, settings: &Properties) -> Vec<String> {
+        let configured =
+            settings.get(self.setting).map(|value| value.trim()).filter(|value| !value.is_empty());
+        let values = self.default.into_iter().chain(configured);
+        let names = self.names.iter().filter(|(listed, _)| *listed == kind);
+        values.flat_map(|value| names.clone().map(move |(_, name)| name.replace("{}", value))).collect()
+    }
+}
+
+/// Adds the state of services with these settings to a node's `headwater.acl.protected.*`.
+pub fn protect(settings: &Properties, node: &mut Properties) {
+    for (kind, setting) in ProtectedResources::SETTINGS {
+        let mut names: BTreeSet<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
+        let list = node.entry(setting.to_owned()).or_default();
+        names.extend(list.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned));
+        *list = Vec::from_iter(names).join(",");
+    }
+}
+
+/// Finds the owners of internal topics or groups by their default names.
+pub struct Owners(Vec<(&'static str, NameList)>);
+
+impl Owners {
+    pub fn of(kind: AclResourceType) -> Self {
+        let owned = |row: &Row| {
+            let service = row.setting.split('.').nth(1).unwrap_or_default();
+            (service, NameList::parse(&row.names(kind, &Properties::new()).join(",")))
+        };
+        // Users write this topic with their own credentials, so it is internal but not protected.
+        let redrive = ("redrive", NameList::parse(headwater_redrive::LEDGER_TOPIC));
+        Self(ROWS.iter().map(owned).chain([redrive]).collect())
+    }
+
+    /// A service such as `registry`, or a query such as `query DELAYS`. `None` for a name of the user's.
+    pub fn find(&self, name: &str) -> Option<String> {
+        let (service, _) = self.0.iter().find(|(_, names)| names.contains(name))?;
+        Some(query_in(name).map_or_else(|| (*service).to_owned(), |query| format!("query {query}")))
+    }
+}
+
+/// `DELAYS` for names that begin like `_headwater-sql-default_-1-CTAS_DELAYS_0`.
+fn query_in(name: &str) -> Option<&str> {
+    let parts = name.strip_prefix("_headwater-sql-")?.split('-');
+    let id = parts.skip(1).skip_while(|part| part.parse::<u64>().is_err()).nth(1)?;
+    let sink = ["CSAS_", "CTAS_", "CST_"].iter().find_map(|prefix| id.strip_prefix(prefix)?.rsplit_once('_'));
+    Some(sink.map_or(id, |(sink, _)| sink))
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::config::properties;
+
+    use super::*;
+
+    #[test]
+    fn configured_names_are_protected_beside_the_defaults_and_those_of_the_user() {
+        let settings = properties([
+            ("headwater.connect.config.storage.topic", "configs"),
+            ("headwater.connect.java.worker.group.id", "jvm"),
+        ]);
+        let mut node = properties([("headwater.acl.protected.topics", "hr, _schemas")]);
+        protect(&settings, &mut node);
+        let protected = ProtectedResources::read(|setting| node.get(setting).map(String::as_str));
+        for name in ["hr", "configs", "configs-java", "_headwater-connect-configs"] {
+            assert!(protected.contains(Topic, name), "{name}");
+        }
+        assert!(protected.contains(Group, "jvm") && protected.contains(TransactionalId, "jvm-source-0"));
+        assert!(!protected.contains(Topic, headwater_redrive::LEDGER_TOPIC));
+    }
+
+    #[test]
+    fn internal_names_have_owners() {
+        for (name, owner) in [
+            ("_schemas", Some("registry")),
+            ("_headwater-sql-default_-catalog", Some("sql")),
+            ("_headwater-sql-default_-1-CTAS_LONG_DELAYS_0-store-changelog", Some("query LONG_DELAYS")),
+            ("_headwater-sql-my-id-12-INSERTQUERY_3", Some("query INSERTQUERY_3")),
+            ("_mine", None),
+        ] {
+            assert_eq!(Owners::of(Topic).find(name).as_deref(), owner);
+        }
+    }
+}
