@@ -142,6 +142,12 @@ impl RegistryClient {
         self.get(format!("/subjects/{}/versions", path_segment(subject))).await
     }
 
+    /// Deletes a subject and returns its versions. Its ids still resolve until it is deleted again with `permanent`.
+    pub async fn delete_subject(&self, subject: &str, permanent: bool) -> Result<Vec<i32>> {
+        let path = format!("/subjects/{}?permanent={permanent}", path_segment(subject));
+        self.call(Method::DELETE, path, String::new()).await
+    }
+
     /// One version of a subject.
     pub async fn version(&self, subject: &str, version: Version) -> Result<SubjectVersion> {
         let path = format!("/subjects/{}/versions/{version}", path_segment(subject));
