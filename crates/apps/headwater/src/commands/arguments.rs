@@ -55,3 +55,13 @@ pub fn directory_name(directory: &Path) -> String {
     let name = directory.display().to_string();
     if name.parse::<u16>().is_ok() { format!("./{name}") } else { name }
 }
+
+/// Refuses `NOUN NAME VERB …`, in which the name would be ignored.
+pub fn refuse_name_before_verb(name: Option<&String>, has_verb: bool) -> Result<(), Failure> {
+    match name.filter(|_| has_verb) {
+        Some(name) => {
+            Err(Failure(format!("Put the name {name} after the command, as in `describe {name}`.")))
+        }
+        None => Ok(()),
+    }
+}

@@ -130,6 +130,19 @@ mod tests {
     }
 
     #[test]
+    fn every_noun_has_the_same_verbs() {
+        for noun in ["topics", "groups", "schemas", "connectors", "users", "acls"] {
+            let delete = if noun == "acls" { "delete x read --topic t" } else { "delete x" };
+            for verb in ["", "list", "x", "describe x", "show x", delete] {
+                let line = format!("headwater {noun} --server 1 {verb} --format json");
+                let matches = Cli::definition().try_get_matches_from(line.split_whitespace()).expect(&line);
+                let has_verb = matches.subcommand_matches(noun).is_some_and(|it| it.subcommand().is_some());
+                assert_eq!(has_verb, verb.len() > 1, "{line}");
+            }
+        }
+    }
+
+    #[test]
     fn every_short_command_prints_json_and_text() {
         for (words, command) in commands().into_iter().filter(|(words, _)| !is_among(words, &SERVERS)) {
             let formats = flag(&command, "format").map(Arg::get_possible_values).unwrap_or_default();

@@ -2,18 +2,31 @@
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
+use std::time::{Duration, Instant};
 
-use headwater_client::admin::OffsetSpec;
+use headwater_client::admin::{AclResourceType, OffsetSpec, ResourceType};
+use headwater_client::config::properties;
 use headwater_client::messages::list_groups_response::ListedGroup;
-use headwater_client::{Admin, TopicPartition};
-use headwater_tools::console::Console;
+use headwater_client::{Admin, Consumer, ErrorCode, TopicPartition};
+use headwater_tools::diagnosis::Topics;
 use headwater_tools::json::Json;
-use headwater_tools::table::{Cell, Table};
+use headwater_tools::table::{Cell, Screen, Table};
 
+use super::arguments::refuse_name_before_verb;
+use super::configs::ConfigArguments;
+use super::internal::Listing;
+use super::outcomes;
 use crate::failure::Failure;
-use crate::remote::admin::{READ_ALL, administer};
-use crate::remote::servers::ServerOption;
-use crate::terminal::OutputFormat;
+use crate::remote::admin::READ_ALL;
+use crate::remote::servers::{ServerOption, ask};
+use crate::remote::watch::Watch;
+use crate::terminal::{self, OutputFormat};
+
+/// A lag up to this is checked for consisting only of transaction markers.
+const MAX_MARKERS: i64 = 8;
+/// The time for those checks in all groups together.
+const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Arguments of `groups`.
 #[derive(Debug, clap::Args)]
@@ -26,8 +39,33 @@ pub struct GroupsArguments {
     #[arg(long = "group", value_name = "GROUP", conflicts_with = "group")]
     pub group_flag: Option<String>,
     /// The output format.
-    #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    #[arg(long, global = true, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+    /// On a terminal, also list the internal groups of the services.
+    #[arg(long, short)]
+    pub all: bool,
+    #[command(subcommand)]
+    pub command: Option<GroupsCommand>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub enum GroupsCommand {
+    /// List groups, as without a command.
+    List {
+        /// On a terminal, also list the internal groups of the services.
+        #[arg(long, short)]
+        all: bool,
+    },
+    /// Show a group's offset and lag in each partition.
+    #[command(visible_alias = "show")]
+    Describe { name: String },
+    /// Show or change the settings of a group, such as those of a queue. The group need not exist yet.
+    Config(ConfigArguments),
+    /// Delete groups that have no members, with their offsets.
+    Delete {
+        #[arg(required = true)]
+        names: Vec<String>,
+    },
 }
 
 /// Where a group stands in a partition.
@@ -51,53 +89,128 @@ fn group_type(group: &ListedGroup) -> String {
 
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     let named = arguments.group.as_ref().or(arguments.group_flag.as_ref());
-    administer(&arguments.server, async |admin| {
-        let mut console = Console::standard();
-        let mut known = admin.list_groups(&[], &[]).await?;
-        if let Some(group) = named {
-            known.retain(|it| it.group_id == *group);
-            if known.is_empty() {
-                return Err(Failure(format!("There is no group {group}. `headwater groups` lists them.")));
-            }
-        }
-        if arguments.format == OutputFormat::Json {
-            let mut groups = Vec::new();
-            for it in &known {
-                groups.push(json(it, &positions(&admin, it).await?));
-            }
-            console.line(Json::Array(groups).to_string());
-            console.flush();
-            return Ok(ExitCode::SUCCESS);
-        }
-        let table = match named {
-            Some(group) => {
-                let positions = positions(&admin, &known[0]).await?;
-                if positions.is_empty() {
-                    console.line(format!("Group {group} has committed no offset."));
+    refuse_name_before_verb(named, arguments.command.is_some())?;
+    let format = arguments.format;
+    ask(&arguments.server, async |runtime, given| {
+        let admin = Admin::from_properties(&runtime, &given)?;
+        let mut settings = given.clone();
+        settings.retain(|name, _| !name.starts_with("group."));
+        settings.extend(properties([
+            ("enable.auto.commit", "false"),
+            ("auto.offset.reset", "none"),
+            ("isolation.level", "read_uncommitted"),
+            ("fetch.max.wait.ms", "10"),
+        ]));
+        let new_consumer = || Consumer::from_properties(&runtime, &settings);
+        let work = async {
+            let (named, shows_all) = match &arguments.command {
+                Some(GroupsCommand::Config(config)) => {
+                    return config.run(&admin, ResourceType::Group, format).await;
                 }
-                one(&known[0], &positions)
-            }
-            None => {
-                let mut table = Table::new(&["GROUP", "TYPE", "STATE", "PARTITIONS", "LAG"]);
-                for group in &known {
-                    let positions = positions(&admin, group).await?;
-                    let (count, lag) = (positions.len().to_string(), total_lag(&positions).to_string());
-                    let (id, state) = (Cell::from(&*group.group_id), Cell::group_state(&group.group_state));
-                    table.row([id, group_type(group).into(), state, count.into(), Cell::lag(lag)]);
+                Some(GroupsCommand::Delete { names }) => return delete(&admin, names, format).await,
+                Some(GroupsCommand::Describe { name }) => (Some(name), true),
+                Some(GroupsCommand::List { all }) => (None, *all || arguments.all),
+                None => (named, arguments.all),
+            };
+            let groups = read(&admin, named, new_consumer).await?;
+            terminal::print(&match (format, named, &groups[..]) {
+                (_, Some(name), []) => return Err(no_group(name)),
+                (OutputFormat::Json, ..) => {
+                    let groups = groups.iter().map(|(group, positions)| json(group, positions));
+                    format!("{}\n", Json::Array(groups.collect()))
                 }
-                if known.iter().all(|group| matches!(&*group_type(group), "classic" | "consumer")) {
-                    table.leave_out("TYPE");
+                (_, Some(name), [(_, positions), ..]) if positions.is_empty() => {
+                    format!("Group {name} has committed no offset.\n")
                 }
-                table
-            }
+                (_, Some(_), [(group, positions), ..]) => one(group, positions).render(Screen::of_process()),
+                (_, None, _) => list(&groups, shows_all),
+            })?;
+            Ok(ExitCode::SUCCESS)
         };
-        if known.is_empty() {
-            console.line("There is no group.");
-        }
-        table.show(&mut console);
-        console.flush();
-        Ok(ExitCode::SUCCESS)
+        Watch::new(&runtime, &given, Topics::All)?.run(work).await
     })
+}
+
+fn no_group(name: &str) -> Failure {
+    Failure(format!("There is no group {name}. `headwater groups` lists them."))
+}
+
+async fn delete(admin: &Admin, names: &[String], format: OutputFormat) -> Result<ExitCode, Failure> {
+    let deleted = admin.delete_groups(names).await.into_iter().map(|(name, outcome)| {
+        let outcome = outcome.map_err(|error| match error.code() {
+            Some(ErrorCode::GroupIdNotFound) => no_group(&name),
+            Some(ErrorCode::NonEmptyGroup) => Failure(format!("Group {name} has members. Stop them first.")),
+            _ => Failure::about(format!("group {name}"), error),
+        });
+        (name, outcome)
+    });
+    outcomes::report("Deleted", "group", format, deleted)
+}
+
+/// All groups, or the named one, with their positions.
+async fn read(
+    admin: &Admin,
+    named: Option<&String>,
+    new_consumer: impl Fn() -> headwater_client::Result<Consumer>,
+) -> Result<Vec<(ListedGroup, Vec<Position>)>, Failure> {
+    let mut groups = Vec::new();
+    for group in admin.list_groups(&[], &[]).await? {
+        if named.is_none_or(|name| *name == group.group_id) {
+            let positions = positions(admin, &group).await?;
+            groups.push((group, positions));
+        }
+    }
+    let deadline = Instant::now() + MARKER_TIMEOUT;
+    for (_, positions) in &mut groups {
+        // Without READ on a topic, its lag includes the markers.
+        if let Err(error) = discount_markers(&new_consumer, positions, deadline).await {
+            tracing::debug!(%error, "cannot check a lag for transaction markers");
+        }
+    }
+    Ok(groups)
+}
+
+/// Sets the lag to 0 where only transaction markers follow the committed offset. No consumer receives those.
+async fn discount_markers(
+    new_consumer: impl Fn() -> headwater_client::Result<Consumer>,
+    positions: &mut [Position],
+    deadline: Instant,
+) -> headwater_client::Result<()> {
+    let mut open: Vec<_> = positions.iter_mut().filter(|it| (1..=MAX_MARKERS).contains(&it.lag)).collect();
+    if open.is_empty() {
+        return Ok(());
+    }
+    let consumer = new_consumer()?;
+    consumer.assign(open.iter().map(|it| it.partition.clone()).collect());
+    open.iter().try_for_each(|it| consumer.seek(&it.partition, it.committed))?;
+    while !open.is_empty() && Instant::now() < deadline {
+        let batch = consumer.poll(POLL_INTERVAL).await?;
+        for record in batch.records() {
+            open.retain(|it| it.partition != record.place());
+        }
+        let reached = consumer.positions();
+        let is_at_end = |it: &Position| reached.get(&it.partition).is_some_and(|to| to.offset >= it.end);
+        open.extract_if(.., |it| is_at_end(it)).for_each(|it| it.lag = 0);
+    }
+    consumer.close().await
+}
+
+fn list(groups: &[(ListedGroup, Vec<Position>)], shows_all: bool) -> String {
+    if groups.is_empty() {
+        return "There is no group.\n".to_owned();
+    }
+    let mut listing =
+        Listing::new(AclResourceType::Group, &["GROUP", "TYPE", "STATE", "PARTITIONS", "LAG"], shows_all);
+    for (group, positions) in groups {
+        let state = Cell::group_state(&group.group_state);
+        let lag = Cell::lag(total_lag(positions).to_string());
+        listing
+            .row(&group.group_id, [group_type(group).into(), state, positions.len().to_string().into(), lag]);
+    }
+    if groups.iter().all(|(group, _)| matches!(&*group_type(group), "classic" | "consumer")) {
+        listing.table.leave_out("TYPE");
+    }
+    listing.render(Screen::of_process())
 }
 
 fn json(group: &ListedGroup, positions: &[Position]) -> Json {

@@ -1,20 +1,25 @@
 //! The command line. Each command has a file or a directory here, with its arguments; what commands share lies outside this module.
 
+mod acls;
 mod arguments;
 mod backup;
 mod cluster;
+mod configs;
 mod connectors;
 mod consume;
 mod demo;
 mod doctor;
 mod flags;
 mod groups;
+mod help;
 mod help_files;
+mod internal;
 mod kafka;
 mod list;
 mod logs;
 mod mirror;
 mod outbox;
+mod outcomes;
 mod produce;
 mod recover;
 mod redrive;
@@ -30,6 +35,7 @@ mod stop;
 mod storage;
 pub mod tools;
 mod topics;
+mod users;
 mod why;
 
 use std::path::PathBuf;
@@ -60,7 +66,7 @@ pub struct Cli {
 impl Cli {
     /// The whole command tree.
     fn definition() -> clap::Command {
-        flags::with_synonyms(Self::command())
+        help::with_headings(flags::with_synonyms(Self::command()))
     }
 
     /// Reads this process's arguments, or ends it.
@@ -97,7 +103,7 @@ pub enum Command {
     Storage(storage::StorageArguments),
     /// Grow, balance or shrink a cluster, or check whether a node can stop.
     Cluster(cluster::ClusterArguments),
-    /// List, describe, create, replicate or delete topics.
+    /// List, describe, create, configure, replicate or delete topics.
     Topics(topics::TopicsArguments),
     /// Write each line of standard input as a record.
     Produce(produce::ProduceArguments),
@@ -105,14 +111,18 @@ pub enum Command {
     Consume(consume::ConsumeArguments),
     /// Show the letters of a dead-letter topic by cause, or send them back.
     Redrive(Box<redrive::RedriveArguments>),
-    /// List, show, compare, check and register schemas.
+    /// List, show, compare, check, register and delete schemas.
     Schemas(schemas::SchemasArguments),
     /// List, apply, pause, restart and delete connectors, and show their status and lag.
     Connectors(connectors::ConnectorsArguments),
     /// Query topics with SQL, in a shell or from a script. The exit code is 1 if a statement fails, 2 if there is no response.
     Sql(sql::SqlArguments),
-    /// List groups, or show the lag of one.
+    /// List groups with their lag, or describe, configure or delete them.
     Groups(groups::GroupsArguments),
+    /// List, describe, create or delete SCRAM users, or change a password.
+    Users(users::UsersArguments),
+    /// List, create or delete ACLs.
+    Acls(acls::AclsArguments),
     /// Copy topics and group offsets from one cluster to another, and say when consumers can switch.
     Mirror(mirror::MirrorArguments),
     /// Send the rows of an outbox table to their topics, each exactly once.
@@ -176,6 +186,8 @@ impl Command {
             Command::Connectors(arguments) => connectors::run(arguments),
             Command::Sql(arguments) => sql::run(arguments),
             Command::Groups(arguments) => groups::run(arguments),
+            Command::Users(arguments) => users::run(arguments),
+            Command::Acls(arguments) => acls::run(arguments),
             Command::Completion { shell } => help_files::completion(Cli::definition(), *shell),
             Command::Manual { dir } => help_files::manual(Cli::definition(), dir),
             Command::Mirror(arguments) => mirror::run(arguments),
@@ -209,6 +221,8 @@ impl Command {
             | Command::Topics(_)
             | Command::Redrive(_)
             | Command::Groups(_)
+            | Command::Users(_)
+            | Command::Acls(_)
             | Command::Produce(_) => "warn,headwater_link=error",
             // The demo's dead letters are intended.
             Command::Demo(_) => "warn,headwater_link=error,headwater_listener=error",

@@ -17,6 +17,9 @@ const VARIABLE: &str = "KSQL_URL";
 /// Arguments of `sql`.
 #[derive(Debug, clap::Args)]
 pub struct SqlArguments {
+    /// The same as --execute.
+    #[arg(conflicts_with_all = ["execute", "file"])]
+    statements: Option<String>,
     /// Run these statements and exit.
     #[arg(long, short, value_name = "STATEMENTS", allow_hyphen_values = true)]
     execute: Vec<String>,
@@ -43,6 +46,7 @@ fn variable(text: &str) -> Result<(String, String), &'static str> {
 pub fn run(arguments: &SqlArguments) -> Result<ExitCode, Failure> {
     let script = match &arguments.file {
         Some(file) => Some(services::read_sql_script(file)?),
+        None if arguments.statements.is_some() => arguments.statements.clone(),
         None if !arguments.execute.is_empty() => Some(arguments.execute.join("\n;")),
         None if !io::stdin().is_terminal() => Some(services::read_sql_script(Path::new("/dev/stdin"))?),
         None => None,

@@ -3,12 +3,16 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use headwater_client::admin::{NewTopic, OffsetSpec};
+use headwater_client::admin::{AclResourceType, NewTopic, OffsetSpec, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
-use headwater_tools::table::{Screen, Table};
+use headwater_tools::table::{Cell, Screen, Table};
 use serde_json::json;
 
+use super::arguments::refuse_name_before_verb;
+use super::configs::{self, ConfigArguments};
+use super::internal::Listing;
+use super::outcomes;
 use crate::cluster::{Session, replicate};
 use crate::failure::Failure;
 use crate::launch::first_topics::{self, FirstTopic};
@@ -26,6 +30,11 @@ pub struct TopicsArguments {
     /// The output format.
     #[arg(long, global = true, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+    /// Describe this topic.
+    pub name: Option<String>,
+    /// On a terminal, also list the internal topics of the services.
+    #[arg(long, short)]
+    pub all: bool,
     /// What to change; without it topics are listed.
     #[command(subcommand)]
     pub command: Option<TopicsCommand>,
@@ -35,7 +44,11 @@ pub struct TopicsArguments {
 #[derive(Debug, clap::Subcommand)]
 pub enum TopicsCommand {
     /// List topics, as without a command.
-    List,
+    List {
+        /// On a terminal, also list the internal topics of the services.
+        #[arg(long, short)]
+        all: bool,
+    },
     /// Create topics.
     Create {
         /// Their names, with a number of partitions or without.
@@ -47,8 +60,14 @@ pub enum TopicsCommand {
         /// The number of replicas of each partition.
         #[arg(long, short, value_parser = clap::value_parser!(i16).range(1..))]
         replication_factor: Option<i16>,
+        /// A setting of the topics, such as cleanup.policy=compact; can be repeated.
+        #[arg(long, short, value_name = "SETTING=VALUE", value_parser = configs::assignment)]
+        config: Vec<(String, String)>,
     },
+    /// Show or change the settings of a topic.
+    Config(ConfigArguments),
     /// Show the leader, the replicas and the ISR of each partition.
+    #[command(visible_alias = "show")]
     Describe {
         /// The topics; without names, all except the internal ones.
         names: Vec<String>,
@@ -70,7 +89,12 @@ pub enum TopicsCommand {
 }
 
 pub fn run(arguments: &TopicsArguments) -> Result<ExitCode, Failure> {
-    let command = arguments.command.as_ref().unwrap_or(&TopicsCommand::List);
+    refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
+    let implied = match &arguments.name {
+        Some(name) => TopicsCommand::Describe { names: vec![name.clone()] },
+        None => TopicsCommand::List { all: arguments.all },
+    };
+    let command = arguments.command.as_ref().unwrap_or(&implied);
     ask(&arguments.server, async |runtime, given| {
         Watch::of_cluster(&runtime, &given)?.run(execute(command, arguments.format, &runtime, given)).await
     })
@@ -84,12 +108,14 @@ async fn execute(
 ) -> Result<ExitCode, Failure> {
     let admin = Admin::from_properties(runtime, &given)?;
     match command {
-        TopicsCommand::List => list(&admin, format).await,
+        TopicsCommand::List { all } => list(&admin, *all, format).await,
+        TopicsCommand::Config(config) => config.run(&admin, ResourceType::Topic, format).await,
         TopicsCommand::Describe { names } => describe(&admin, names, format).await,
-        TopicsCommand::Create { topics, partitions, replication_factor } => {
+        TopicsCommand::Create { topics, partitions, replication_factor, config } => {
             let wanted = topics.iter().map(|(name, own)| NewTopic {
                 partitions: own.or(*partitions),
                 replication_factor: *replication_factor,
+                configs: config.iter().map(|(name, value)| (name.clone(), Some(value.clone()))).collect(),
                 ..NewTopic::new(name)
             });
             let made = admin.create_topics(wanted.collect(), false).await?;
@@ -115,17 +141,9 @@ fn tell(
     format: OutputFormat,
     outcomes: impl Iterator<Item = (String, headwater_client::Result<()>)>,
 ) -> Result<ExitCode, Failure> {
-    let (mut text, mut results, mut errors) = (String::new(), Vec::new(), Vec::new());
-    for (name, outcome) in outcomes {
-        let error = outcome.err().map(|error| about_topic(&name, &error).0);
-        results.push(json!({ "topic": name, "error": error }));
-        match error {
-            None => text += &format!("{done} topic {name}\n"),
-            Some(error) => errors.push(error),
-        }
-    }
-    format.print(&text, &results.into())?;
-    if errors.is_empty() { Ok(ExitCode::SUCCESS) } else { Err(Failure(errors.join("\n"))) }
+    let outcomes =
+        outcomes.map(|(name, outcome)| (name.clone(), outcome.map_err(|error| about_topic(&name, &error))));
+    outcomes::report(done, "topic", format, outcomes)
 }
 
 async fn all_names(admin: &Admin) -> Result<Vec<String>, Failure> {
@@ -149,15 +167,15 @@ async fn describe(admin: &Admin, names: &[String], format: OutputFormat) -> Resu
             }));
         }
     }
-    format.print(&text(&table, &names), &partitions.into())?;
+    format.print(&text(table.render(Screen::of_process()), &names), &partitions.into())?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn text(table: &Table, names: &[String]) -> String {
-    if names.is_empty() { "There is no topic.\n".to_owned() } else { table.render(Screen::of_process()) }
+fn text(table: String, names: &[String]) -> String {
+    if names.is_empty() { "There is no topic.\n".to_owned() } else { table }
 }
 
-async fn list(admin: &Admin, format: OutputFormat) -> Result<ExitCode, Failure> {
+async fn list(admin: &Admin, shows_all: bool, format: OutputFormat) -> Result<ExitCode, Failure> {
     let names = all_names(admin).await?;
     let mut topics: BTreeMap<String, (usize, Option<i64>)> = BTreeMap::new();
     let (mut led, mut offline) = (Vec::new(), Vec::new());
@@ -178,13 +196,14 @@ async fn list(admin: &Admin, format: OutputFormat) -> Result<ExitCode, Failure> 
             *records = records.zip(listed.ok()).map(|(sum, listed)| sum + sign * listed.offset);
         }
     }
-    let mut table = Table::new(&["TOPIC", "PARTITIONS", "RECORDS"]);
+    let mut listing = Listing::new(AclResourceType::Topic, &["TOPIC", "PARTITIONS", "RECORDS"], shows_all);
     let mut listed = Vec::new();
     for (topic, (partitions, records)) in topics {
         listed.push(json!({ "topic": topic, "partitions": partitions, "records": records }));
-        table.row([topic, partitions.to_string(), records.map_or("?".to_owned(), |sum| sum.to_string())]);
+        let records = records.map_or("?".to_owned(), |sum| sum.to_string());
+        listing.row(&topic, [partitions.to_string(), records].map(Cell::from));
     }
-    format.print(&text(&table, &names), &listed.into())?;
+    format.print(&text(listing.render(Screen::of_process()), &names), &listed.into())?;
     match offline.first() {
         None => Ok(ExitCode::SUCCESS),
         Some(first) => Err(Failure(format!(

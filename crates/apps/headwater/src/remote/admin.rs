@@ -1,4 +1,4 @@
-//! What `topics`, `consume` and `groups` share.
+//! What the short commands that use an admin client share.
 
 use headwater_client::admin::IsolationLevel;
 use headwater_client::{Admin, ErrorCode};

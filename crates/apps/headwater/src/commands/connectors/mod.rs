@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use headwater_serdes::{Error, JsonClient, block_on};
 use serde_json::{Value, json};
 
+use super::arguments::refuse_name_before_verb;
 use crate::failure::Failure;
 use crate::remote::connect;
 use crate::remote::servers::ServerOption;
@@ -31,6 +32,8 @@ pub struct ConnectorsArguments {
     /// The output format. JSON has the worker's responses.
     #[arg(long, global = true, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+    /// Show the status of this connector.
+    pub name: Option<String>,
     /// Without one, the connectors are listed.
     #[command(subcommand)]
     pub command: Option<ConnectorsCommand>,
@@ -41,8 +44,10 @@ pub enum ConnectorsCommand {
     /// List the connectors with their state and lag.
     List,
     /// Show a connector's tasks, progress, lag and errors. The exit code is 1 if something has failed.
+    #[command(visible_aliases = ["describe", "show"])]
     Status { name: String },
     /// Create or update connectors from JSON or properties files, and wait until they run.
+    #[command(visible_alias = "create")]
     Apply {
         #[arg(required = true, value_name = "FILE")]
         files: Vec<PathBuf>,
@@ -72,10 +77,13 @@ pub enum ConnectorsCommand {
 }
 
 pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
+    refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
+    let implied =
+        arguments.name.clone().map_or(ConnectorsCommand::List, |name| ConnectorsCommand::Status { name });
     let format = arguments.format;
     let worker = Worker { client: connect::find(arguments.url.as_deref(), &arguments.server)?, format };
     let mut is_healthy = true;
-    match arguments.command.as_ref().unwrap_or(&ConnectorsCommand::List) {
+    match arguments.command.as_ref().unwrap_or(&implied) {
         ConnectorsCommand::List => {
             let connectors = worker.get(&["connectors"], "?expand=status&expand=lag")?;
             format.print(&text::list(&connectors), &connectors)?;

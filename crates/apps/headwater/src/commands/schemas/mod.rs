@@ -1,4 +1,4 @@
-//! `headwater schemas`: lists, shows, compares, checks and registers schemas, in any Confluent-compatible registry.
+//! `headwater schemas`: lists, shows, compares, checks, registers and deletes schemas, in any Confluent-compatible registry.
 
 mod text;
 
@@ -12,6 +12,8 @@ use headwater_serdes::{
 use headwater_tools::table::{Screen, Table};
 use serde_json::{Value, json};
 
+use super::arguments::refuse_name_before_verb;
+use super::outcomes;
 use crate::failure::Failure;
 use crate::remote::registry::RegistryOption;
 use crate::remote::servers::ServerOption;
@@ -32,6 +34,8 @@ pub struct SchemasArguments {
     /// The output format.
     #[arg(long, global = true, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+    /// Print the latest schema of this subject.
+    pub subject: Option<String>,
     /// Without one, the subjects are listed.
     #[command(subcommand)]
     pub command: Option<SchemasCommand>,
@@ -45,6 +49,7 @@ pub enum SchemasCommand {
         prefix: Option<String>,
     },
     /// Print a schema. Its version, id and references go to standard error.
+    #[command(visible_alias = "describe")]
     Show {
         #[arg(required_unless_present = "id")]
         subject: Option<String>,
@@ -69,12 +74,21 @@ pub enum SchemasCommand {
     #[command(long_flag = "check")]
     Check(Registration),
     /// Register a file as the next version of a subject, unless the subject has it.
+    #[command(visible_alias = "create")]
     Register {
         #[command(flatten)]
         registration: Registration,
         /// Register nothing: the same as `schemas check`.
         #[arg(long)]
         check: bool,
+    },
+    /// Delete subjects. Records that have their ids stay readable.
+    Delete {
+        #[arg(required = true)]
+        subjects: Vec<String>,
+        /// Remove subjects that were deleted before. Records that have their ids may become unreadable.
+        #[arg(long)]
+        permanent: bool,
     },
 }
 
@@ -95,8 +109,22 @@ pub struct Registration {
 type Report = (String, Value);
 
 pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
+    refuse_name_before_verb(arguments.subject.as_ref(), arguments.command.is_some())?;
     let registry = arguments.registry.require(&arguments.server);
     let (text, json) = match &arguments.command {
+        Some(SchemasCommand::Delete { subjects, permanent }) => {
+            let registry = registry?;
+            let delete = |subject| {
+                block_on(registry.delete_subject(subject, *permanent)).map(drop).map_err(Failure::from)
+            };
+            return outcomes::report(
+                "Deleted",
+                "subject",
+                arguments.format,
+                subjects.iter().map(|it| (it.clone(), delete(it))),
+            );
+        }
+        None if arguments.subject.is_some() => show(&registry?, arguments.subject.as_deref(), None, None)?,
         None => list(&registry?, "")?,
         Some(SchemasCommand::List { prefix }) => list(&registry?, prefix.as_deref().unwrap_or_default())?,
         Some(SchemasCommand::Show { subject, version, id }) => {

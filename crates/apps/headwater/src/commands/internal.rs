@@ -1,0 +1,76 @@
+//! Internal topics and groups in lists. A terminal shows a summary in their place; a pipe and JSON get every row.
+
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
+
+use headwater_base::acl::AclResourceType;
+use headwater_health::words::things;
+use headwater_tools::table::{Cell, Screen, Table};
+
+use crate::services::state::Owners;
+
+const OWNER: &str = "OWNER";
+/// The most owners that the summary names.
+const MAX_OWNERS: usize = 8;
+
+/// A table of topics or groups.
+pub struct Listing {
+    pub table: Table,
+    kind: AclResourceType,
+    /// `None` unless the output is a terminal.
+    owners: Option<Owners>,
+    shows_all: bool,
+    /// The owner of each row that was left out.
+    folded: Vec<String>,
+}
+
+impl Listing {
+    pub fn new(kind: AclResourceType, header: &[&str], shows_all: bool) -> Self {
+        let owners = std::io::stdout().is_terminal().then(|| Owners::of(kind));
+        Self { table: Table::new(&[header, &[OWNER]].concat()), kind, owners, shows_all, folded: Vec::new() }
+    }
+
+    /// Adds a row of the name and the cells after it.
+    pub fn row(&mut self, name: &str, cells: impl IntoIterator<Item = Cell>) {
+        match self.owners.as_ref().and_then(|owners| owners.find(name)) {
+            Some(owner) if !self.shows_all => self.folded.push(owner),
+            owner => self
+                .table
+                .row([Cell::from(name)].into_iter().chain(cells).chain([owner.unwrap_or_default().into()])),
+        }
+    }
+
+    pub fn render(mut self, screen: Screen) -> String {
+        self.table.leave_out_unused(&[OWNER]);
+        let table = self.table.render(screen);
+        if self.folded.is_empty() {
+            return table;
+        }
+        let owners: BTreeSet<&str> = self.folded.iter().map(String::as_str).collect();
+        let more = (owners.len() > MAX_OWNERS).then_some("…");
+        let owners = Vec::from_iter(owners.into_iter().take(MAX_OWNERS).chain(more)).join(", ");
+        let count =
+            things(self.folded.len() as u64, &format!("internal {}", self.kind.name().to_lowercase()));
+        format!("{table}--all also lists {count} ({}).\n", owners.escape_debug())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_terminal_folds_internal_rows() {
+        let rendered = |is_terminal: bool, shows_all| {
+            let kind = AclResourceType::Topic;
+            let owners = is_terminal.then(|| Owners::of(kind));
+            let mut listing = Listing { owners, ..Listing::new(kind, &["TOPIC"], shows_all) };
+            listing.row("_schemas", []);
+            listing.row("orders", []);
+            listing.render(Screen::default())
+        };
+        assert_eq!(rendered(false, false), "TOPIC\n_schemas\norders\n");
+        assert_eq!(rendered(true, false), "TOPIC\norders\n--all also lists 1 internal topic (registry).\n");
+        assert_eq!(rendered(true, true), "TOPIC     OWNER\n_schemas  registry\norders\n");
+    }
+}
