@@ -34,6 +34,8 @@ mod node;
 mod operations;
 mod panics;
 mod pipelining;
+#[cfg(feature = "services")]
+mod platform;
 mod quotas;
 mod recover;
 mod refused_batches;

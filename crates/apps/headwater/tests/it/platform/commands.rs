@@ -1,0 +1,85 @@
+//! The short commands for users, ACLs, settings and deletions.
+
+use headwater_testkit::wait_until;
+
+use super::{Platform, register};
+
+impl Platform {
+    /// Waits until a command has this outcome, and this text in its output. Runs of spaces count as one.
+    #[track_caller]
+    fn prints(&self, line: &str, succeeds: bool, text: &str) {
+        let observe = || {
+            let (has_succeeded, output) = self.run(line, b"");
+            let output = Vec::from_iter(output.split_whitespace()).join(" ");
+            (has_succeeded, if output.contains(text) { text.to_owned() } else { output })
+        };
+        headwater_testkit::eventually(observe, (succeeds, text.to_owned()));
+    }
+}
+
+#[test]
+fn a_user_is_created_authorized_and_deleted() {
+    let platform = Platform::start("--topic orders");
+    platform.ok_with("produce orders", "tea\n");
+    let created = platform.ok("users create ann");
+    platform.write_client_file("ann", created.split_whitespace().last().unwrap());
+    let consume = "consume orders --command-config ann";
+    for (line, succeeds, text) in [
+        ("users", true, "ann SCRAM-SHA-256,SCRAM-SHA-512"),
+        ("users create ann", false, "exists already"),
+        (consume, false, "uthoriz"),
+        ("acls create ann read --topic ord*", false, "--prefixed"),
+        ("acls create ann write --topic orders --group g", false, "A GROUP has only"),
+        ("acls create ann read,write --topic ord --group g --prefixed", true, "WRITE on TOPIC prefix ord"),
+        ("users ann", true, "User:ann ALLOW READ GROUP g PREFIXED *"),
+        ("acls bob", true, "There is no ACL."),
+        (consume, true, "tea"),
+        ("acls delete ann read --topic ord", false, "There is no ACL"),
+        ("acls create ann all --topic orders --deny", true, "Created ACL DENY"),
+        (consume, false, "uthoriz"),
+        ("acls delete ann all --topic orders --deny", true, "Deleted ACL DENY"),
+    ] {
+        platform.prints(line, succeeds, text);
+    }
+    assert_eq!(
+        platform.ok_with("users password ann --password-file -", "\u{feff}a b\r\n"),
+        "Updated user ann\n"
+    );
+    platform.prints(consume, false, "uthentication");
+    platform.write_client_file("ann", "a b");
+    platform.prints(consume, true, "tea");
+    platform.prints("users delete ann", true, "the ACLs of ann stay");
+    platform.prints(consume, false, "uthentication");
+}
+
+#[test]
+fn topics_groups_and_subjects_are_configured_and_deleted() {
+    let platform = Platform::start("");
+    platform.expect(200, "admin", &register("a-value", "\"int\""));
+    platform.ok("topics create t --config retention.ms=86400000");
+    platform.ok("kafka-producer-perf-test --topic t --num-records 2 --record-size 1 --throughput -1 --transactional-id x --transaction-duration-ms 600000");
+    wait_until("the marker is written", || platform.ok("topics --format json").contains(r#""records":3"#));
+    for (line, succeeds, text) in [
+        ("topics", true, "_schemas"),
+        ("topics t", true, "TOPIC PARTITION LEADER"),
+        ("topics t delete t", false, "after the command"),
+        ("topics config t", true, "retention.ms 86400000 topic"),
+        ("topics config t segment.ms=3600000 --unset retention.ms", true, "Configured topic t"),
+        ("topics config t", true, "SOURCE segment.ms 3600000 topic"),
+        ("groups config jobs share.auto.offset.reset=earliest", true, "Configured group jobs"),
+        ("groups config jobs", true, "share.auto.offset.reset earliest group"),
+        ("kafka-consumer-groups --group g --topic t --reset-offsets --to-offset 1 --execute", true, ""),
+        ("groups g", true, "t 0 1 3 2"),
+        ("kafka-consumer-groups --group g --topic t --reset-offsets --to-offset 2 --execute", true, ""),
+        ("groups describe g", true, "t 0 2 3 0"),
+        ("groups delete g", true, "Deleted group g"),
+        ("groups delete g", false, "There is no group g"),
+        ("schemas a-value", true, "\"int\""),
+        ("schemas delete a-value --permanent", false, "a-value"),
+        ("schemas delete a-value", true, "Deleted subject a-value"),
+        ("schemas delete a-value --permanent", true, "Deleted subject a-value"),
+        ("sql SHOW/**/TOPICS", true, "PARTITIONS"),
+    ] {
+        platform.prints(line, succeeds, text);
+    }
+}
