@@ -270,3 +270,19 @@ fn verdict(
     let refused = Refused { records: errors, ..refused(ErrorCode::InvalidRecord, message) };
     Some(if has_unregistered { Verdict::Unregistered(refused) } else { Verdict::Refused(refused) })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_batch_can_be_retried_unless_a_record_is_invalid() {
+        let refusal = |first| {
+            let outcomes = std::iter::once(first).chain(std::iter::repeat_n(Ok(()), 100)).map(Some);
+            let Some(Verdict::Refused(refused)) = verdict(outcomes, || true) else { panic!("not refused") };
+            (refused.code, refused.records.len())
+        };
+        assert_eq!(refusal(Ok(())), (ErrorCode::NotEnoughReplicas, 0));
+        assert_eq!(refusal(Err(Violation::Invalid("no id".to_owned()))), (ErrorCode::InvalidRecord, 1));
+    }
+}
