@@ -10,15 +10,28 @@ from pathlib import Path
 import recordings
 import takeover
 
-from harness.binlog import CLASSES, SERVERS, Server
+from harness.binlog import CLASSES, SERVERS, MariaDB, MySQL, Server
 from harness.broker import Broker
 from harness.connect import Worker
 from harness.paths import CONFORMANCE
 from harness.results import Checks, Failed
 
+# The connector must notice what these leave out of the binary log.
+FILTERS = ["--binlog-ignore-db=ignored", "--log-slave-updates=OFF"]
+
+
+class FilteringMySQL(MySQL):
+    def command(self) -> list[str]:
+        return [*super().command(), *FILTERS]
+
+
+class FilteringMariaDB(MariaDB):
+    def command(self) -> list[str]:
+        return [*super().command(), *FILTERS]
+
 
 def connector_tests(server: str) -> int:
-    with SERVERS[server]() as database:
+    with (FilteringMySQL if server == "mysql" else FilteringMariaDB)() as database:
         return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--lib", "--", "--ignored", "--test-threads=1", "tests::binlog_server"],
                                cwd=CONFORMANCE.parent, env=os.environ | {"MYSQL_PORT": str(database.port)})
 

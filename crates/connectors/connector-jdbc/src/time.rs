@@ -114,6 +114,10 @@ mod tests {
         }
         assert_eq!(timestamp_text(-MICROSECOND).as_deref(), Some("1969-12-31 23:59:59.999999"));
         assert_eq!(parse_timestamp("0044-03-15 BC").and_then(date_text).as_deref(), Some("0044-03-15 BC"));
+        assert_eq!(
+            parse_timestamp("-0004-02-29T12:00:00Z").and_then(date_text).as_deref(),
+            Some("0005-02-29 BC")
+        );
         assert_eq!(parse_time("-838:59:59.5").map(time_text).as_deref(), Some("-838:59:59.500000"));
         for text in ["0000-00-00", "infinity", "2023-02-29", "2024-02-29 12:00:00+é", "123456789é"] {
             assert_eq!(parse_timestamp(text), None, "{text}");

@@ -70,6 +70,11 @@ impl Task {
         let mut standby = None;
         if settings.streams() {
             if connection.query_one("SELECT pg_is_in_recovery()").await?.flag(0) {
+                if connection.major_version() < 16 {
+                    return Err(ConnectError::retriable(
+                        "The server is a standby. Before PostgreSQL 16 it must be promoted before it can stream changes.",
+                    ));
+                }
                 standby = Some(settings.connect(true).await?);
             }
             timeline.refresh(&mut connection).await?;

@@ -288,7 +288,10 @@ impl Mapping {
                 loses_precision(&it.field.schema, it.column.column_type)
             });
         }
-        if let Some(message) = &settings.null_warning {
+        // One table is enough to name the setting, and the status has room for few warnings.
+        if let Some(message) = &settings.null_warning
+            && !context.report().warnings.iter().any(|warning| warning.starts_with(message))
+        {
             warn(message, |it| it.field.schema.is_optional() && it.field.schema.default_value().is_some());
         }
     }

@@ -27,9 +27,6 @@ const MAX_SCHEMAS: usize = 16;
 /// A batch with no more statements than this is written in its order, without a query for the independence of its tables.
 const FEW_STATEMENTS: usize = 8;
 
-/// A low estimate of one statement's round trip.
-const STATEMENT_TIME: Duration = Duration::from_micros(200);
-
 /// A topic, and the table if it does not follow from the topic.
 type Route = (Arc<str>, Option<TableName>);
 
@@ -51,6 +48,8 @@ pub(super) struct Task {
     batch: u64,
     /// How long the last queries for independence took. On MariaDB they open every table of the server.
     catalog_time: Duration,
+    /// The average time of a statement in the last batch.
+    statement_time: Duration,
 }
 
 impl Task {
@@ -66,6 +65,7 @@ impl Task {
             targets: HashMap::new(),
             batch: 0,
             catalog_time: Duration::ZERO,
+            statement_time: Duration::ZERO,
         })
     }
 
@@ -124,7 +124,7 @@ impl Task {
             InsertMode::Insert => 0,
             _ => plan(changes, &independent).len(),
         };
-        if statements <= FEW_STATEMENTS || STATEMENT_TIME * (statements as u32) < self.catalog_time {
+        if statements <= FEW_STATEMENTS || self.statement_time * (statements as u32) < self.catalog_time {
             // One slow query must not decide for ever.
             self.catalog_time -= self.catalog_time / 64;
             return Ok(independent);
@@ -184,14 +184,20 @@ impl SinkTask for Task {
             return Ok(Durable::All);
         }
         let independent = self.independent_tables(&changes).await?;
-        match writer::write(&mut self.connection, &changes, &independent, self.settings.insert_mode, bad)
-            .await
-        {
+        let started = Instant::now();
+        let outcome =
+            writer::write(&mut self.connection, &changes, &independent, self.settings.insert_mode, bad).await;
+        match outcome {
+            Ok(groups) => {
+                // BEGIN and COMMIT are statements too.
+                self.statement_time = started.elapsed() / (groups as u32 + 2);
+                Ok(Durable::All)
+            }
             // A table may have changed since it was looked up. A new task looks again, and fails if that does not help.
             Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
                 Err(ConnectError::retriable(error.message()))
             }
-            outcome => outcome.map(|()| Durable::All),
+            Err(error) => Err(error),
         }
     }
 }

@@ -20,20 +20,24 @@ const MAX_BYTES: usize = 2 << 20;
 /// Writes all changes in one transaction. If a row is rejected, it writes each half in the same way, down to single rows.
 ///
 /// The halves are those of the original order. So the record before a key's bad record is written, and so are two keys that only
-/// the database takes for equal.
+/// the database takes for equal. Returns the number of groups that were written.
 pub(super) async fn write(
     connection: &mut Connection,
     changes: &[Change],
     independent: &HashSet<&TableName>,
     mode: InsertMode,
     bad: &mut BadRecords,
-) -> Result<()> {
+) -> Result<usize> {
+    let mut groups = 0;
     let mut pending = vec![changes];
     // The first failure may come from a prepared statement that is older than a column's type, so that row is tried again.
     let mut has_failed = false;
     while let Some(part) = pending.pop() {
         match transaction(connection, part, independent, mode).await {
-            Ok(()) => continue,
+            Ok(written) => {
+                groups += written;
+                continue;
+            }
             Err(error) if error.kind() != ErrorKind::BadRow => return Err(error.into()),
             Err(error) => match part {
                 [_] if !has_failed => pending.push(part),
@@ -47,7 +51,7 @@ pub(super) async fn write(
         has_failed = true;
         connection.rollback().await?;
     }
-    Ok(())
+    Ok(groups)
 }
 
 async fn transaction(
@@ -55,15 +59,16 @@ async fn transaction(
     changes: &[Change],
     independent: &HashSet<&TableName>,
     mode: InsertMode,
-) -> database::Result<()> {
+) -> database::Result<usize> {
     connection.begin().await?;
-    for group in plan(changes, independent) {
-        let written = write_group(connection, &group, mode).await;
+    let groups = plan(changes, independent);
+    for group in &groups {
+        let written = write_group(connection, group, mode).await;
         written.map_err(|error| {
             error.context(format_args!("Cannot write to the table {}", group[0].layout.table))
         })?;
     }
-    connection.commit().await
+    connection.commit().await.map(|()| groups.len())
 }
 
 async fn write_group(

@@ -365,3 +365,26 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
         }
     }
 }
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
+    let mut database = Database::create("ignored").await;
+    database.append(0..1).await;
+    assert!(
+        failure(&mut database, &[]).await.contains("keeps the changes of ignored.t out of the binary log")
+    );
+
+    let mut database = streaming("replicated").await;
+    database.append(1..2).await;
+    // Only the applier runs, so the replica connects to nothing.
+    let source = if database.is_mariadb().await {
+        "MASTER TO MASTER_HOST"
+    } else {
+        "REPLICATION SOURCE TO SOURCE_HOST"
+    };
+    database.run(&format!("CHANGE {source} = '127.0.0.1'; START REPLICA SQL_THREAD")).await;
+    let outcome = database.read(&[], 1).await;
+    database.run("STOP REPLICA; RESET REPLICA ALL").await;
+    assert!(outcome.expect_err("the task fails").message().contains("_updates=ON"));
+}

@@ -14,6 +14,9 @@ use crate::task::Session;
 
 const HISTORY: &str = "headwater_tables";
 
+/// Each change of a list of tables is a new warning, and the status must keep room for those about gaps.
+const MAX_WARNINGS: usize = 12;
+
 /// A change of the history. One offset must store it with the snapshots, and only then may the task fail.
 #[derive(Default)]
 pub struct Outcome {
@@ -100,7 +103,9 @@ fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
         if !problem.is_warning {
             return Err(ConnectError::fatal(problem.message));
         }
-        context.warn(problem.message);
+        if context.report().warnings.len() < MAX_WARNINGS {
+            context.warn(problem.message);
+        }
     }
     Ok(())
 }
