@@ -22,6 +22,11 @@ pub trait Connector: Send + Sync {
     /// The connector's own settings. The worker adds the common ones, and checks types and ranges before `validate`.
     fn config_def(&self) -> ConfigDef;
 
+    /// Whether it uses a setting that `config_def` does not have, such as one that it passes to a client. The worker warns of all others.
+    fn passes_on(&self, _setting: &str) -> bool {
+        false
+    }
+
     /// The class of the key, value and header converters that the connector's settings do not name, in place of the worker's. For
     /// a connector whose records are bytes already.
     fn default_converter(&self) -> Option<&'static str> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use headwater_connect_data::Result;
+use headwater_connect_data::{ConnectError, Result};
 
 use crate::files::FileAccess;
 
@@ -40,13 +40,20 @@ pub struct Context {
     task: u32,
     files: Arc<FileAccess>,
     report: Arc<Mutex<Report>>,
+    retrying: Arc<Mutex<Option<ConnectError>>>,
 }
 
 impl Context {
     /// A context for this connector's task; for the worker and for tests.
     #[must_use]
     pub fn new(connector: &str, task: u32, files: FileAccess) -> Self {
-        Self { connector: connector.into(), task, files: Arc::new(files), report: Arc::default() }
+        Self {
+            connector: connector.into(),
+            task,
+            files: Arc::new(files),
+            report: Arc::default(),
+            retrying: Arc::default(),
+        }
     }
 
     /// The connector's name.
@@ -91,6 +98,18 @@ impl Context {
         if report.warnings.len() < MAX_WARNINGS && !report.warnings.contains(&message) {
             report.warnings.push(message);
         }
+    }
+
+    /// Reports an outage that the task retries by itself; `None` after the failed step has succeeded. The worker shows it in the
+    /// status and applies `errors.retry.timeout`.
+    pub fn set_retrying(&self, cause: Option<ConnectError>) {
+        *self.retrying.lock().unwrap_or_else(PoisonError::into_inner) = cause;
+    }
+
+    /// See [`Self::set_retrying`].
+    #[must_use]
+    pub fn retrying(&self) -> Option<ConnectError> {
+        self.retrying.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// What was reported so far.

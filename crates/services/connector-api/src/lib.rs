@@ -4,8 +4,9 @@
 //! `#[async_trait]`, and a [`Plugin`] row in the worker's table. It moves records between an external system and the worker.
 //!
 //! The worker does the rest: converters, transforms, pipelining, back-pressure, offsets, transactions, error tolerance and the
-//! dead-letter queue. A connector does not reconnect or retry either: it returns [`ConnectError::retriable`], and the worker
+//! dead-letter queue. A connector need not reconnect or retry either: it returns [`ConnectError::retriable`], and the worker
 //! drops the task, waits, and starts a new one from the stored offsets, without a time limit. Any other error fails the task.
+//! A task for which a restart is costly may retry by itself, and then calls [`Context::set_retrying`].
 //!
 //! Invariants, which [`suite`] checks for every connector
 //! - A source that starts from the offsets of any batch skips nothing, and repeats nothing if it supports exactly once.
@@ -19,8 +20,11 @@
 mod connector;
 mod context;
 mod files;
+mod numbers;
 mod offsets;
 mod problem;
+mod put;
+pub mod reporter;
 mod sink;
 mod source;
 pub mod suite;
@@ -31,9 +35,11 @@ pub use headwater_connect_data::{ConnectError, Properties, Result};
 pub use connector::{Connector, Plugin};
 pub use context::{Context, Progress, Report};
 pub use files::FileAccess;
+pub use numbers::first_inexact_number;
 pub use offsets::{Fields, SourceOffsets};
 pub use problem::Problem;
-pub use sink::{BadRecords, Durable, Flush, Partition, SinkConnector, SinkRecord, SinkTask, TopicInfo};
+pub use put::{BadRecords, PutContext, PutHost};
+pub use sink::{Durable, Flush, Partition, SinkConnector, SinkRecord, SinkTask, TopicInfo};
 pub use source::{
     Boundary, RecordFailure, SourceBatch, SourceConnector, SourceTask, WriteObserver, WrittenRun,
 };

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use headwater_connect_data::{ConnectError, Properties, Record, Result};
+use headwater_connect_data::{Properties, Record, Result};
 
 use crate::connector::Connector;
 use crate::context::Context;
+use crate::put::PutContext;
 
 /// A class of sink connectors. One that can run several tasks returns `max_tasks` configurations from
 /// [`Connector::task_configs`]; the tasks share the partitions as a consumer group.
@@ -29,8 +30,11 @@ pub trait SinkTask: Send {
     fn set_topic(&mut self, _topic: TopicInfo) {}
 
     /// Writes or buffers records, which are in order within each partition. A record that can never be written is reported to
-    /// `bad` and skipped; all others must be written.
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable>;
+    /// `put` and skipped; all others must be written or [deferred](PutContext::defer).
+    ///
+    /// A sink that sends several requests [acknowledges](PutContext::acknowledge) its progress after each, and checks
+    /// [`PutContext::should_yield`] before the next.
+    async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable>;
 
     /// Called before offsets are committed, unless everything is durable already. With [`Flush::Final`] the task must afterwards
     /// have forgotten what it does not report as durable: those records will be put again, here or in another task.
@@ -91,33 +95,4 @@ pub enum Flush {
     Periodic,
     /// Partitions are revoked, or the task stops.
     Final,
-}
-
-/// The records of one `put` that the external system refuses. The worker logs them and writes them to the dead-letter queue.
-#[derive(Debug)]
-pub struct BadRecords {
-    is_tolerant: bool,
-    reported: BTreeMap<usize, String>,
-}
-
-impl BadRecords {
-    /// For the worker and for tests. `is_tolerant` is `errors.tolerance=all`.
-    #[must_use]
-    pub fn new(is_tolerant: bool) -> Self {
-        Self { is_tolerant, reported: BTreeMap::new() }
-    }
-
-    /// Reports the record at this index of the `put`. Never report a record because of an outage.
-    ///
-    /// # Errors
-    /// Bad records are not tolerated. Return the error from `put`.
-    pub fn report(&mut self, index: usize, message: impl Into<String>) -> Result<()> {
-        let message = self.reported.entry(index).or_insert(message.into());
-        if self.is_tolerant { Ok(()) } else { Err(ConnectError::data(message.as_str())) }
-    }
-
-    /// The indexes and messages, in order.
-    pub fn iter(&self) -> impl Iterator<Item = (usize, &str)> {
-        self.reported.iter().map(|(index, message)| (*index, message.as_str()))
-    }
 }

@@ -3,6 +3,8 @@
 //! A connector's crate implements a fixture around its real system and calls [`check_source`] or [`check_sink`] from a
 //! `#[tokio::test]`. Items are numbered from 1. Both functions panic with the promise that is broken.
 
+mod faults;
+
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -13,6 +15,8 @@ use crate::{
     BadRecords, Connector, Context, Durable, FileAccess, Flush, Partition, Properties, SinkConnector,
     SinkRecord, SinkTask, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
 };
+
+pub use faults::{Faults, FaultySinkFixture, check_sink_under_faults};
 
 /// The limit of each wait. Only a broken connector reaches it.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -104,11 +108,13 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
 
     let mut task = start().await;
     put_durably(&mut *task, fixture, 91..201, None).await;
-    let mut ids = stored(fixture).await;
-    if !fixture.is_idempotent() {
-        ids.dedup();
-    }
-    assert_eq!(ids, Vec::from_iter(1..201), "a restarted task keeps earlier items and accepts repeated ones");
+    let mut expected = Vec::from_iter((1..201).chain((91..101).filter(|_| !fixture.is_idempotent())));
+    expected.sort_unstable();
+    assert_eq!(
+        stored(fixture).await,
+        expected,
+        "a restarted task keeps earlier items, and stores only repeated ones twice"
+    );
 
     if let Some(record) = fixture.bad_record() {
         let bad = put_durably(&mut *task, fixture, 201..211, Some((4, record.clone()))).await;

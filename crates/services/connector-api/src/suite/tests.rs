@@ -140,3 +140,14 @@ async fn a_sink_that_loses_good_records_fails() {
     let sink = List { has_bug: true, ..List::default() };
     check_sink(&sink, &mut sink.clone()).await;
 }
+
+impl FaultySinkFixture for List {
+    fn set_faults(&mut self, _: Faults) {}
+}
+
+#[tokio::test]
+#[should_panic(expected = "a put ends after its time budget")]
+async fn a_sink_that_ignores_its_time_budget_fails() {
+    let sink = List::default();
+    check_sink_under_faults(&sink, &mut sink.clone()).await;
+}

@@ -1,0 +1,146 @@
+//! The time budget and the partial results of one `put`.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use headwater_connect_data::{ConnectError, Result};
+use tokio::time::{Instant, sleep};
+
+use crate::reporter::ReporterRecord;
+use crate::sink::{Durable, Partition};
+
+/// The name of [`PutContext`] in a sink that only reports bad records.
+pub type BadRecords = PutContext;
+
+/// What the worker provides during a `put`.
+#[async_trait]
+pub trait PutHost: fmt::Debug + Send + Sync {
+    /// Whether the task is to pause or stop.
+    fn is_interrupted(&self) -> bool;
+
+    /// The current end offset of a partition.
+    async fn end_offset(&self, partition: &Partition) -> Result<i64>;
+}
+
+/// The state of one `put`. Indexes and counts refer to its records.
+#[derive(Debug, Default)]
+pub struct PutContext {
+    is_tolerant: bool,
+    deadline: Option<Instant>,
+    host: Option<Arc<dyn PutHost>>,
+    bad_records: BTreeMap<usize, String>,
+    reporter_records: Vec<(usize, ReporterRecord)>,
+    acknowledged: usize,
+    is_deferred: bool,
+    retry_at: Option<Instant>,
+}
+
+/// For sinks.
+impl PutContext {
+    /// Reports a record that the external system refuses. The worker logs it and writes it to the dead-letter queue. Never report a
+    /// record because of an outage.
+    ///
+    /// # Errors
+    /// Bad records are not tolerated. Return the error from `put`.
+    pub fn report(&mut self, index: usize, message: impl Into<String>) -> Result<()> {
+        let message = self.bad_records.entry(index).or_insert(message.into());
+        if self.is_tolerant { Ok(()) } else { Err(ConnectError::data(message.as_str())) }
+    }
+
+    /// Has the worker write to a reporter topic before it commits the record at `index`.
+    pub fn publish(&mut self, index: usize, record: ReporterRecord) {
+        self.reporter_records.push((index, record));
+    }
+
+    /// The first `count` records, and all records of earlier puts, are durable or reported. The worker commits them even if this
+    /// `put` fails.
+    pub fn acknowledge(&mut self, count: usize) {
+        self.acknowledged = self.acknowledged.max(count);
+    }
+
+    /// Whether the sink must return [`Self::defer`] instead of starting another request. The time budget counts only after an
+    /// acknowledgement, so that the slowest destination still makes progress.
+    #[must_use]
+    pub fn should_yield(&self) -> bool {
+        let is_late = self.acknowledged > 0 && self.deadline.is_some_and(|it| Instant::now() >= it);
+        is_late || self.retry_at.is_some() || self.host.as_ref().is_some_and(|host| host.is_interrupted())
+    }
+
+    /// The result of a `put` that ends early. The unacknowledged records are put again, unless their partitions are revoked.
+    #[must_use]
+    pub fn defer(&mut self) -> Durable {
+        self.is_deferred = true;
+        Durable::Unchanged
+    }
+
+    /// Waits before a retry. The worker takes over a wait that exceeds the time budget, and [`Self::should_yield`] is then true.
+    pub async fn back_off(&mut self, delay: Duration) {
+        let end = Instant::now() + delay;
+        match self.deadline {
+            Some(deadline) if end >= deadline => self.retry_at = Some(end),
+            _ => sleep(delay).await,
+        }
+    }
+
+    /// The current end offset of a partition, which costs a request; `None` without a worker.
+    ///
+    /// # Errors
+    /// The brokers are not available.
+    pub async fn end_offset(&self, partition: &Partition) -> Result<Option<i64>> {
+        let Some(host) = &self.host else { return Ok(None) };
+        host.end_offset(partition).await.map(Some)
+    }
+}
+
+/// For the worker and for tests.
+impl PutContext {
+    /// A context without a time budget. `is_tolerant` is `errors.tolerance=all`.
+    #[must_use]
+    pub fn new(is_tolerant: bool) -> Self {
+        Self { is_tolerant, ..Self::default() }
+    }
+
+    /// Adds a time budget, which starts now.
+    #[must_use]
+    pub fn with_budget(self, budget: Duration) -> Self {
+        Self { deadline: Some(Instant::now() + budget), ..self }
+    }
+
+    /// Adds the worker.
+    #[must_use]
+    pub fn with_host(self, host: Arc<dyn PutHost>) -> Self {
+        Self { host: Some(host), ..self }
+    }
+
+    /// The indexes and messages of the bad records, in order.
+    pub fn iter(&self) -> impl Iterator<Item = (usize, &str)> {
+        self.bad_records.iter().map(|(index, message)| (*index, message.as_str()))
+    }
+
+    /// See [`Self::publish`].
+    #[must_use]
+    pub fn reporter_records(&self) -> &[(usize, ReporterRecord)] {
+        &self.reporter_records
+    }
+
+    /// See [`Self::acknowledge`].
+    #[must_use]
+    pub fn acknowledged(&self) -> usize {
+        self.acknowledged
+    }
+
+    /// See [`Self::defer`].
+    #[must_use]
+    pub fn is_deferred(&self) -> bool {
+        self.is_deferred
+    }
+
+    /// The earliest time of the next `put`.
+    #[must_use]
+    pub fn retry_at(&self) -> Option<Instant> {
+        self.retry_at
+    }
+}
