@@ -27,6 +27,10 @@ impl Connector for MirrorHeartbeat {
         "org.apache.kafka.connect.mirror.MirrorHeartbeatTask"
     }
 
+    fn passes_on(&self, setting: &str) -> bool {
+        settings::is_client_setting(setting)
+    }
+
     fn config_def(&self) -> ConfigDef {
         settings::heartbeat()
     }

@@ -49,6 +49,10 @@ pub(crate) fn heartbeat() -> ConfigDef {
     periodic(definition, "emit.heartbeats", true, 1, "heartbeats are written")
 }
 
+pub(crate) fn is_client_setting(name: &str) -> bool {
+    ["source.", "target.", "producer.", "consumer.", "admin."].iter().any(|prefix| name.starts_with(prefix))
+}
+
 /// The interval of `STEM.interval.seconds`; `None` if the work is switched off.
 pub(crate) fn interval(config: &Config, stem: &str) -> Option<Duration> {
     let seconds =

@@ -37,6 +37,10 @@ macro_rules! sink_connector {
                 $task_class
             }
 
+            fn passes_on(&self, setting: &str) -> bool {
+                setting.starts_with("connection.")
+            }
+
             fn config_def(&self) -> ConfigDef {
                 $flavor.config_def()
             }

@@ -35,6 +35,10 @@ impl Connector for JdbcSource {
         "io.confluent.connect.jdbc.source.JdbcSourceTask"
     }
 
+    fn passes_on(&self, setting: &str) -> bool {
+        setting.starts_with("connection.")
+    }
+
     fn config_def(&self) -> ConfigDef {
         settings::config_def()
     }

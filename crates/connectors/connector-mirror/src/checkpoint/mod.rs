@@ -75,6 +75,10 @@ impl Connector for MirrorCheckpoint {
         "org.apache.kafka.connect.mirror.MirrorCheckpointTask"
     }
 
+    fn passes_on(&self, setting: &str) -> bool {
+        settings::is_client_setting(setting)
+    }
+
     fn config_def(&self) -> ConfigDef {
         settings::checkpoint()
     }

@@ -48,6 +48,10 @@ impl Connector for MirrorSource {
         "org.apache.kafka.connect.mirror.MirrorSourceTask"
     }
 
+    fn passes_on(&self, setting: &str) -> bool {
+        settings::is_client_setting(setting)
+    }
+
     fn config_def(&self) -> ConfigDef {
         settings::source()
     }
