@@ -92,6 +92,7 @@ def both(connect: Connect) -> None:
     connect.until(lambda: worker.request("POST", "/connectors", {"name": "java", "config": NUMBERS}))
     must_arrive(connect)
     must(worker.request("GET", "/connectors") == ["java", "native"] and set(worker.owners()) == {"native-0", "java-0"}, "the lists are not merged")
+    must(worker.request("GET", "/connectors/java/status")["connector"]["worker"] == "java", "the status does not name the Java worker")
     classes = [plugin["class"] for plugin in worker.request("GET", "/connector-plugins")]
     must(VERIFIABLE in classes and "headwater.connect.OutboxSourceConnector" in classes and len(classes) == len(set(classes)), f"the plugins are {classes}")
     must(worker.request("PUT", f"/connector-plugins/{VERIFIABLE}/config/validate", {"connector.class": VERIFIABLE})["error_count"] > 0, "no error in an empty configuration")

@@ -43,7 +43,7 @@ impl EmbeddedWorker {
     /// The offsets topic cannot be read.
     pub async fn offsets(&self, connector: &Properties) -> Result<SourceOffsets, ConnectError> {
         let connector = ConnectorConfig::read(&self.0.config, connector)?;
-        self.0.connector_offsets(&connector).await?.read().await
+        self.0.connector_offsets(&connector)?.read().await
     }
 }
 

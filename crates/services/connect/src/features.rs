@@ -20,6 +20,15 @@ pub const OPTIONAL_CONNECTORS: [(&str, &[&str]); 2] = [
     ),
 ];
 
+/// The name under which a class is built in, if its maker has renamed it.
+pub(crate) fn built_in_name(name: &str) -> &str {
+    const OPENSEARCH: &str = "io.aiven.kafka.connect.opensearch.OpenSearchSinkConnector";
+    match name == OPENSEARCH || is_alias(name, OPENSEARCH) {
+        true => "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector",
+        false => name,
+    }
+}
+
 /// Whether `name` is the simple name of `class`, with or without `Connector`.
 pub(crate) fn is_alias(name: &str, class: &str) -> bool {
     let simple = class.rsplit('.').next().unwrap_or_default();

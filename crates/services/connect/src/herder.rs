@@ -94,15 +94,12 @@ impl Herder {
     }
 
     fn reconcile_tasks(&mut self, wanted: &BTreeMap<TaskId, &StoredConnector>) {
-        let command = |connector: &StoredConnector| {
-            if connector.target == TargetState::Paused { Command::Pause } else { Command::Run }
-        };
         let mut replaced = Vec::new();
         self.tasks.retain(|id, task| {
             let current = wanted.get(id).filter(|connector| connector.tasks_version == task.version);
             let next = current
                 .filter(|_| *task.command.borrow() != Command::Stop)
-                .map_or(Command::Stop, |it| command(it));
+                .map_or(Command::Stop, |it| next_command(it, *task.command.borrow()));
             task.command.send_if_modified(|command| std::mem::replace(command, next) != next);
             let is_over = next == Command::Stop && task.running.is_none();
             match (is_over, wanted.contains_key(id)) {
@@ -115,7 +112,7 @@ impl Herder {
         for (id, connector) in wanted {
             if !self.tasks.contains_key(id) {
                 let state = if replaced.contains(id) { RunState::Restarting } else { RunState::Unassigned };
-                self.start_task(id, connector, command(connector), state);
+                self.start_task(id, connector, next_command(connector, Command::Pause), state);
             }
         }
     }
@@ -188,5 +185,14 @@ impl Herder {
             // No connector has this version.
             connector.version = 0;
         }
+    }
+}
+
+/// A task whose settings are out of date does not start or resume. It stays paused until the leader's new task configurations replace it.
+fn next_command(connector: &StoredConnector, current: Command) -> Command {
+    match connector.target {
+        TargetState::Paused => Command::Pause,
+        _ if connector.applied_config != connector.config => current,
+        _ => Command::Run,
     }
 }

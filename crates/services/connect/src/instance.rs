@@ -13,6 +13,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::clients::connect_error;
+use crate::config::local_registry::LocalRegistry;
 use crate::connector_file::NewConnector;
 use crate::java::{self, JavaWorker};
 use crate::settings::{Mode, WorkerConfig};
@@ -40,7 +41,10 @@ pub(crate) struct Instance {
 impl Instance {
     pub(crate) fn start(context: Context, mode: Mode, plugins: &'static [Plugin]) -> Arc<Self> {
         let files = context.directory().map(|directory| directory.join(DEFAULT_FILES_DIRECTORY));
-        let config = Arc::new(WorkerConfig::new(mode, context.settings().clone(), plugins, files));
+        let config = Arc::new(WorkerConfig {
+            registry: LocalRegistry::find(&context),
+            ..WorkerConfig::new(mode, context.settings().clone(), plugins, files)
+        });
         let worker = watch::Sender::new(Err("It is reading its topics.".to_owned()));
         let java = java::is_enabled(&config).then(|| JavaWorker::new(context.clone()));
         if java.is_none() && !config.settings.list("plugin.path").is_empty() {

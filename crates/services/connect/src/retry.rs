@@ -9,13 +9,14 @@ use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
 
 const FIRST_DELAY: Duration = Duration::from_millis(300);
+const MIN_DELAY: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
 pub(crate) struct Backoff {
-    /// The start of the current outage, and the last pause.
-    outage: Option<(Instant, Duration)>,
-    /// The last attempt could not connect, so a successful start ends the outage.
-    pub ends_with_start: bool,
+    outage_start: Option<Instant>,
+    last_delay: Option<Duration>,
+    /// In this outage, a step after the start has failed, so a successful start does not end it.
+    pub has_failed_after_start: bool,
 }
 
 impl Backoff {
@@ -30,22 +31,36 @@ impl Backoff {
         if !error.is_retriable() {
             return Err(error);
         }
-        let millis = |name| Duration::from_millis(connector.common.long(name).try_into().unwrap_or(0));
-        let (since, delay) =
-            self.outage.map_or((now, FIRST_DELAY), |(since, last)| (since, last.saturating_mul(2)));
-        let limit = millis("errors.retry.timeout");
-        if !limit.is_zero() && now - since >= limit {
-            return Err(error.context("The outage has lasted longer than errors.retry.timeout"));
+        self.note_outage(connector, &error, status, now)?;
+        let delay = self.last_delay.map_or(FIRST_DELAY, |last| last.saturating_mul(2));
+        Ok(*self.last_delay.insert(delay.min(millis(connector, "errors.retry.delay.max.ms")).max(MIN_DELAY)))
+    }
+
+    /// Shows the cause in the status. Returns the error with which to fail after `errors.retry.timeout`.
+    pub(crate) fn note_outage(
+        &mut self,
+        connector: &ConnectorConfig,
+        cause: &ConnectError,
+        status: &LiveStatus,
+        now: Instant,
+    ) -> Result<()> {
+        let limit = millis(connector, "errors.retry.timeout");
+        if now - *self.outage_start.get_or_insert(now) >= limit && !limit.is_zero() {
+            return Err(ConnectError::fatal(format!(
+                "The outage has lasted longer than errors.retry.timeout: {cause}"
+            )));
         }
-        let delay = delay.min(millis("errors.retry.delay.max.ms")).max(Duration::from_millis(10));
-        self.outage = Some((since, delay));
-        status.set_retrying(Some(error.message()));
-        Ok(delay)
+        status.set_retrying(Some(cause.message()));
+        Ok(())
     }
 
     pub(crate) fn reset(&mut self, status: &LiveStatus) {
-        if self.outage.take().is_some() {
+        if std::mem::take(self).outage_start.is_some() {
             status.set_retrying(None);
         }
     }
+}
+
+fn millis(connector: &ConnectorConfig, setting: &str) -> Duration {
+    Duration::from_millis(connector.common.long(setting).try_into().unwrap_or(0))
 }

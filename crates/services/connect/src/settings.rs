@@ -7,6 +7,7 @@ use headwater_connector_api::{FileAccess, Plugin};
 use headwater_host::Settings;
 use headwater_host::definition::{Check, Definition, NULL, boolean, int, is, list, long, short, text};
 
+use crate::config::local_registry::LocalRegistry;
 use crate::features;
 
 const JSON: &str = "org.apache.kafka.connect.json.JsonConverter";
@@ -83,6 +84,7 @@ pub(crate) struct WorkerConfig {
     pub settings: Settings,
     pub plugins: &'static [Plugin],
     pub files: FileAccess,
+    pub registry: Option<LocalRegistry>,
 }
 
 impl WorkerConfig {
@@ -104,7 +106,7 @@ impl WorkerConfig {
             },
             (true, _) => FileAccess::Unrestricted,
         };
-        Self { mode, settings, plugins, files }
+        Self { mode, settings, plugins, files, registry: None }
     }
 
     /// A text setting; empty if it is not set.
@@ -142,7 +144,7 @@ impl WorkerConfig {
 
     /// Finds a connector by its class name, or by its simple name with or without `Connector`.
     pub(crate) fn plugin(&self, name: &str) -> Result<Plugin, String> {
-        let name = name.trim();
+        let name = features::built_in_name(name.trim());
         let class = |plugin: &Plugin| plugin.connector().class();
         let is_alias = |plugin: &&Plugin| features::is_alias(name, class(plugin));
         let exact = self.plugins.iter().find(|plugin| class(plugin) == name);

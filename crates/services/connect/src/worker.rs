@@ -18,7 +18,7 @@ use crate::status::{LocalStatuses, Publisher};
 use crate::store::configs::{ConfigStore, Request};
 use crate::store::offsets::{ConnectorOffsets, OffsetStore};
 use crate::store::statuses::{RunState, Status, Statuses, Subject};
-use crate::store::{self, Table};
+use crate::store::{self, Table, startup};
 
 /// The version that plugins report.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -48,13 +48,18 @@ impl Worker {
     /// Creates the topics that do not exist, and reads them.
     pub(crate) async fn open(config: Arc<WorkerConfig>, base: BaseConfig, id: String) -> Result<Self> {
         let topic = |kind| store::topic(&base, &config, kind, config.text(&format!("{kind}.storage.topic")));
-        let offsets = match config.mode {
+        let admin = base.admin().client_id("headwater-connect").build().map_err(connect_error)?;
+        let offsets = Arc::new(match config.mode {
             Mode::Standalone => OffsetStore::in_file(config.text("offset.storage.file.filename").into())?,
-            _ => OffsetStore::in_topic(Table::open(topic("offset")).await.map_err(connect_error)?),
-        };
+            _ => OffsetStore::in_topic(config.text("offset.storage.topic"), topic("offset")),
+        });
+        startup::prepare_offsets(&offsets, &admin).await?;
         let (configs, statuses) = match config.is_distributed() {
-            true => tokio::try_join!(Table::open(topic("config")), Table::open(topic("status")))
-                .map_err(connect_error)?,
+            true => tokio::try_join!(
+                startup::open_configs(topic("config"), &admin, config.config_transactional_id()),
+                Table::open(topic("status"))
+            )
+            .map_err(connect_error)?,
             false => (Table::in_memory(), Table::in_memory()),
         };
         let task_thread = ClientThread::start("clients-tasks")
@@ -62,11 +67,11 @@ impl Worker {
         let worker = Self {
             id,
             url: String::new(),
-            admin: base.admin().client_id("headwater-connect").build().map_err(connect_error)?,
+            admin,
             task_thread,
             configs: ConfigStore::new(configs, config.config_transactional_id()),
             statuses,
-            offsets: Arc::new(offsets),
+            offsets,
             local: LocalStatuses::default(),
             assignment: watch::Sender::new(Assignment {
                 is_member: config.mode == Mode::Standalone,
@@ -161,7 +166,7 @@ impl Worker {
             .map_err(connect_error)
     }
 
-    pub(crate) async fn connector_offsets(&self, connector: &ConnectorConfig) -> Result<ConnectorOffsets> {
+    pub(crate) fn connector_offsets(&self, connector: &ConnectorConfig) -> Result<ConnectorOffsets> {
         let of_worker = Arc::clone(&self.offsets);
         // A transaction cannot write its offsets to another cluster than its records.
         let is_remote =
@@ -175,7 +180,7 @@ impl Worker {
                 ["bootstrap.", "security.", "sasl.", "ssl."].iter().any(|prefix| key.starts_with(prefix))
             });
             let log = store::topic(&base, &self.config, "offset", topic).set_all(&overrides);
-            own = Some(OffsetStore::in_topic(Table::open(log).await.map_err(connect_error)?));
+            own = Some(OffsetStore::in_topic(topic, log));
         }
         Ok(ConnectorOffsets { connector: connector.name().to_owned(), of_worker, own })
     }

@@ -25,6 +25,7 @@ fn shared() -> ConfigDef {
         .define(Setting::class("value.converter").low().display_name("Value converter class").doc("The format of values in Kafka. By default the worker's."))
         .define(Setting::class("header.converter").low().display_name("Header converter class").doc("The format of header values in Kafka. By default the worker's."))
         .define(Setting::string("config.action.reload").default("restart").validator(Validator::OneOf(&["none", "restart"])).ignored())
+        .define(Setting::string("headwater.worker").default("auto").one_of(&["auto", "native", "java"]).low().display_name("Worker").doc("Which worker runs a new connector. With auto, the Java worker runs it if a class is not built in."))
         .ignore(&["tasks.max.enforce", "*.plugin.version"])
         .refuse(&["plugin.path"], "it can be set only in the worker's own settings.")
         .group("Transforms")

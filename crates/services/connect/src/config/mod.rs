@@ -1,7 +1,9 @@
 //! A connector's settings, from what a user wrote to what a task runs with.
 
 pub(crate) mod common;
+pub(crate) mod local_registry;
 pub(crate) mod secrets;
+mod unknown;
 pub(crate) mod validation;
 pub(crate) mod variables;
 

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use super::common::{self, DEAD_LETTER_TOPIC};
 use super::secrets::Secrets;
-use super::{ConnectorConfig, variables};
+use super::{ConnectorConfig, unknown, variables};
 use crate::clients::ROLES;
 use crate::settings::WorkerConfig;
 use crate::task::converters::{self, Part};
@@ -48,7 +48,7 @@ impl Validation {
         let mut definition = super::full_definition(plugin, &resolved);
         let mut found = Vec::new();
         for part in Part::ALL {
-            match converters::definition(&resolved, part) {
+            match converters::definition(worker, &resolved, part) {
                 Ok(settings) => definition = definition.embed(&format!("{}.", part.setting()), settings),
                 Err(problem) => found.push(problem),
             }
@@ -60,6 +60,8 @@ impl Validation {
             Plugin::Sink(_) => check_topics(&resolved, &mut found),
         }
         check_overrides(worker, &resolved, &mut found);
+        found.extend(crate::java::check_selection(&resolved));
+        found.extend(unknown::problems(plugin, &definition, &resolved));
         // A value whose variable is not resolved has only that problem.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));
         let secrets = Secrets::of(&definition, raw, &resolved);
@@ -164,7 +166,8 @@ fn check_exactly_once(
 
 fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {
     let value = |name: &str| properties.get(name).map_or("", |it| it.trim());
-    let (topics, pattern, dead_letters) = (value("topics"), value("topics.regex"), value(DEAD_LETTER_TOPIC));
+    let topics = value("topics");
+    let pattern = value("topics.regex");
     if topics.is_empty() == pattern.is_empty() {
         let message = match topics.is_empty() {
             true => "Must configure one of topics or topics.regex",
@@ -172,22 +175,27 @@ fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {
         };
         found.extend(["topics", "topics.regex"].map(|name| Problem::error(name, message)));
     }
-    if dead_letters.is_empty() {
-        return;
-    }
     let list: Vec<_> = topics.split(',').map(str::trim).collect();
-    if list.contains(&dead_letters) {
-        let list = list.join(", ");
-        let message = format!(
-            "The DLQ topic '{dead_letters}' may not be included in the list of topics ('topics=[{list}]') consumed by the connector"
-        );
-        found.push(Problem::error("topics", message));
-    }
-    if java::full_match_regex(pattern).is_ok_and(|regex| regex.is_match(dead_letters)) {
-        let message = format!(
-            "The DLQ topic '{dead_letters}' may not be matched by the regex for the topics ('topics.regex={pattern}') consumed by the connector"
-        );
-        found.push(Problem::error("topics.regex", message));
+    let outputs = [
+        ("DLQ", DEAD_LETTER_TOPIC),
+        ("result", "reporter.result.topic.name"),
+        ("error", "reporter.error.topic.name"),
+    ];
+    for (kind, setting) in outputs.into_iter().filter(|(_, setting)| !value(setting).is_empty()) {
+        let output = value(setting).replace("${connector}", value("name"));
+        if list.contains(&output.as_str()) {
+            let list = list.join(", ");
+            let message = format!(
+                "The {kind} topic '{output}' may not be included in the list of topics ('topics=[{list}]') consumed by the connector"
+            );
+            found.push(Problem::error("topics", message));
+        }
+        if java::full_match_regex(pattern).is_ok_and(|regex| regex.is_match(&output)) {
+            let message = format!(
+                "The {kind} topic '{output}' may not be matched by the regex for the topics ('topics.regex={pattern}') consumed by the connector"
+            );
+            found.push(Problem::error("topics.regex", message));
+        }
     }
 }
 

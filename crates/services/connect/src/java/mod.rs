@@ -17,7 +17,8 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
-use headwater_connect_data::{Properties, predicates, transforms};
+use headwater_connect_data::{Properties, SettingType, predicates, transforms};
+use headwater_connector_api::{FileAccess, Plugin, Problem};
 use headwater_host::{CancellationToken, Context, HttpError, Peers};
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{Instant, sleep, timeout};
@@ -44,11 +45,50 @@ const MAX_RESTART_DELAY: Duration = Duration::from_secs(60);
 /// Marks a request that another worker has forwarded to its leader, so that it is not forwarded again.
 const FORWARDED: &str = "x-headwater-forwarded";
 
-/// The first class in a connector's settings that this worker lacks.
+/// The connector setting that selects a worker.
+const WORKER: &str = "headwater.worker";
+
+fn selects(config: &Properties, worker: &str) -> bool {
+    config.get(WORKER).is_some_and(|it| it.trim().eq_ignore_ascii_case(worker))
+}
+
+/// The error for a connector that selects the Java worker and has reached this one.
+pub(crate) fn check_selection(config: &Properties) -> Option<Problem> {
+    let message = format!(
+        "{WORKER}=java needs a new connector, and a worker with plugin.path and headwater.connect.kafka.libs."
+    );
+    selects(config, "java").then(|| Problem::error(WORKER, message))
+}
+
+/// The connector's own settings that name a class that it lacks, such as a partitioner.
+fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item = (&String, &String)> {
+    let definition = plugin.connector().config_def();
+    config.iter().filter(move |(name, value)| {
+        let setting = definition
+            .setting(name)
+            .filter(|it| it.setting_type == SettingType::Class || name.ends_with(".class"));
+        !value.contains("${") && setting.is_some_and(|it| it.check(name, Some(value)).is_err())
+    })
+}
+
+/// A path that the built-in connector of this class refuses. The Java worker must not be a way around that refusal.
+pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option<Problem> {
+    let connector = worker.plugin(config.get("connector.class")?).ok()?.connector();
+    let mut supported = config.clone();
+    for problem in connector.config_def().validate(config) {
+        supported.remove(&problem.name);
+    }
+    let context = headwater_connector_api::Context::new("", 0, worker.files.clone());
+    connector.validate(&supported, &context).into_iter().find(|it| FileAccess::is_refusal(&it.message))
+}
+
+/// The first class in a connector's settings that needs the Java worker.
 pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties) -> Option<&'a str> {
     let value = |name: &str| config.get(name).map(|it| it.trim());
-    let class = value("connector.class")?;
-    let Ok(plugin) = worker.plugin(class) else { return Some(class) };
+    let class = value("connector.class").filter(|_| !selects(config, "native"))?;
+    let Some(plugin) = worker.plugin(class).ok().filter(|_| !selects(config, "java")) else {
+        return Some(class);
+    };
     let converters = Part::ALL.into_iter().filter_map(|part| {
         let class = value(part.setting())
             .or(plugin.connector().default_converter())
@@ -61,7 +101,8 @@ pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties
     };
     let transforms = classes("transforms").filter(|class| transforms::find(class).is_none());
     let predicates = classes("predicates").filter(|class| predicates::find(class).is_none());
-    converters.chain(transforms).chain(predicates).next()
+    let own = foreign_settings(plugin, config).map(|(_, class)| class.trim());
+    converters.chain(transforms).chain(predicates).chain(own).next()
 }
 
 /// The connectors in the Java worker's config topic.
@@ -266,6 +307,8 @@ fn request(
 #[cfg(test)]
 mod tests {
     use headwater_client::config::properties;
+    use headwater_connect_data::{ConfigDef, ConnectError, Setting};
+    use headwater_connector_api::{Connector, SinkConnector, SinkTask, async_trait};
     use headwater_host::Settings;
 
     use super::*;
@@ -291,5 +334,59 @@ mod tests {
             config.insert(setting.to_owned(), "x.Foreign".to_owned());
             assert_eq!(foreign_class(&worker, &config), Some("x.Foreign"), "{setting}");
         }
+    }
+
+    struct Partitioned;
+
+    impl Connector for Partitioned {
+        fn class(&self) -> &'static str {
+            "test.Partitioned"
+        }
+
+        fn task_class(&self) -> &'static str {
+            "test.PartitionedTask"
+        }
+
+        fn config_def(&self) -> ConfigDef {
+            ConfigDef::new()
+                .define(Setting::class("partitioner").one_of(&["x.Native"]))
+                .refuse(&["acl"], "unsafe")
+        }
+    }
+
+    #[async_trait]
+    impl SinkConnector for Partitioned {
+        async fn start(
+            &self,
+            _: &Properties,
+            _: headwater_connector_api::Context,
+        ) -> Result<Box<dyn SinkTask>, ConnectError> {
+            Err(ConnectError::fatal("It is never started."))
+        }
+    }
+
+    #[test]
+    fn a_class_setting_or_a_selection_sends_a_connector_to_java_and_a_refusal_does_not() {
+        let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
+        let plugins =
+            const { &[Plugin::Sink(&Partitioned), Plugin::Sink(&headwater_connector_files::FileStreamSink)] };
+        let worker = WorkerConfig::new(Mode::Service, settings, plugins, None);
+        for (partitioner, selection, expected) in [
+            ("x.Native", "auto", None),
+            ("x.Foreign", "auto", Some("x.Foreign")),
+            ("x.Foreign", "native", None),
+            ("x.Native", "java", Some("Partitioned")),
+        ] {
+            let config = properties([
+                ("connector.class", "Partitioned"),
+                ("partitioner", partitioner),
+                (WORKER, selection),
+                ("acl", "x"),
+            ]);
+            assert_eq!(foreign_class(&worker, &config), expected);
+        }
+        let outside =
+            properties([("connector.class", "FileStreamSink"), ("file", "/outside"), (WORKER, "java")]);
+        assert!(refused_path(&worker, &outside).is_some());
     }
 }

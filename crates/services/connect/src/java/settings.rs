@@ -78,6 +78,10 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
     }
     // Its producers keep one request in flight, and each waits for a sync. A restarted process must not wait for its predecessor.
     file.extend(properties([("producer.batch.size", "262144"), ("scheduled.rebalance.max.delay.ms", "0")]));
+    if config.is_exactly_once() {
+        // As for native sinks. Kafka's default would deliver the aborted records of our sources.
+        file.insert("consumer.isolation.level".to_owned(), "read_committed".to_owned());
+    }
     for name in SHARED {
         let family = config.settings.with_prefix(&format!("{name}."));
         file.extend(family.into_iter().map(|(rest, value)| (format!("{name}.{rest}"), value)));
@@ -146,6 +150,7 @@ mod tests {
             ("value.converter.schemas.enable", "false"),
             ("exactly.once.source.support", "enabled"),
             ("heartbeat.interval.ms", "3000"),
+            ("consumer.isolation.level", "read_committed"),
             ("session.timeout.ms", "7"),
         ] {
             assert_eq!(file.get(name).map(String::as_str), Some(value), "{name}");

@@ -20,7 +20,7 @@ use super::{Parameters, Result, State, bad_request, connectors};
 use crate::config::{secrets, variables};
 use crate::connector_file::texts;
 use crate::instance::Instance;
-use crate::java::{Call, JavaWorker, foreign_class};
+use crate::java::{Call, JavaWorker, foreign_class, refused_path};
 use crate::worker::Worker;
 
 pub(super) async fn route(
@@ -82,6 +82,13 @@ fn is_class_name(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|it| it.is_alphanumeric() || "._$".contains(it))
 }
 
+/// Adds `"worker":"java"` to a connector's status.
+fn mark_status(status: &mut Value) {
+    if let Some(Value::Object(connector)) = status.get_mut("connector") {
+        connector.insert("worker".to_owned(), "java".into());
+    }
+}
+
 struct Routing<'a> {
     instance: &'a Instance,
     java: &'a JavaWorker,
@@ -132,7 +139,10 @@ impl Routing<'_> {
     /// A worker that restricts files applies its checks of variables and client settings to the Java worker's connectors too.
     async fn forward_settings(&self, config: &Properties) -> Result<Response> {
         if self.instance.config.is_restricted() {
-            if let Some(problem) = variables::resolve(&self.instance.config, config).1.into_iter().next() {
+            let (resolved, problems) = variables::resolve(&self.instance.config, config);
+            if let Some(problem) =
+                problems.into_iter().next().or_else(|| refused_path(&self.instance.config, &resolved))
+            {
                 return Err(bad_request(problem.message));
             }
             // Kafka would send the worker's credentials there.
@@ -164,7 +174,14 @@ impl Routing<'_> {
     }
 
     async fn forward(&self) -> Result<Response> {
-        let (mut parts, body) = self.send(true).await?.into_parts();
+        let (mut parts, mut body) = self.send(true).await?.into_parts();
+        if self.parts.uri.path().trim_end_matches('/').ends_with("/status")
+            && let Ok(mut status) = serde_json::from_slice(&body)
+        {
+            mark_status(&mut status);
+            body = status.to_string().into();
+            parts.headers.remove(header::CONTENT_LENGTH);
+        }
         parts.headers.remove(header::SERVER);
         if parts.headers.remove(header::LOCATION).is_some()
             && let Ok(json) = serde_json::from_slice::<Value>(&body)
@@ -245,7 +262,9 @@ impl Routing<'_> {
             Ok(Value::Object(mut expanded)) if !names.is_empty() => {
                 let mut of_java = self.java_json(false).await;
                 for name in names {
-                    let entry = of_java.get_mut(&name).map_or_else(|| self.unassigned(&name), Value::take);
+                    let mut entry =
+                        of_java.get_mut(&name).map_or_else(|| self.unassigned(&name), Value::take);
+                    entry.get_mut("status").into_iter().for_each(mark_status);
                     expanded.entry(name).or_insert(entry);
                 }
                 expanded.into()

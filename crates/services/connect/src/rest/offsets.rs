@@ -36,7 +36,7 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
     let read = async {
         Ok::<Vec<_>, _>(match connector.plugin {
             Plugin::Source(_) => {
-                let offsets = worker.connector_offsets(&connector).await?.read().await?;
+                let offsets = worker.connector_offsets(&connector)?.read().await?;
                 offsets.iter().map(|(partition, offset)| json!({"partition": partition.to_json(), "offset": offset.map(Fields::to_json)})).collect()
             }
             Plugin::Sink(_) => {
@@ -110,7 +110,7 @@ async fn modify_source(
     changes: Option<SourceOffsets>,
 ) -> Result<bool, ConnectError> {
     leader::fence(worker, connector.name(), connector).await?;
-    let store = worker.connector_offsets(connector).await?;
+    let store = worker.connector_offsets(connector)?;
     let stored = store.read().await?;
     let changes = changes.unwrap_or_else(|| {
         let mut deletions = SourceOffsets::new();

@@ -3,6 +3,7 @@
 pub(crate) mod configs;
 mod offset_file;
 pub(crate) mod offsets;
+pub(crate) mod startup;
 pub(crate) mod statuses;
 
 use std::fmt;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use headwater_client::shared::LogEntry;
+use headwater_client::shared::{LogEntry, TopicLogBuilder};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Fields, SourceOffsets};
 use serde_json::Value;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, OnceCell};
 
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
@@ -42,33 +42,42 @@ impl State for Offsets {
 
 /// An offsets topic, or the offsets file of a standalone worker.
 pub(crate) struct OffsetStore {
-    table: Table<Offsets>,
+    /// A topic is read at its first use. The read waits for open transactions, so a task must first fence its killed predecessor.
+    table: OnceCell<Table<Offsets>>,
+    topic: Option<(String, TopicLogBuilder)>,
     /// The file with all its entries, also those that we cannot parse.
     file: Option<Arc<Mutex<(PathBuf, offset_file::Entries)>>>,
 }
 
 impl OffsetStore {
-    pub(crate) fn in_topic(table: Table<Offsets>) -> Self {
-        Self { table, file: None }
+    pub(crate) fn in_topic(name: &str, log: TopicLogBuilder) -> Self {
+        Self { table: OnceCell::new(), topic: Some((name.to_owned(), log)), file: None }
     }
 
     pub(crate) fn in_file(path: PathBuf) -> Result<Self> {
         let entries = offset_file::load(&path).map_err(|error| file_error(&path, &error))?;
         let table = Table::in_memory();
         entries.iter().for_each(|(key, value)| super::apply(&table.state, key, Some(value)));
-        Ok(Self { table, file: Some(Arc::new(Mutex::new((path, entries)))) })
+        Ok(Self { table: table.into(), topic: None, file: Some(Arc::new(Mutex::new((path, entries)))) })
     }
 
     /// The topic's name; empty for a file.
     pub(crate) fn topic(&self) -> &str {
-        self.table.log.as_ref().map_or("", |log| log.topic())
+        self.topic.as_ref().map_or("", |(name, _)| name)
+    }
+
+    /// The first call creates, verifies and reads the topic.
+    pub(crate) async fn table(&self) -> Result<&Table<Offsets>> {
+        let open = || Table::open(self.topic.as_ref().expect("a file's table is set").1.clone());
+        self.table.get_or_try_init(open).await.map_err(connect_error)
     }
 
     /// All committed offsets of a connector.
     async fn read(&self, connector: &str) -> Result<SourceOffsets> {
-        self.table.refresh().await.map_err(connect_error)?;
+        let table = self.table().await?;
+        table.refresh().await.map_err(connect_error)?;
         let mut offsets = SourceOffsets::new();
-        self.table.read(|state| {
+        table.read(|state| {
             for stored in state.0.get(connector).into_iter().flat_map(BTreeMap::values) {
                 offsets.set(stored.partition.clone(), stored.offset.clone());
             }
@@ -79,9 +88,9 @@ impl OffsetStore {
     /// The records that store these offsets.
     pub(crate) fn entries(&self, connector: &str, offsets: &SourceOffsets) -> Vec<LogEntry> {
         let entry = |(partition, offset): (&Fields, Option<&Fields>)| {
-            let known = self
-                .table
-                .read(|state| Some(state.0.get(connector)?.get(&partition.canonical())?.key.clone()));
+            let find =
+                |state: &Offsets| Some(state.0.get(connector)?.get(&partition.canonical())?.key.clone());
+            let known = self.table.get().and_then(|table| table.read(find));
             let key = known.unwrap_or_else(|| format!("[{},{partition}]", Value::from(connector)));
             match offset {
                 Some(offset) => LogEntry::put(key, offset.to_string()),
@@ -92,6 +101,7 @@ impl OffsetStore {
     }
 
     async fn write(&self, connector: &str, offsets: &SourceOffsets) -> Result<()> {
+        let table = self.table().await?;
         let entries = self.entries(connector, offsets);
         if let Some(file) = self.file.as_ref().filter(|_| !entries.is_empty()) {
             let (mut file, changes) = (Arc::clone(file).lock_owned().await, entries.clone());
@@ -107,7 +117,7 @@ impl OffsetStore {
             });
             save.await.map_err(|error| ConnectError::fatal(error.to_string()))??;
         }
-        self.table.write(entries).await.map_err(connect_error)
+        table.write(entries).await.map_err(connect_error)
     }
 }
 
@@ -156,9 +166,14 @@ mod tests {
 
     #[tokio::test]
     async fn a_partition_keeps_the_key_bytes_that_a_java_worker_wrote() -> Result<()> {
-        let store = OffsetStore::in_topic(Table::in_memory());
+        let store = OffsetStore { table: Table::in_memory().into(), topic: None, file: None };
         let java_key = r#"["c",{"table":"t","protocol":"1"}]"#;
-        store.table.write(vec![LogEntry::put(java_key, r#"{"id":1}"#)]).await.map_err(connect_error)?;
+        store
+            .table()
+            .await?
+            .write(vec![LogEntry::put(java_key, r#"{"id":1}"#)])
+            .await
+            .map_err(connect_error)?;
         let partition = Fields::new().with("protocol", "1").with("table", "t");
         let mut offsets = store.read("c").await?;
         assert_eq!(offsets.get(&partition), Some(&Fields::new().with("id", 1)));

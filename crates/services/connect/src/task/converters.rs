@@ -2,11 +2,13 @@
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{
-    ConfigDef, ConnectError, Converter, Plugin, Properties, Result, SchemaAndValue, Written, converters,
+    ConfigDef, ConnectError, Converter, Plugin, Properties, Result, SchemaAndValue, Setting, Written,
+    converters,
 };
 use headwater_connector_api::Problem;
 use headwater_registry_converters::{self as registry, RegistryConverter, RegistryPlugin};
 
+use crate::config::local_registry;
 use crate::settings::WorkerConfig;
 
 /// What a converter converts.
@@ -136,11 +138,19 @@ impl TaskConverter {
 }
 
 /// The settings of the converter that a connector names; none if it uses the worker's.
-pub(crate) fn definition(connector: &Properties, part: Part) -> std::result::Result<ConfigDef, Problem> {
+pub(crate) fn definition(
+    worker: &WorkerConfig,
+    connector: &Properties,
+    part: Part,
+) -> std::result::Result<ConfigDef, Problem> {
     let Some(name) = connector.get(part.setting()) else { return Ok(ConfigDef::new()) };
-    Class::find(name, part)
-        .map(Class::definition)
-        .ok_or_else(|| Problem::error(part.setting(), not_found(name, part)))
+    let class =
+        Class::find(name, part).ok_or_else(|| Problem::error(part.setting(), not_found(name, part)))?;
+    let definition = class.definition();
+    Ok(match definition.setting(local_registry::URL).filter(|_| worker.registry.is_some()).cloned() {
+        Some(url) => definition.define(Setting { required: false, ..url }),
+        None => definition,
+    })
 }
 
 /// As in Kafka, the settings come from where the class is named: the connector, or else the worker.
@@ -157,6 +167,9 @@ pub(crate) fn create(worker: &WorkerConfig, connector: &Properties, part: Part) 
     };
     settings.insert("converter.type".to_owned(), part.setting().trim_end_matches(".converter").to_owned());
     let class = Class::find(name, part).ok_or_else(|| ConnectError::config(not_found(name, part)))?;
+    if let (Class::Registry(_), Some(registry)) = (class, &worker.registry) {
+        registry.complete(&mut settings);
+    }
     Ok(TaskConverter { part, class: class.name(), instance: class.create(&settings, part)? })
 }
 

@@ -3,12 +3,11 @@
 //! | File | Job |
 //! | --- | --- |
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
-//! | `sink.rs` | consumes for a sink and commits what is durable; `dead_letters.rs` writes what is not accepted |
+//! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
 //! | `pipeline.rs` | transforms and converters, which `converters.rs` finds |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
 pub(crate) mod converters;
-mod dead_letters;
 mod pipeline;
 mod sink;
 mod source;
@@ -22,6 +21,7 @@ use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Plugin;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
+use tracing::Instrument as _;
 
 use crate::config::ConnectorConfig;
 use crate::retry::Backoff;
@@ -33,6 +33,8 @@ use pipeline::StageError;
 
 /// How long a connector's `stop` may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long an attempt without records must run before its outage counts as over. Its first polls may precede the failing step.
+const IDLE_RECOVERY: Duration = Duration::from_secs(3);
 
 /// What the herder wants of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +60,9 @@ impl Task {
     pub(crate) async fn supervise(self) {
         let (id, status, mut command) = (self.id.clone(), Arc::clone(&self.status), self.command.clone());
         let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms");
-        let mut running = tokio::spawn(self.run());
+        // At this level, the span is enabled whenever any of its events is.
+        let span = tracing::error_span!("task", connector = %id.connector, task = id.task);
+        let mut running = tokio::spawn(self.run().instrument(span));
         let overdue = async {
             stop_requested(&mut command).await;
             sleep(grace).await;
@@ -74,11 +78,13 @@ impl Task {
 
     async fn run(self) -> Result<()> {
         let mut backoff = Backoff::default();
+        let mut pace = sink::Pace::new();
         while self.command() != Command::Stop {
             // Variables are read again for each attempt, so that a changed password takes effect.
             let connector = ConnectorConfig::read(&self.worker.config, &self.connector_config)?;
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
+            self.status.context.set_retrying(None);
             let properties = connector.task_properties(&self.worker.config, &self.task_config)?;
             let mut attempt = Attempt {
                 task: &self,
@@ -86,15 +92,16 @@ impl Task {
                 properties,
                 backoff: &mut backoff,
                 has_started: false,
+                idle_since: None,
+                is_connector_retrying: false,
             };
             let outcome = match connector.plugin {
                 Plugin::Source(source) => source::run(&mut attempt, source).await,
-                Plugin::Sink(sink) => sink::run(&mut attempt, sink).await,
+                Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut pace).await,
             };
             if let Err(error) = outcome {
-                let has_started = attempt.has_started;
+                backoff.has_failed_after_start |= attempt.has_started;
                 let delay = backoff.after(&connector, error, &self.status, Instant::now())?;
-                backoff.ends_with_start = !has_started;
                 self.status.set_state(if self.command() == Command::Pause {
                     RunState::Paused
                 } else {
@@ -132,13 +139,16 @@ struct Attempt<'a> {
     properties: Properties,
     backoff: &'a mut Backoff,
     has_started: bool,
+    idle_since: Option<Instant>,
+    /// The connector has reported an outage that it retries by itself.
+    is_connector_retrying: bool,
 }
 
 impl Attempt<'_> {
     /// The connector's `start` has returned.
     fn note_start(&mut self) {
         self.has_started = true;
-        if self.backoff.ends_with_start {
+        if !self.backoff.has_failed_after_start {
             self.note_progress();
         }
     }
@@ -146,6 +156,30 @@ impl Attempt<'_> {
     /// Records have gone all the way, so an outage is over.
     fn note_progress(&mut self) {
         self.backoff.reset(&self.task.status);
+    }
+
+    /// A poll has succeeded, and there is nothing to write.
+    fn note_idle(&mut self) {
+        if self.idle_since.get_or_insert_with(Instant::now).elapsed() >= IDLE_RECOVERY
+            && !self.is_connector_retrying
+        {
+            self.note_progress();
+        }
+    }
+
+    /// Shows an outage that the connector retries by itself, and fails after `errors.retry.timeout`.
+    fn observe_connector(&mut self) -> Result<()> {
+        let cause = self.task.status.context.retrying();
+        let was_retrying = std::mem::replace(&mut self.is_connector_retrying, cause.is_some());
+        match cause {
+            // A paused task makes no attempts.
+            Some(cause) if self.task.command() == Command::Run => {
+                self.backoff.note_outage(self.connector, &cause, &self.task.status, Instant::now())?
+            }
+            _ if was_retrying => self.note_progress(),
+            _ => {}
+        }
+        Ok(())
     }
 
     /// The current command, which the status then shows.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::transforms::TransformChain;
-use headwater_connect_data::{ConnectError, Header, Record, Result, SchemaAndValue, Written};
+use headwater_connect_data::{ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written};
 use tokio::task::coop::consume_budget;
 
 use super::converters::{self, Part, TaskConverter};
@@ -19,6 +19,13 @@ pub(super) struct StageError {
     pub stage: &'static str,
     pub class: &'static str,
     pub error: ConnectError,
+}
+
+impl StageError {
+    /// Only then may the record be skipped. An outage, a refused authentication or an invalid setting would fail every record.
+    pub(super) fn is_fault_of_record(&self) -> bool {
+        self.error.kind() == ErrorKind::Data
+    }
 }
 
 /// Source records as bytes, all in one buffer.

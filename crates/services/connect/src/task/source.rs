@@ -28,7 +28,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     let pipeline = Pipeline::new(&worker.config, attempt.connector)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
     let start = async {
-        let offsets = Arc::new(worker.connector_offsets(attempt.connector).await?);
+        let offsets = Arc::new(worker.connector_offsets(attempt.connector)?);
         let writer = Writer::start(attempt, Arc::clone(&offsets)).await?;
         if worker.config.is_exactly_once() {
             // The leader may have fenced this generation of tasks before the writer got its epoch.
@@ -135,8 +135,9 @@ impl Running<'_, '_> {
             let batch = self.source.note(polled)?;
             let is_idle = batch.records.is_empty() && batch.offsets.is_empty();
             self.has_records |= !batch.records.is_empty();
+            self.attempt.observe_connector()?;
             if !self.has_records {
-                self.attempt.note_progress();
+                self.attempt.note_idle();
             }
             self.process(batch).await?;
             match is_idle && started.elapsed() < MIN_IDLE {
@@ -155,7 +156,7 @@ impl Running<'_, '_> {
             let topic = Arc::clone(&record.topic);
             match self.pipeline.encode(index, record, &mut encoded).await {
                 Ok(()) => {}
-                Err(failure) if failure.error.is_retriable() => return Err(failure.error),
+                Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
                 Err(failure) if confirm => {
                     failures.push(RecordFailure { index, message: failure.error.to_string() })
                 }
@@ -205,7 +206,9 @@ impl Running<'_, '_> {
                     true => self.source.wait(self.offsets.mirror(&offsets)).await??,
                     false => self.source.wait(self.offsets.write(&offsets)).await??,
                 }
-                self.attempt.note_progress();
+                if self.has_records {
+                    self.attempt.note_progress();
+                }
                 if is_confirmation || !offsets.is_empty() {
                     self.source.committed(&offsets).await?;
                 }

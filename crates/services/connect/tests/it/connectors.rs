@@ -24,6 +24,12 @@ pub struct System {
     pub oversized: Option<i64>,
     pub is_down: bool,
     pub panics: bool,
+    /// The source's first poll succeeds even during an outage.
+    pub starts_idle: bool,
+    /// The leader gets no task configurations.
+    pub withholds_tasks: bool,
+    /// With the setting `request.ms`, the sink has an outage when it has stored this many records.
+    pub capacity: Option<usize>,
     /// The sink keeps records in its buffer.
     pub withholds: bool,
     pub starts: usize,
@@ -73,7 +79,15 @@ impl Connector for Numbers {
         Vec::from_iter(refusal.map(|error| Problem::error("file", error.message())))
     }
 
-    async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
+    async fn task_configs(
+        &self,
+        _: &Properties,
+        max_tasks: usize,
+        context: &Context,
+    ) -> Result<Vec<Properties>> {
+        if with(context.connector_name(), |system| system.withholds_tasks) {
+            return Err(ConnectError::retriable("No tasks yet"));
+        }
         Ok(vec![Properties::new(); max_tasks])
     }
 }
@@ -95,6 +109,7 @@ impl SourceConnector for Numbers {
             partition,
             next,
             first_of_batch: next,
+            has_polled: false,
         }))
     }
 
@@ -109,11 +124,17 @@ struct NumbersTask {
     partition: Fields,
     next: i64,
     first_of_batch: i64,
+    has_polled: bool,
 }
 
 #[async_trait]
 impl SourceTask for NumbersTask {
     async fn poll(&mut self) -> Result<SourceBatch> {
+        if !std::mem::replace(&mut self.has_polled, true)
+            && with(self.context.connector_name(), |it| it.starts_idle)
+        {
+            return Ok(SourceBatch::default());
+        }
         reach(&self.properties)?;
         let (available, is_open, oversized) =
             with(self.context.connector_name(), |it| (it.available, it.is_in_transaction, it.oversized));
@@ -189,9 +210,40 @@ struct MemoryTask {
     buffer: Vec<String>,
 }
 
+impl MemoryTask {
+    /// One request for each record.
+    async fn put_slowly(
+        &self,
+        records: &[SinkRecord],
+        put: &mut BadRecords,
+        delay: Duration,
+    ) -> Result<Durable> {
+        for (index, record) in records.iter().enumerate() {
+            if put.should_yield() {
+                return Ok(put.defer());
+            }
+            assert!(put.end_offset(&record.partition).await? > Some(record.offset));
+            tokio::time::sleep(delay).await;
+            with(&self.properties["name"], |system| match record.record.value.value.to_string() {
+                _ if system.capacity == Some(system.stored.len()) => Err(ConnectError::retriable("Full")),
+                text if text == "refused" => put.report(index, "The system refuses it."),
+                text => {
+                    system.stored.push(text);
+                    Ok(())
+                }
+            })?;
+            put.acknowledge(index + 1);
+        }
+        Ok(Durable::All)
+    }
+}
+
 #[async_trait]
 impl SinkTask for MemoryTask {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
+        if let Some(ms) = self.properties.get("request.ms") {
+            return self.put_slowly(records, bad, Duration::from_millis(ms.parse().unwrap())).await;
+        }
         for (index, record) in records.iter().enumerate() {
             match record.record.value.value.to_string() {
                 text if text == "refused" => bad.report(index, "The system refuses it.")?,

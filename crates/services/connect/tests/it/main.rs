@@ -5,6 +5,8 @@
 mod connectors;
 mod errors;
 mod lifecycle;
+mod recovery;
 mod safety;
+mod sinks;
 mod support;
 mod workers;

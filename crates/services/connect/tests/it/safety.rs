@@ -133,3 +133,24 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
         assert_eq!((status(line, &reader), status(line, &writer) / 100), (403, 2), "{line}");
     }
 }
+
+#[test]
+fn an_unknown_setting_is_a_warning_unless_it_asks_for_protection() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    for (name, value, warnings, errors) in [
+        ("topci", "t", 1, 0),
+        ("csfle.enabled", "true", 0, 1),
+        ("csfle.enabled", "false", 1, 0),
+        ("column.mask.with.3.chars", "card", 0, 1),
+        ("ssl.mode", "REQUIRED", 0, 1),
+        ("transforms.mask.type", "Unused", 1, 0),
+        ("producer.override.linger.ms", "1", 0, 0),
+        ("headwater.worker", "java", 0, 1),
+    ] {
+        let settings = json!({"name": "n", "connector.class": "Numbers", "topic": "t", name: value});
+        let result = worker.call("PUT /connector-plugins/Numbers/config/validate", &settings);
+        let found = result.to_string().matches("is unknown and has no effect").count();
+        assert_eq!((found, &result["error_count"]), (warnings, &json!(errors)), "{name}={value}");
+    }
+}

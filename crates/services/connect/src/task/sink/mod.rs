@@ -1,48 +1,79 @@
 //! A sink task: consumes, converts, puts, and commits only offsets whose records are durable or in the dead-letter queue.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `backlog.rs` | the converted records of a poll that the sink has not accepted yet |
+//! | `put.rs` | one `put` within a time budget, and its partial results |
+//! | `progress.rs` | the positions of each partition |
+//! | `outputs.rs` | the dead-letter queue and the reporter topics |
+//!
+//! While there is a backlog the consumer is paused and still polled, so a slow destination does not cost the group membership.
 
-use std::collections::HashMap;
+mod backlog;
+mod outputs;
+mod progress;
+mod put;
+
+use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_client::consumer::{ConsumerEvent, Offsets};
+use headwater_client::consumer::{ConsumerEvent, Discontinuity, DiscontinuityKind};
 use headwater_client::shared::SharedConsumer;
-use headwater_client::{Batch, ConsumedRecord, PartitionIndex, TopicPartition};
+use headwater_client::{Batch, TopicPartition};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{
-    BadRecords, Durable, Flush, Partition, SinkConnector, SinkRecord, SinkTask, TopicInfo,
-};
-use tokio::time::Instant;
+use headwater_connector_api::{Durable, Flush, SinkConnector, SinkTask, TopicInfo};
+use tokio::time::{Instant, sleep_until};
 
-use super::dead_letters::DeadLetters;
-use super::pipeline::{Pipeline, StageError};
+use super::pipeline::Pipeline;
 use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
+use backlog::Backlog;
+use outputs::Outputs;
+use progress::Progress;
+pub(super) use put::Pace;
 
 /// How long a poll waits for records before commands and commits get their turn.
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 
-pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SinkConnector) -> Result<()> {
+pub(super) async fn run(
+    attempt: &mut Attempt<'_>,
+    connector: &dyn SinkConnector,
+    pace: &mut Pace,
+) -> Result<()> {
     let task = attempt.task;
     let pipeline = Pipeline::new(&task.worker.config, attempt.connector)?;
     let start = async {
+        sleep_until(pace.next_put).await;
         // The connector first: during its outage the task stays out of the group.
         let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
-        Ok::<_, ConnectError>((sink, DeadLetters::open(attempt).await?, subscribe(attempt).await?))
+        Ok::<_, ConnectError>((sink, Outputs::open(attempt).await?, subscribe(attempt).await?))
     };
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
-    let (sink, dead_letters, consumer) = started?;
+    let (sink, outputs, consumer) = started?;
     attempt.note_start();
     let mut running = Running {
         attempt,
+        pace,
         sink,
         pipeline,
-        dead_letters,
+        outputs,
         consumer,
+        is_consumer_paused: false,
+        is_member: false,
+        is_revoking: false,
+        has_written: false,
+        backlogs: VecDeque::new(),
         progress: Progress::default(),
-        last_offsets: HashMap::new(),
+        described: HashSet::new(),
+        discontinued: Vec::new(),
     };
     let outcome = running.consume_until_stopped().await;
-    running.commit().await;
+    running.pace.buffered_at_failure = running.pace.buffered_at_failure.max(running.progress.buffered());
+    // As in Kafka, a task that fails on its first record leaves no offsets.
+    if running.has_written || outcome.as_ref().err().is_none_or(ConnectError::is_retriable) {
+        running.commit().await;
+    }
     stop_in_time(running.sink.stop()).await;
     // If it cannot leave the group, its session expires.
     let _ = running.consumer.close().await;
@@ -66,6 +97,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     let builder =
         settings.base.consumer().thread(&worker.task_thread).set_all(&settings.overrides).commit_by_hand();
     let mut consumer = builder.build().map_err(connect_error)?;
+    consumer.report_discontinuities().await.map_err(connect_error)?;
     let subscribed = match common.optional_string("topics.regex") {
         Some(pattern) => consumer.subscribe_pattern(pattern).await,
         None => {
@@ -77,216 +109,207 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     subscribed.map(|()| consumer).map_err(connect_error)
 }
 
-/// The next offsets of the assigned partitions that have had records.
-#[derive(Default)]
-struct Progress {
-    /// After what was put, dropped by a transform, or skipped.
-    processed: Offsets,
-    durable: Offsets,
-    committed: Offsets,
-}
-
-impl Progress {
-    fn is_all_durable(&self) -> bool {
-        self.processed == self.durable
-    }
-
-    fn apply(&mut self, durable: Durable) {
-        match durable {
-            Durable::All => self.durable.clone_from(&self.processed),
-            Durable::Unchanged => {}
-            Durable::Before(offsets) => {
-                for (partition, offset) in offsets {
-                    let key = TopicPartition {
-                        topic: partition.topic.to_string(),
-                        partition: PartitionIndex(partition.index),
-                    };
-                    if let Some((durable, processed)) =
-                        self.durable.get_mut(&key).zip(self.processed.get(&key))
-                    {
-                        *durable = offset.max(durable.offset).min(processed.offset).into();
-                    }
-                }
-            }
-        }
-    }
-
-    fn forget(&mut self, partitions: &[TopicPartition]) {
-        for offsets in [&mut self.processed, &mut self.durable, &mut self.committed] {
-            offsets.retain(|partition, _| !partitions.contains(partition));
-        }
-    }
-}
-
 struct Running<'a, 'b> {
     attempt: &'a mut Attempt<'b>,
+    pace: &'a mut Pace,
     sink: Box<dyn SinkTask>,
     pipeline: Pipeline,
-    dead_letters: Option<DeadLetters>,
+    outputs: Outputs,
     consumer: SharedConsumer,
+    is_consumer_paused: bool,
+    /// Whether the consumer has had an assignment.
+    is_member: bool,
+    /// Until the next poll, the consumer has positions of revoked partitions, which may be after records that were never written.
+    is_revoking: bool,
+    /// Whether any record has become durable.
+    has_written: bool,
+    backlogs: VecDeque<Backlog>,
     progress: Progress,
-    /// Since the last rebalance; only for a sink that needs topics.
-    last_offsets: HashMap<Partition, i64>,
+    /// The topics that the sink has been given since the last rebalance or discontinuity.
+    described: HashSet<String>,
+    /// Partitions that the consumer has moved after a discontinuity. Their earlier records are written first.
+    discontinued: Vec<TopicPartition>,
 }
 
 impl Running<'_, '_> {
     async fn consume_until_stopped(&mut self) -> Result<()> {
-        let (task, mut is_paused) = (self.attempt.task, false);
-        let interval = task.worker.config.commit_interval();
+        let interval = self.attempt.task.worker.config.commit_interval();
         let mut next_commit = Instant::now() + interval;
         loop {
             let command = self.attempt.obey();
-            match (command, is_paused) {
-                (Command::Stop, _) => return self.flush(Flush::Final).await,
-                // An empty list means all assigned partitions.
-                (Command::Pause, false) => self.consumer.pause(&[]).await.map_err(connect_error)?,
-                (Command::Run, true) => self.consumer.resume(&[]).await.map_err(connect_error)?,
+            match command {
+                Command::Stop => return self.flush(Flush::Final).await,
+                Command::Run if Instant::now() >= self.pace.next_put => self.put().await?,
                 _ => {}
             }
-            is_paused = command == Command::Pause;
+            if self.backlogs.is_empty() && !self.discontinued.is_empty() {
+                let partitions = std::mem::take(&mut self.discontinued);
+                self.release(&partitions).await?;
+            }
             if Instant::now() >= next_commit {
                 self.flush(Flush::Periodic).await?;
                 self.commit().await;
                 next_commit = Instant::now() + interval;
             }
-            match self.consumer.poll_event(POLL_TIMEOUT).await.map_err(connect_error)? {
-                ConsumerEvent::Records(batch) if batch.is_empty() => {}
-                ConsumerEvent::Records(batch) => self.put(&batch).await?,
+            self.attempt.observe_connector()?;
+            match self.poll(command).await? {
+                ConsumerEvent::Records(batch) if !batch.is_empty() => self.receive(batch).await?,
+                ConsumerEvent::Records(_) if self.is_member && self.is_settled() => self.attempt.note_idle(),
+                ConsumerEvent::Records(_) => {}
                 ConsumerEvent::Assigned(_) => {
-                    self.last_offsets.clear();
-                    if is_paused {
+                    self.is_member = true;
+                    self.described.clear();
+                    if self.is_consumer_paused {
                         self.consumer.pause(&[]).await.map_err(connect_error)?;
                     }
                 }
-                ConsumerEvent::Revoking(partitions) => self.revoke(&partitions).await?,
+                ConsumerEvent::Revoking(partitions) => self.release(&partitions).await?,
                 ConsumerEvent::Lost(_) => {
-                    // The task's buffers belong to partitions that may have other owners now, so a new task starts.
-                    self.progress = Progress::default();
+                    self.lose_partitions();
                     return Ok(());
                 }
             }
         }
     }
 
-    async fn put(&mut self, batch: &Batch) -> Result<()> {
-        let consumed: Vec<ConsumedRecord<'_>> = batch.records().collect();
-        let (mut records, mut origins) =
-            (Vec::with_capacity(consumed.len()), Vec::with_capacity(consumed.len()));
-        let runs = || {
-            consumed.chunk_by(|left, right| left.partition == right.partition && left.topic == right.topic)
-        };
-        for run in runs() {
-            let partition = Partition { topic: Arc::from(run[0].topic), index: run[0].partition };
-            self.attempt.task.status.note_topic(&partition.topic);
-            if self.sink.needs_topics() {
-                self.describe_topic(&partition, run).await?;
-            }
-            for original in run {
-                match self.pipeline.decode(&partition.topic, original).await {
-                    Ok(Some(record)) => {
-                        records.push(SinkRecord {
-                            record,
-                            partition: partition.clone(),
-                            offset: original.offset(),
-                        });
-                        origins.push(original);
-                    }
-                    Ok(None) => {}
-                    Err(failure) if failure.error.is_retriable() => return Err(failure.error),
-                    Err(failure) => self.reject(original, &failure).await?,
-                }
-            }
-        }
-        let mut bad = BadRecords::new(self.attempt.is_tolerant());
-        let outcome = match records.is_empty() {
-            true => Ok(if self.progress.is_all_durable() { Durable::All } else { Durable::Unchanged }),
-            false => self.sink.put(&records, &mut bad).await,
-        };
-        // After an outage the whole batch is put again, and its bad records are reported then.
-        let durable = match outcome {
-            Err(error) if error.is_retriable() => return Err(error),
-            outcome => outcome,
-        };
-        for (index, message) in Vec::from_iter(bad.iter()) {
-            let class = self.attempt.connector.plugin.connector().task_class();
-            self.reject(
-                origins[index],
-                &StageError { stage: "TASK_PUT", class, error: ConnectError::data(message) },
-            )
-            .await?;
-        }
-        let durable = durable?;
-        if let Some(dead_letters) = &mut self.dead_letters {
-            dead_letters.flush().await?;
-        }
-        for run in runs() {
-            self.progress.durable.entry(run[0].place()).or_insert(run[0].offset().into());
-            self.progress.processed.insert(run[0].place(), (run[run.len() - 1].offset() + 1).into());
-        }
-        self.progress.apply(durable);
-        self.attempt.note_progress();
-        Ok(())
+    /// Whether everything that was polled is durable.
+    fn is_settled(&self) -> bool {
+        self.backlogs.is_empty() && self.progress.is_all_durable()
     }
 
-    /// More partitions cause a rebalance, and the offsets of a recreated topic go back.
-    async fn describe_topic(&mut self, partition: &Partition, run: &[ConsumedRecord<'_>]) -> Result<()> {
-        let last = self.last_offsets.insert(partition.clone(), run[run.len() - 1].offset());
-        if last.is_none_or(|last| run[0].offset() <= last) {
-            let topic = self.consumer.partitions_for(&partition.topic).await.map_err(connect_error)?;
-            let partitions = topic.partitions.len() as i32;
-            self.sink.set_topic(TopicInfo { name: topic.name, id: topic.id.to_string(), partitions });
+    async fn poll(&mut self, command: Command) -> Result<ConsumerEvent> {
+        let pauses = command == Command::Pause || !self.backlogs.is_empty();
+        // An empty list means all assigned partitions.
+        match (std::mem::replace(&mut self.is_consumer_paused, pauses), pauses) {
+            (false, true) => self.consumer.pause(&[]).await.map_err(connect_error)?,
+            (true, false) => self.consumer.resume(&[]).await.map_err(connect_error)?,
+            _ => {}
         }
-        Ok(())
+        let timeout = match command == Command::Run && !self.backlogs.is_empty() {
+            true => self.pace.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT),
+            false => POLL_TIMEOUT,
+        };
+        let polled = self.consumer.poll_event(timeout).await;
+        self.is_revoking = matches!(polled, Ok(ConsumerEvent::Revoking(_)));
+        if let Some(discontinuity) = polled.as_ref().err().and_then(|error| error.discontinuity()) {
+            self.resume_after(discontinuity).await?;
+            return Ok(ConsumerEvent::Records(Batch::default()));
+        }
+        polled.map_err(connect_error)
     }
 
-    /// As in Kafka, a bad record goes to the dead-letter queue even if it then fails the task.
-    async fn reject(&mut self, original: &ConsumedRecord<'_>, failure: &StageError) -> Result<()> {
-        let record = format!("the record at offset {} of {}", original.offset(), original.place());
-        let verdict = self.attempt.tolerate(failure, &record);
-        if let Some(dead_letters) = &mut self.dead_letters {
-            dead_letters.send(self.attempt, original, failure).await?;
-            if verdict.is_err() {
-                dead_letters.flush().await?;
+    async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
+        let task = self.attempt.task;
+        let settings =
+            ClientSettings::new(&task.worker.base, &task.worker.config, self.attempt.connector, "consumer")?;
+        if settings
+            .overrides
+            .get("auto.offset.reset")
+            .is_some_and(|it| it.trim().eq_ignore_ascii_case("none"))
+        {
+            return Err(ConnectError::fatal(format!(
+                "{discontinuity}, and auto.offset.reset is none. Set the connector's offsets to continue."
+            )));
+        }
+        let Discontinuity { partition, kind, position, resume_at, .. } = discontinuity.clone();
+        let context = &task.status.context;
+        if kind == DiscontinuityKind::RecordsDeleted {
+            context.add_to_gauge("missed_offsets", resume_at.offset - position.offset);
+        }
+        self.discontinued.push(partition.clone());
+        // The usual cause is an offset that a user has set.
+        if kind == DiscontinuityKind::BeyondEnd {
+            context.warn(format!("{discontinuity}. The task applies auto.offset.reset."));
+            return self
+                .consumer
+                .run(async move |consumer| consumer.reset_position(&partition))
+                .await
+                .map_err(connect_error);
+        }
+        context.warn(format!("{discontinuity}. The task continues at offset {}.", resume_at.offset));
+        self.consumer.resume_after(discontinuity).await.map_err(connect_error)
+    }
+
+    async fn receive(&mut self, batch: Batch) -> Result<()> {
+        if !self.progress.identifies(&batch) {
+            self.progress.identify(&batch, &self.consumer.positions().await.map_err(connect_error)?);
+        }
+        for first in Vec::from_iter(backlog::first_records(&batch)) {
+            self.attempt.task.status.note_topic(&Arc::from(first.topic));
+            // More partitions cause a rebalance, and a recreated topic causes a discontinuity.
+            if self.sink.needs_topics() && self.described.insert(first.topic.to_owned()) {
+                let topic = self.consumer.partitions_for(first.topic).await.map_err(connect_error)?;
+                let id = self.progress.topic_id(&first.place()).unwrap_or(topic.id).to_string();
+                self.sink.set_topic(TopicInfo {
+                    name: topic.name,
+                    id,
+                    partitions: topic.partitions.len() as i32,
+                });
             }
         }
-        verdict
+        self.backlogs
+            .push_back(Backlog::convert(batch, &mut self.pipeline, self.attempt.is_tolerant()).await?);
+        Ok(())
     }
 
     async fn flush(&mut self, flush: Flush) -> Result<()> {
         if !self.progress.is_all_durable() {
-            let durable = self.sink.flush(flush).await?;
-            self.progress.apply(durable);
+            // More buffered records would not show that a flush works again.
+            let durable =
+                self.sink.flush(flush).await.inspect_err(|_| self.pace.buffered_at_failure = i64::MAX)?;
+            self.note_durable(durable);
         }
-        if self.progress.is_all_durable() {
+        if self.is_settled() && !self.is_revoking {
             // Positions are also past transaction markers, which would otherwise count as lag forever.
-            self.progress.processed = self.consumer.positions().await.map_err(connect_error)?;
-            self.progress.apply(Durable::All);
+            self.progress.skip_to(&self.consumer.positions().await.map_err(connect_error)?);
         }
         Ok(())
     }
 
-    async fn revoke(&mut self, partitions: &[TopicPartition]) -> Result<()> {
+    fn note_durable(&mut self, durable: Durable) {
+        let has_moved = self.progress.apply(durable);
+        self.has_written |= has_moved;
+        let is_retrying = self.attempt.task.status.context.retrying().is_some();
+        if has_moved || !is_retrying && self.progress.buffered() > self.pace.buffered_at_failure {
+            self.pace.buffered_at_failure = 0;
+            self.attempt.note_progress();
+        }
+    }
+
+    /// Commits and forgets partitions that are revoked or discontinued.
+    async fn release(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         self.flush(Flush::Final).await?;
         self.commit().await;
         self.progress.forget(partitions);
-        // The task has forgotten what is not durable, also of the partitions that stay.
-        for (partition, durable) in &self.progress.durable {
-            if self.progress.processed.get(partition) != Some(durable) {
-                self.consumer.seek(partition, durable.offset).await.map_err(connect_error)?;
-            }
+        self.described.clear();
+        // The sink has forgotten what is not durable, also of the partitions that stay.
+        let backlogs = std::mem::take(&mut self.backlogs);
+        let unfinished =
+            backlogs.iter().flat_map(|it| backlog::first_records(it.batch())).map(|it| it.place()).collect();
+        for (partition, position) in self.progress.rewind(&unfinished) {
+            self.consumer.seek_to_position(&partition, position).await.map_err(connect_error)?;
         }
-        self.progress.processed.clone_from(&self.progress.durable);
         Ok(())
+    }
+
+    /// The sink's buffers belong to partitions that may have other owners now, so a new attempt starts.
+    fn lose_partitions(&mut self) {
+        if !std::mem::take(&mut self.progress).uncommitted().is_empty() {
+            self.attempt.task.status.context.warn(
+                "The task lost its partitions before a commit, so records are written again. If the destination is slow, raise \
+                 consumer.override.max.poll.interval.ms.",
+            );
+        }
     }
 
     /// A commit that fails is repeated by the next one, or the records are put again.
     async fn commit(&mut self) {
-        let Progress { durable, committed, .. } = &mut self.progress;
-        if durable == committed || durable.is_empty() {
+        let offsets = self.progress.uncommitted();
+        if offsets.is_empty() {
             return;
         }
-        match self.consumer.commit_offsets(durable.clone()).await {
-            Ok(()) => committed.clone_from(durable),
+        match self.consumer.commit_offsets(offsets).await {
+            Ok(()) => self.progress.note_commit(),
             Err(error) => {
                 tracing::warn!(task = %self.attempt.task.id, error = format!("{error:#}"), "cannot commit offsets")
             }

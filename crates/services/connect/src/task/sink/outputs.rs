@@ -1,64 +1,56 @@
-//! The dead-letter queue of a sink task.
+//! The dead-letter queue and the reporter topics of a sink task.
+
+use std::collections::HashSet;
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::{SharedDelivery, SharedProducer};
 use headwater_client::{ConsumedRecord, Record};
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::reporter::ReporterRecord;
 
-use super::Attempt;
-use super::pipeline::StageError;
 use crate::clients::{ClientSettings, connect_error, ensure_topic};
 use crate::config::common::DEAD_LETTER_TOPIC;
+use crate::task::Attempt;
+use crate::task::pipeline::StageError;
 
-const DEFAULT_REPLICAS: usize = 3;
+const DEFAULT_REPLICAS: i16 = 3;
+/// A larger value is left out of an error report, which would otherwise exceed the default size of a record.
+const MAX_PAYLOAD_BYTES: usize = 512 << 10;
 
-pub(super) struct DeadLetters {
-    producer: SharedProducer,
-    topic: String,
-    unacknowledged: Vec<SharedDelivery>,
+#[derive(Default)]
+pub(super) struct Outputs {
+    /// Created for the first record.
+    producer: Option<SharedProducer>,
+    reporter_topics: HashSet<String>,
+    /// With the descriptions of their topics.
+    unacknowledged: Vec<(String, SharedDelivery)>,
 }
 
-impl DeadLetters {
-    /// Creates the topic; `None` if the connector has no dead-letter queue.
-    pub(super) async fn open(attempt: &Attempt<'_>) -> Result<Option<Self>> {
-        let (worker, common) = (&attempt.task.worker, &attempt.connector.common);
-        let Some(topic) = common.optional_string(DEAD_LETTER_TOPIC) else { return Ok(None) };
-        let admin = worker.connector_admin(attempt.connector)?;
-        let replicas = match common.optional_long("errors.deadletterqueue.topic.replication.factor") {
-            Some(replicas) => replicas as i16,
-            None => admin
-                .describe_cluster()
-                .await
-                .map_err(connect_error)?
-                .brokers
-                .len()
-                .clamp(1, DEFAULT_REPLICAS) as i16,
-        };
-        ensure_topic(
-            &admin,
-            NewTopic { partitions: Some(1), replication_factor: Some(replicas), ..NewTopic::new(topic) },
-        )
-        .await?;
-        let mut settings = ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
-        settings.set_default("client.id", format!("connector-dlq-producer-{}", attempt.task.id));
-        let builder = settings.base.producer().thread(&worker.task_thread).set_all(&settings.overrides);
-        Ok(Some(Self {
-            producer: builder.build().map_err(connect_error)?,
-            topic: topic.to_owned(),
-            unacknowledged: Vec::new(),
-        }))
+impl Outputs {
+    /// Creates the dead-letter queue, if the connector has one.
+    pub(super) async fn open(attempt: &Attempt<'_>) -> Result<Self> {
+        let common = &attempt.connector.common;
+        if let Some(topic) = common.optional_string(DEAD_LETTER_TOPIC) {
+            let replicas = common.optional_long("errors.deadletterqueue.topic.replication.factor");
+            create_topic(attempt, topic, 1, |brokers| {
+                replicas.map_or(DEFAULT_REPLICAS.min(brokers), |it| it as i16)
+            })
+            .await?;
+        }
+        Ok(Self::default())
     }
 
     /// Sends the record as it was consumed.
-    pub(super) async fn send(
+    pub(super) async fn send_dead_letter(
         &mut self,
         attempt: &Attempt<'_>,
         consumed: &ConsumedRecord<'_>,
         failure: &StageError,
     ) -> Result<()> {
+        let Some(topic) = attempt.connector.common.optional_string(DEAD_LETTER_TOPIC) else { return Ok(()) };
         let original = consumed.to_owned();
         let mut record = Record {
-            topic: self.topic.clone(),
+            topic: topic.to_owned(),
             partition: None,
             key: original.key,
             value: original.value,
@@ -83,20 +75,90 @@ impl DeadLetters {
                 record = record.with_header(&format!("__connect.errors.{name}"), value);
             }
         }
-        let delivery = self.producer.enqueue(record).await.map_err(|error| self.error(error))?;
-        self.unacknowledged.push(delivery);
+        self.send(attempt, "dead-letter queue", record).await
+    }
+
+    /// The headers have the names of Confluent's reporter.
+    pub(super) async fn send_report(
+        &mut self,
+        attempt: &Attempt<'_>,
+        consumed: &ConsumedRecord<'_>,
+        report: &ReporterRecord,
+    ) -> Result<()> {
+        let topic = &report.topic;
+        if self.reporter_topics.insert(topic.name.clone()) {
+            let replicas = topic.replication_factor.unwrap_or(DEFAULT_REPLICAS);
+            create_topic(attempt, &topic.name, topic.partitions, |brokers| replicas.min(brokers)).await?;
+        }
+        let mut record = Record {
+            topic: topic.name.clone(),
+            key: consumed.key().map(Vec::from),
+            value: Some(report.value.to_vec()),
+            ..Record::default()
+        }
+        .with_header("input_record_offset", consumed.offset().to_string())
+        .with_header("input_record_timestamp", consumed.timestamp().to_string())
+        .with_header("input_record_partition", consumed.partition.to_string())
+        .with_header("input_record_topic", consumed.topic);
+        for (name, value) in &report.headers {
+            record = record.with_header(name, value.as_str());
+        }
+        if topic.is_for_errors {
+            record.value =
+                Some(attempt.connector.secrets.scrub(&String::from_utf8_lossy(&report.value)).into());
+            let payload = consumed.value().filter(|value| value.len() <= MAX_PAYLOAD_BYTES);
+            record.headers.extend(payload.map(|value| ("payload".to_owned(), Some(value.to_vec()))));
+        }
+        self.send(attempt, "reporter topic", record).await
+    }
+
+    async fn send(&mut self, attempt: &Attempt<'_>, kind: &str, record: Record) -> Result<()> {
+        let producer = match &mut self.producer {
+            Some(producer) => producer,
+            empty => empty.insert(producer(attempt)?),
+        };
+        let topic = format!("{kind} {}", record.topic);
+        let delivery = producer.enqueue(record).await.map_err(|error| write_error(&topic, error))?;
+        self.unacknowledged.push((topic, delivery));
         Ok(())
     }
 
-    /// Waits for all acknowledgements. A dead letter that cannot be written is an error of the task, so that it is not lost.
+    /// Waits for all acknowledgements. A record that cannot be written is an error of the task, so that it is not lost.
     pub(super) async fn flush(&mut self) -> Result<()> {
-        for delivery in std::mem::take(&mut self.unacknowledged) {
-            delivery.await.map_err(|error| self.error(error))?;
+        for (topic, delivery) in std::mem::take(&mut self.unacknowledged) {
+            delivery.await.map_err(|error| write_error(&topic, error))?;
         }
         Ok(())
     }
+}
 
-    fn error(&self, error: headwater_client::Error) -> ConnectError {
-        connect_error(error).context(format!("Cannot write to the dead-letter queue {}", self.topic))
-    }
+fn producer(attempt: &Attempt<'_>) -> Result<SharedProducer> {
+    let worker = &attempt.task.worker;
+    let mut settings = ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
+    settings.set_default("client.id", format!("connector-dlq-producer-{}", attempt.task.id));
+    settings
+        .base
+        .producer()
+        .thread(&worker.task_thread)
+        .set_all(&settings.overrides)
+        .build()
+        .map_err(connect_error)
+}
+
+/// `replicas` gets the number of brokers.
+async fn create_topic(
+    attempt: &Attempt<'_>,
+    name: &str,
+    partitions: i32,
+    replicas: impl FnOnce(i16) -> i16,
+) -> Result<()> {
+    let admin = attempt.task.worker.connector_admin(attempt.connector)?;
+    let brokers = admin.describe_cluster().await.map_err(connect_error)?.brokers.len();
+    let replication_factor = Some(replicas(i16::try_from(brokers).unwrap_or(i16::MAX).max(1)));
+    ensure_topic(&admin, NewTopic { partitions: Some(partitions), replication_factor, ..NewTopic::new(name) })
+        .await
+}
+
+fn write_error(topic: &str, error: headwater_client::Error) -> ConnectError {
+    connect_error(error).context(format_args!("Cannot write to the {topic}"))
 }

@@ -1,0 +1,74 @@
+//! Opens the topics in which a killed worker may have left a transaction. A read to the end would wait for that transaction's timeout.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_client::admin::TransactionState;
+use headwater_client::shared::{SharedAdmin, TopicLogBuilder};
+use headwater_connect_data::{ConnectError, Result};
+use tokio::time::sleep;
+
+use super::Table;
+use super::configs::Configs;
+use super::offsets::OffsetStore;
+
+/// How long the start waits for an existing offsets topic, so that it reports wrong settings and missing permissions.
+const OFFSETS_WAIT: Duration = Duration::from_secs(1);
+/// A write to the config topic that stays open for this long has lost its writer.
+const ABANDONED_AFTER: Duration = Duration::from_secs(3);
+
+/// Starts to read the offsets topic. The worker need not wait for the end: each task does, after the group has assigned it and it has
+/// fenced its predecessor. So no task of a live worker is fenced.
+pub(crate) async fn prepare_offsets(store: &Arc<OffsetStore>, admin: &SharedAdmin) -> Result<()> {
+    let reader = Arc::clone(store);
+    let read = tokio::spawn(async move { reader.table().await.map(drop) });
+    let exists = async {
+        sleep(OFFSETS_WAIT).await;
+        while admin.describe_topic(store.topic()).await.is_err() {
+            sleep(OFFSETS_WAIT).await;
+        }
+    };
+    tokio::select! {
+        outcome = read => outcome.map_err(|error| ConnectError::fatal(error.to_string()))?,
+        () = exists => Ok(()),
+    }
+}
+
+/// Reads the config topic, and aborts an abandoned write. All workers share `transactional_id`, and one that is fenced writes again.
+pub(crate) async fn open_configs(
+    log: TopicLogBuilder,
+    admin: &SharedAdmin,
+    transactional_id: Option<String>,
+) -> headwater_client::Result<Table<Configs>> {
+    let ids = Vec::from_iter(transactional_id);
+    let watch = async {
+        let mut open_since = None;
+        loop {
+            sleep(ABANDONED_AFTER).await;
+            open_since = fence_if_open_since(admin, ids.clone(), open_since).await;
+        }
+    };
+    tokio::select! {
+        table = Table::open(log) => table,
+        never = watch => never,
+    }
+}
+
+/// Returns the start time of the open transaction, if there is one.
+async fn fence_if_open_since(admin: &SharedAdmin, ids: Vec<String>, earlier: Option<i64>) -> Option<i64> {
+    let check = admin.run(async move |admin| {
+        let described = admin.describe_transactions(&ids).await.into_iter().next()?.1.ok()?;
+        let start = described.start_time_ms.filter(|_| described.state == TransactionState::Ongoing)?;
+        if Some(start) == earlier {
+            for (id, outcome) in admin.fence_producers(&ids).await {
+                tracing::info!(
+                    id,
+                    is_aborted = outcome.is_ok(),
+                    "found an abandoned write to the config topic"
+                );
+            }
+        }
+        Some(start)
+    });
+    check.await.ok()?
+}

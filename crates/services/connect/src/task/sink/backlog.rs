@@ -1,0 +1,97 @@
+//! The converted records of a poll that the sink has not accepted yet.
+
+use std::collections::BTreeMap;
+
+use headwater_client::{Batch, ConsumedRecord};
+use headwater_connect_data::Result;
+use headwater_connector_api::{Partition, SinkRecord};
+
+use crate::task::pipeline::{Pipeline, StageError};
+
+pub(super) struct Backlog {
+    batch: Batch,
+    records: Vec<SinkRecord>,
+    /// For each of `records`, its index in `batch`.
+    origins: Vec<usize>,
+    /// By index in `batch`. They are handled with their neighbours, so that an outage does not repeat their dead letters.
+    failures: BTreeMap<usize, StageError>,
+    next_record: usize,
+    /// An index in `batch`.
+    next_consumed: usize,
+}
+
+/// A consumed record that has left the backlog.
+pub(super) struct Taken<'a> {
+    pub consumed: ConsumedRecord<'a>,
+    /// Its index in the `put`; `None` if a transform has dropped it or its conversion has failed.
+    pub index: Option<usize>,
+    pub failure: Option<StageError>,
+}
+
+impl Backlog {
+    /// Nothing is converted after a failure that is not tolerated, because the task fails when it gets there.
+    pub(super) async fn convert(batch: Batch, pipeline: &mut Pipeline, is_tolerant: bool) -> Result<Self> {
+        let mut records = Vec::with_capacity(batch.len());
+        let mut origins = Vec::with_capacity(batch.len());
+        let mut failures = BTreeMap::new();
+        let mut partition = Partition { topic: "".into(), index: 0 };
+        for (origin, consumed) in Vec::from_iter(batch.records()).iter().enumerate() {
+            if *partition.topic != *consumed.topic {
+                partition.topic = consumed.topic.into();
+            }
+            partition.index = consumed.partition;
+            match pipeline.decode(&partition.topic, consumed).await {
+                Ok(Some(record)) => {
+                    records.push(SinkRecord {
+                        record,
+                        partition: partition.clone(),
+                        offset: consumed.offset(),
+                    });
+                    origins.push(origin);
+                }
+                Ok(None) => {}
+                Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
+                Err(failure) => {
+                    failures.insert(origin, failure);
+                    if !is_tolerant {
+                        break;
+                    }
+                }
+            }
+        }
+        Ok(Self { batch, records, origins, failures, next_record: 0, next_consumed: 0 })
+    }
+
+    pub(super) fn batch(&self) -> &Batch {
+        &self.batch
+    }
+
+    pub(super) fn records(&self) -> &[SinkRecord] {
+        &self.records[self.next_record..]
+    }
+
+    /// The consumed record of one of [`Self::records`].
+    pub(super) fn origin(&self, index: usize) -> Option<ConsumedRecord<'_>> {
+        self.batch.records().nth(*self.origins.get(self.next_record + index)?)
+    }
+
+    /// Removes the first `count` records, and all that was consumed before the next one.
+    pub(super) fn take(&mut self, count: usize) -> Vec<Taken<'_>> {
+        let mut origins = self.origins[self.next_record..].iter().enumerate().peekable();
+        self.next_record += count;
+        let end = self.origins.get(self.next_record).copied().unwrap_or(self.batch.len());
+        let start = std::mem::replace(&mut self.next_consumed, end);
+        let taken = self.batch.records().enumerate().take(end).skip(start).map(|(origin, consumed)| Taken {
+            consumed,
+            index: origins.next_if(|(_, it)| **it == origin).map(|(index, _)| index),
+            failure: self.failures.remove(&origin),
+        });
+        taken.collect()
+    }
+}
+
+/// The first record of each partition's run.
+pub(super) fn first_records(batch: &Batch) -> impl Iterator<Item = ConsumedRecord<'_>> {
+    let mut previous = None;
+    batch.records().filter(move |it| previous.replace((it.partition, it.topic)) != previous)
+}

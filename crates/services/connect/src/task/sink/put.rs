@@ -1,0 +1,198 @@
+//! One `put` within a time budget, and its partial results.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_client::admin::OffsetSpec;
+use headwater_client::shared::SharedConsumer;
+use headwater_client::{ConsumedRecord, PartitionIndex, TopicPartition};
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::reporter::ReporterRecord;
+use headwater_connector_api::{Durable, Partition, PutContext, PutHost, SinkRecord, async_trait};
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::time::Instant;
+
+use super::Running;
+use super::backlog::{Backlog, Taken};
+use crate::clients::connect_error;
+use crate::task::Command;
+use crate::task::pipeline::StageError;
+
+/// After this time a sink starts no further request.
+const BUDGET: Duration = Duration::from_millis(500);
+/// A sink that ignores the budget gets as many records as it has written in this time.
+const MAX_PUT_TIME: Duration = Duration::from_secs(10);
+
+/// The state of a sink task that outlasts an attempt.
+pub(in crate::task) struct Pace {
+    pub(super) next_put: Instant,
+    max_records: usize,
+    /// An outage is over when a record becomes durable, or when the sink has buffered more offsets than it had at the failure.
+    pub(super) buffered_at_failure: i64,
+}
+
+impl Pace {
+    pub(in crate::task) fn new() -> Self {
+        Self { next_put: Instant::now(), max_records: usize::MAX, buffered_at_failure: 0 }
+    }
+
+    fn note_put(&mut self, count: usize, elapsed: Duration) {
+        if elapsed > MAX_PUT_TIME {
+            self.max_records = ((count as f64 * MAX_PUT_TIME.div_duration_f64(elapsed)) as usize).max(1);
+        } else if elapsed < MAX_PUT_TIME / 2 {
+            self.max_records = self.max_records.max(count * 2);
+        }
+    }
+}
+
+#[derive(Debug)]
+struct Host {
+    command: watch::Receiver<Command>,
+    /// The task serves these with its consumer, which has the right cluster and credentials.
+    end_offset_requests: mpsc::Sender<(TopicPartition, oneshot::Sender<Result<i64>>)>,
+}
+
+#[async_trait]
+impl PutHost for Host {
+    fn is_interrupted(&self) -> bool {
+        *self.command.borrow() != Command::Run
+    }
+
+    async fn end_offset(&self, partition: &Partition) -> Result<i64> {
+        let partition =
+            TopicPartition { topic: partition.topic.to_string(), partition: PartitionIndex(partition.index) };
+        let (sender, response) = oneshot::channel();
+        // A request that cannot be sent drops its sender.
+        let _ = self.end_offset_requests.send((partition, sender)).await;
+        response.await.map_err(|_| ConnectError::retriable("The put has ended."))?
+    }
+}
+
+async fn end_offset(consumer: &SharedConsumer, partition: TopicPartition) -> headwater_client::Result<i64> {
+    let listed = consumer.list_offsets(vec![(partition, OffsetSpec::Latest)]).await?;
+    Ok(listed.into_iter().next().expect("one result for one partition").1?.offset)
+}
+
+impl Running<'_, '_> {
+    /// Puts the start of the backlog, if there is one.
+    pub(super) async fn put(&mut self) -> Result<()> {
+        let Some(mut backlog) = self.backlogs.pop_front() else { return Ok(()) };
+        let offered = backlog.records().len().min(self.pace.max_records);
+        let (put, outcome) = self.call_sink(&backlog.records()[..offered]).await;
+        let (count, durable) = match &outcome {
+            Ok(durable) if !put.is_deferred() => (offered, durable.clone()),
+            _ if put.acknowledged() > 0 => (put.acknowledged().min(offered), Durable::All),
+            _ => (0, Durable::Unchanged),
+        };
+        // Records that never reach the sink are durable if all before them are.
+        let durable = if count == 0 && self.progress.is_all_durable() { Durable::All } else { durable };
+        self.settle(backlog.take(count), &put, durable).await?;
+        if let Err(error) = outcome {
+            return self.reject_fatal_record(&backlog, &put, count).await.and(Err(error));
+        }
+        if !backlog.records().is_empty() {
+            self.backlogs.push_front(backlog);
+        }
+        Ok(())
+    }
+
+    async fn call_sink(&mut self, records: &[SinkRecord]) -> (PutContext, Result<Durable>) {
+        let (end_offset_requests, mut requests) = mpsc::channel(1);
+        let host = Arc::new(Host { command: self.attempt.task.command.clone(), end_offset_requests });
+        let mut put = PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
+        if records.is_empty() {
+            return (put, Ok(Durable::Unchanged));
+        }
+        let started = Instant::now();
+        let mut writing = self.sink.put(records, &mut put);
+        let outcome = loop {
+            tokio::select! {
+                outcome = &mut writing => break outcome,
+                Some((partition, response)) = requests.recv() => {
+                    let _ = response.send(end_offset(&self.consumer, partition).await.map_err(connect_error));
+                }
+            }
+        };
+        drop(writing);
+        self.pace.next_put = put.retry_at().unwrap_or(started);
+        if outcome.is_ok() && !put.is_deferred() && put.acknowledged() == 0 {
+            self.pace.note_put(records.len(), started.elapsed());
+        }
+        (put, outcome)
+    }
+
+    /// Writes the dead letters and reporter records of what the sink has accepted, and only then moves the positions.
+    async fn settle(&mut self, mut taken: Vec<Taken<'_>>, put: &PutContext, durable: Durable) -> Result<()> {
+        let bad = BTreeMap::from_iter(put.iter());
+        let mut reports = BTreeMap::<usize, Vec<&ReporterRecord>>::new();
+        for (index, record) in put.reporter_records() {
+            reports.entry(*index).or_default().push(record);
+        }
+        let mut verdict = Ok(());
+        let mut settled = 0;
+        for Taken { consumed, index, failure } in &mut taken {
+            for record in index.and_then(|index| reports.remove(&index)).unwrap_or_default() {
+                self.outputs.send_report(self.attempt, consumed, record).await?;
+            }
+            if let Some(failure) = failure.take().or_else(|| Some(self.refusal(bad.get(index.as_ref()?)?))) {
+                verdict = self.reject(consumed, &failure).await;
+            }
+            if verdict.is_err() {
+                break;
+            }
+            settled += 1;
+        }
+        self.outputs.flush().await?;
+        let is_same_run = |Taken { consumed: left, .. }: &Taken<'_>,
+                           Taken { consumed: right, .. }: &Taken<'_>| {
+            (left.partition, left.leader_epoch(), left.topic)
+                == (right.partition, right.leader_epoch(), right.topic)
+        };
+        for run in taken[..settled].chunk_by(is_same_run) {
+            self.progress.note_processed(&run[run.len() - 1].consumed);
+        }
+        self.note_durable(durable);
+        verdict
+    }
+
+    /// Returns the task's error if a bad record has ended the `put`. Tolerated ones are reported again by the next attempt.
+    async fn reject_fatal_record(&mut self, backlog: &Backlog, put: &PutContext, taken: usize) -> Result<()> {
+        let Some((index, message)) = put.iter().next().filter(|_| !self.attempt.is_tolerant()) else {
+            return Ok(());
+        };
+        let Some(consumed) = backlog.origin(index.saturating_sub(taken)) else { return Ok(()) };
+        if let Some((_, record)) = put.reporter_records().iter().find(|(it, _)| *it == index) {
+            self.outputs.send_report(self.attempt, &consumed, record).await?;
+        }
+        let verdict = self.reject(&consumed, &self.refusal(message)).await;
+        self.outputs.flush().await.and(verdict)
+    }
+
+    fn refusal(&self, message: &str) -> StageError {
+        let class = self.attempt.connector.plugin.connector().task_class();
+        StageError { stage: "TASK_PUT", class, error: ConnectError::data(message) }
+    }
+
+    /// As in Kafka, a bad record goes to the dead-letter queue even if it then fails the task.
+    async fn reject(&mut self, consumed: &ConsumedRecord<'_>, failure: &StageError) -> Result<()> {
+        self.outputs.send_dead_letter(self.attempt, consumed, failure).await?;
+        self.attempt
+            .tolerate(failure, &format!("the record at offset {} of {}", consumed.offset(), consumed.place()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_sink_gets_fewer_records_until_it_is_fast_again() {
+        let mut pace = Pace::new();
+        for (count, seconds, expected) in [(2000, 400, 50), (50, 9, 50), (3, 0, 50), (50, 1, 100), (1, 60, 1)]
+        {
+            pace.note_put(count, Duration::from_secs(seconds));
+            assert_eq!(pace.max_records, expected);
+        }
+    }
+}

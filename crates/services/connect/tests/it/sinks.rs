@@ -1,0 +1,112 @@
+//! Partial progress of sinks, and positions that have become invalid.
+
+use headwater_client::admin::NewTopic;
+use headwater_client::shared::SharedConsumer;
+use headwater_client::{PartitionIndex, TopicPartition};
+use serde_json::json;
+
+use crate::connectors::with;
+use crate::support::{
+    Worker, admin, block_on, broker, committed_values, eventually, numbers, options, produce,
+};
+
+fn stored(name: &str) -> Vec<String> {
+    with(name, |system| system.stored.clone())
+}
+
+#[test]
+fn a_slow_sink_commits_pauses_restarts_and_rebalances_without_repeating_a_record() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let values = numbers(0..100);
+    produce(&broker, "t", &Vec::from_iter(values.iter().map(String::as_str)));
+    produce(&broker, "other", &["x"]);
+    worker.put_sink("slow", "t", json!({"request.ms": 1000}));
+    eventually(|| worker.first_offset("slow")["kafka_offset"].as_i64() > Some(0), true);
+    worker.ask("PUT /connectors/slow/pause");
+    worker.await_states("slow", &["PAUSED"]);
+    let count = stored("slow").len();
+    eventually(|| worker.first_offset("slow"), json!({"kafka_offset": count}));
+    worker.ask("PUT /connectors/slow/resume");
+    block_on(async {
+        let mut member = SharedConsumer::builder(broker.bootstrap_servers())
+            .group("connect-slow")
+            .commit_by_hand()
+            .set("auto.offset.reset", "earliest")
+            .build()
+            .unwrap();
+        member.subscribe(["other"]).await.unwrap();
+        member.next().await.unwrap();
+        member.close().await.unwrap();
+    });
+    let count = stored("slow").len();
+    eventually(|| stored("slow").len() > count, true);
+    worker.put_sink("slow", "t", json!({"request.ms": 0}));
+    eventually(|| stored("slow"), values);
+}
+
+#[test]
+fn an_outage_or_a_bad_record_in_a_put_repeats_no_record_and_no_dead_letter() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    produce(&broker, "t", &["1", "{", r#""refused""#, "2", "3", "[", "4"]);
+    with("midway", |system| system.capacity = Some(2));
+    let mut settings =
+        json!({"request.ms": 0, "value.converter": "JsonConverter", "value.converter.schemas.enable": false});
+    worker.put_sink("intolerant", "t", settings.clone());
+    settings["errors.tolerance"] = "all".into();
+    settings["errors.deadletterqueue.topic.name"] = "dead".into();
+    worker.put_sink("midway", "t", settings);
+    eventually(|| with("midway", |system| system.starts >= 3), true);
+    assert_eq!(worker.first_offset("midway"), json!({"kafka_offset": 4}));
+    with("midway", |system| system.capacity = None);
+    eventually(|| worker.first_offset("midway"), json!({"kafka_offset": 7}));
+    assert_eq!(stored("midway"), ["1", "2", "3", "4"]);
+    assert_eq!(committed_values(&broker, "dead"), ["{", r#""refused""#, "["]);
+    worker.await_states("intolerant", &["FAILED"]);
+    assert_eq!(
+        (worker.first_offset("intolerant"), stored("intolerant").len()),
+        (json!({"kafka_offset": 1}), 1)
+    );
+}
+
+#[test]
+fn a_recreated_topic_is_read_from_its_start_and_deleted_records_are_counted() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let admin = admin(&broker);
+    produce(&broker, "t", &["a", "b"]);
+    worker.put_sink("gaps", "t", json!({"consumer.override.allow.auto.create.topics": false}));
+    eventually(|| worker.first_offset("gaps"), json!({"kafka_offset": 2}));
+    worker.ask("PUT /connectors/gaps/pause");
+    worker.await_states("gaps", &["PAUSED"]);
+    block_on(admin.delete_topic("t")).unwrap();
+    block_on(admin.create_topic(NewTopic::new("t"))).unwrap();
+    produce(&broker, "t", &["c", "d", "e"]);
+    worker.ask("PUT /connectors/gaps/resume");
+    eventually(|| worker.first_offset("gaps"), json!({"kafka_offset": 3}));
+    assert_eq!(stored("gaps").concat(), "abcde");
+
+    worker.ask("PUT /connectors/gaps/stop");
+    eventually(|| block_on(admin.describe_group("connect-gaps")).unwrap().members.len(), 0);
+    produce(&broker, "t", &["f", "g", "h"]);
+    let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
+    let delete = admin.run(async move |admin| admin.delete_records(vec![(partition, 5)]).await);
+    assert!(block_on(delete).unwrap().iter().all(|(_, outcome)| outcome.is_ok()));
+    worker.ask("PUT /connectors/gaps/resume");
+    eventually(|| stored("gaps").concat(), "abcdeh".to_owned());
+    assert_eq!(worker.tasks("gaps", "gauges"), json!([{"missed_offsets": 2}]));
+    assert!(worker.tasks("gaps", "warnings").to_string().contains("Offsets 3 to 4 of t-0 were deleted"));
+}
+
+#[test]
+fn the_outage_of_a_buffering_sink_ends_when_it_accepts_the_failed_record() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    produce(&broker, "t", &["a"]);
+    with("archiving", |system| (system.withholds, system.is_down) = (true, true));
+    worker.put_sink("archiving", "t", json!({}));
+    eventually(|| worker.tasks("archiving", "retrying")[0].is_string(), true);
+    with("archiving", |system| system.is_down = false);
+    eventually(|| worker.tasks("archiving", "retrying"), json!([null]));
+}
