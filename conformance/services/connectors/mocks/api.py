@@ -3,6 +3,7 @@ import itertools
 import json
 import sys
 import threading
+import time
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +31,9 @@ class Api(Handler):
             return
         if any("id" not in order for order in orders):
             return self.reply(422, "an order has no id")
+        time.sleep(orders[0].get("delay", 0))
+        if "status" in orders[0]:
+            return self.reply(orders[0]["status"], "the order has asked for this status")
         with LOCK:
             RECEIVED.append(orders)
         self.reply(200, "ok")

@@ -13,6 +13,7 @@ def run(connect: Connect) -> None:
         connect.check("a source reads every item once and a sink delivers it, despite kills of worker and API", relay, connect, api)
         connect.check("a refused record goes to the dead-letter queue", dead_letter, connect)
         connect.check("a wrong token fails the task and is not shown", wrong_token, connect, api)
+        connect.check("a slow API that fails on one record gets each other record once, and the responses are reported", partial_progress, connect, api)
 
 
 def item(number: int) -> dict[str, object]:
@@ -57,3 +58,26 @@ def wrong_token(connect: Connect, api: Mock) -> None:
                                         "bearer.token": "wr0ng"})
     trace = connect.until(failure)
     must("401 Unauthorized" in trace and "wr0ng" not in trace + connect.worker.said(), trace)
+
+
+def partial_progress(connect: Connect, api: Mock) -> None:
+    output = Journal(api.directory / "received")
+    orders = [{"id": number, "delay": 0.05, **({"status": 500} if number == 20 else {})} for number in range(30)]
+    connect.create_topic("http-slow", 1)
+    connect.produce("http-slow", [(str(order["id"]), json.dumps(order)) for order in orders])
+    config = {"connector.class": "HttpSink", "topics": "http-slow", "http.api.url": f"{api.url}/orders", "request.body.format": "json", **COMMON,
+              "behavior.on.error": "ignore", "reporter.result.topic.name": "${connector}-results", "reporter.error.topic.name": "http-errors",
+              # A session that expires on a busy machine would repeat records.
+              "consumer.override.session.timeout.ms": "60000"}
+    connect.create("http-slow", config)
+    connect.until(lambda: must((offset := connect.worker.offset("http-slow")) == {"kafka_offset": 20}, f"the offset is {offset}"), 60)
+    connect.until(lambda: must("500" in connect.worker.task("http-slow").get("retrying", ""), "the status does not show the outage"))
+    connect.create("http-slow", config | {"bad.record.status.codes": "500"})
+    accepted = [str(number) for number in range(30) if number != 20]
+    results = connect.reader("http-slow-results")
+    connect.until(lambda: must_match((message.key().decode() for message in results.read()), accepted), 120)
+    must_match((str(order["id"]) for order in output.new_entries() if "delay" in order), accepted)
+    errors = connect.reader("http-errors")
+    connect.wait_beyond(lambda: len(errors.read()), 0)
+    headers = dict(errors.read()[0].headers())
+    must((headers["input_record_offset"], headers["status_code"], json.loads(headers["payload"])) == (b"20", b"500", orders[20]), f"{headers}")

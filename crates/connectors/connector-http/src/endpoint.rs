@@ -79,7 +79,7 @@ pub(crate) fn config_def() -> ConfigDef {
         .ignore(&["confluent.*", "retry.backoff.policy", "ssl.enabled", "https.ssl.enabled"])
 }
 
-fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
+pub(crate) fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
     let range = |item: &str| {
         let (first, last) = item.split_once('-').unwrap_or((item, item));
         Some(first.trim().parse().ok()?..=if last.is_empty() { u16::MAX } else { last.trim().parse().ok()? })
@@ -158,7 +158,7 @@ impl OAuth {
 pub(crate) struct Endpoint {
     client: Client,
     authentication: Authentication,
-    retries: Retries,
+    pub retries: Retries,
     retried_statuses: Vec<RangeInclusive<u16>>,
 }
 
@@ -228,12 +228,13 @@ impl Endpoint {
         }
     }
 
-    fn is_retried(&self, response: &Response) -> bool {
+    pub(crate) fn is_retried(&self, response: &Response) -> bool {
         let is_listed = self.retried_statuses.iter().any(|range| range.contains(&response.status.as_u16()));
         response.is_retriable() || is_listed && !response.status.is_success()
     }
 
-    async fn send_authenticated(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
+    /// One attempt, which replaces an expired OAuth token.
+    pub(crate) async fn send_authenticated(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
         let response = self.send_once(head, body).await?;
         match &mut self.authentication {
             Authentication::OAuth(oauth) if response.status == StatusCode::UNAUTHORIZED => oauth.token = None,

@@ -5,17 +5,15 @@ use std::time::Duration;
 use headwater_aws::Aws;
 use headwater_connect_data::{Config, ConnectError, ErrorKind, Result};
 use headwater_connector_api::Context;
+use headwater_http_client::delivery::Exchange;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
-use headwater_http_client::{Response, Retries, push_encoded};
+use headwater_http_client::{Response, push_encoded};
 use serde_json::Value;
 
 use crate::settings::{FUNCTION_NAME, INVOCATION_TYPE, SERVICE, TIMEOUT};
 
 const MAX_SYNC_PAYLOAD_BYTES: usize = 6 << 20;
 const MAX_ASYNC_PAYLOAD_BYTES: usize = 1 << 20;
-/// The worker would repeat all batches of a `put`, which under steady throttling might never complete.
-const MAX_RETRIES: u32 = 8;
-const FIRST_BACKOFF: Duration = Duration::from_millis(50);
 const MAX_MESSAGE_CHARS: usize = 400;
 /// Failures of a function that cannot be loaded. They are not the fault of a record.
 const DEPLOYMENT_ERRORS: [&str; 5] = [
@@ -53,21 +51,19 @@ impl Function {
         if response.status.is_success() || response.status == 429 { Ok(()) } else { Err(refusal(&response)) }
     }
 
-    /// A data error if the function has failed or Lambda has refused this payload.
-    pub async fn invoke(&self, payload: &[u8]) -> Result<()> {
-        let mut retries = Retries::new(MAX_RETRIES, FIRST_BACKOFF);
-        loop {
-            let response =
-                self.send(if self.is_async { "Event" } else { "RequestResponse" }, payload).await?;
-            if response.status.is_success() {
-                return response
-                    .header("x-amz-function-error")
-                    .map_or(Ok(()), |_| Err(function_error(&response)));
-            }
-            if !response.is_retriable() || !retries.wait(response.retry_after()).await {
-                return Err(refusal(&response));
-            }
-        }
+    /// Sends a payload of `count` records. The result is a data error if the function has failed or Lambda has refused the payload.
+    pub async fn invoke(&self, payload: &[u8], count: usize) -> Exchange {
+        let response = match self.send(if self.is_async { "Event" } else { "RequestResponse" }, payload).await
+        {
+            Ok(response) => response,
+            Err(error) => return Exchange::without_response(count, Err(error)),
+        };
+        let result = match response.header("x-amz-function-error") {
+            _ if !response.status.is_success() => Err(refusal(&response)),
+            Some(_) => Err(function_error(&response)),
+            None => Ok(()),
+        };
+        Exchange { count, result, is_retried: response.is_retriable(), response: Some(response) }
     }
 
     async fn send(&self, invocation_type: &'static str, payload: &[u8]) -> Result<Response> {

@@ -15,11 +15,10 @@ mod settings;
 mod task;
 
 use headwater_connect_data::{ConfigDef, Properties, Result};
-use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
+use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait, reporter};
 
 use function::Function;
 use settings::{FUNCTION_NAME, SERVICE};
-use task::Task;
 
 /// Confluent's `AwsLambdaSinkConnector`.
 pub struct LambdaSink;
@@ -45,7 +44,7 @@ impl Connector for LambdaSink {
             .validate(&config, context)
             .err()
             .into_iter()
-            .chain(settings::reporter_warning(&config))
+            .chain(reporter::cluster_warning(&config))
             .collect()
     }
 
@@ -64,6 +63,6 @@ impl Connector for LambdaSink {
 #[async_trait]
 impl SinkConnector for LambdaSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        Ok(Box::new(Task::new(&self.config_def().parse(properties)?, context)?))
+        task::start(&self.config_def().parse(properties)?, context)
     }
 }

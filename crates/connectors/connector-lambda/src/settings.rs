@@ -1,8 +1,8 @@
 //! The sink's settings.
 
 use headwater_aws::Service;
-use headwater_connect_data::{Config, ConfigDef, Setting, Validator};
-use headwater_connector_api::Problem;
+use headwater_connect_data::{ConfigDef, Setting, Validator};
+use headwater_connector_api::reporter;
 
 pub(crate) const FUNCTION_NAME: &str = "aws.lambda.function.name";
 pub(crate) const INVOCATION_TYPE: &str = "aws.lambda.invocation.type";
@@ -51,15 +51,7 @@ pub(crate) fn config_def() -> ConfigDef {
                 .default("io.confluent.connect.aws.lambda.converters.JsonKeyValueConverter")
                 .refused("only the default payload is available; StringConverter passes values as text"),
         )
-        .refuse(&["reporter.result.topic.name"], "results are not written to a topic; use a Lambda destination")
-        .refuse(&["reporter.error.topic.name"], "use errors.deadletterqueue.topic.name")
-        .ignore(&["reporter.*", "confluent.*", "aws.lambda.user.agent"])
+        .ignore(&["confluent.*", "aws.lambda.user.agent"])
+        .embed("", reporter::config_def())
         .embed("", SERVICE.config_def())
-}
-
-/// Confluent's connector writes results to a topic with a default name.
-pub(crate) fn reporter_warning(config: &Config) -> Option<Problem> {
-    const SERVERS: &str = "reporter.bootstrap.servers";
-    let message = format!("{SERVERS} is ignored: the function's results are not written to a topic.");
-    config.optional_string(SERVERS).map(|_| Problem::warning(SERVERS, message))
 }

@@ -1,10 +1,18 @@
-//! Turns records into payloads, and isolates the records that the function fails on.
+//! Turns records into payloads.
 
-use headwater_connect_data::{Config, ConnectError, ErrorKind, Result, SchemaAndValue, Value, json};
-use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, async_trait};
+use std::time::Duration;
+
+use headwater_connect_data::{Config, ConnectError, Result, SchemaAndValue, Value, json};
+use headwater_connector_api::{Context, PutContext, SinkRecord, SinkTask, async_trait};
+use headwater_http_client::Retries;
+use headwater_http_client::delivery::{Delivery, Destination, Exchange};
 
 use crate::function::Function;
 use crate::settings::{BATCH_SIZE, ON_ERROR};
+
+/// Retries of a throttled invocation before the worker restarts the task.
+const MAX_RETRIES: u32 = 8;
+const FIRST_BACKOFF: Duration = Duration::from_millis(50);
 
 enum OnError {
     Fail,
@@ -12,116 +20,80 @@ enum OnError {
     Ignore,
 }
 
-/// A record as an element of the payload.
-struct Event {
-    /// In the `put`.
-    index: usize,
-    json: Vec<u8>,
-}
-
-pub(crate) struct Task {
+struct Invoker {
     function: Function,
     batch_size: usize,
     on_error: OnError,
     context: Context,
-    skipped_records: i64,
 }
 
-impl Task {
-    pub fn new(config: &Config, context: Context) -> Result<Self> {
-        let on_error = match config.string(ON_ERROR) {
+pub(crate) fn start(config: &Config, context: Context) -> Result<Box<dyn SinkTask>> {
+    let invoker = Invoker {
+        function: Function::new(config, &context)?,
+        batch_size: config.int(BATCH_SIZE).unsigned_abs() as usize,
+        on_error: match config.string(ON_ERROR) {
             "log" => OnError::Log,
             "ignore" => OnError::Ignore,
             _ => OnError::Fail,
-        };
-        let batch_size = config.int(BATCH_SIZE).unsigned_abs() as usize;
-        Ok(Self {
-            function: Function::new(config, &context)?,
-            batch_size,
-            on_error,
-            context,
-            skipped_records: 0,
-        })
-    }
+        },
+        context: context.clone(),
+    };
+    Ok(Box::new(Delivery::new(invoker, Retries::new(MAX_RETRIES, FIRST_BACKOFF), config, context)))
+}
 
-    /// Halves a batch that fails, and keeps the order.
-    async fn deliver(&mut self, batch: &[Event], records: &[SinkRecord], bad: &mut BadRecords) -> Result<()> {
-        let mut pending = vec![batch];
-        while let Some(events) = pending.pop() {
-            match (self.invoke(events).await, events) {
-                (Ok(()), _) => {}
-                (Err(error), _) if error.kind() != ErrorKind::Data => return Err(error),
-                (Err(error), [event]) => self.reject(event.index, &records[event.index], &error, bad)?,
-                (Err(_), _) => {
-                    let (first, second) = events.split_at(events.len() / 2);
-                    pending.extend([second, first]);
-                }
-            }
-        }
-        Ok(())
-    }
-
-    async fn invoke(&self, events: &[Event]) -> Result<()> {
-        let elements: Vec<&[u8]> = events.iter().map(|event| event.json.as_slice()).collect();
-        let payload = [b"[", elements.join(&b',').as_slice(), b"]"].concat();
+impl Invoker {
+    /// The payload that starts with the first record, and the number of its records. An error is that of the first record.
+    fn payload(&self, records: &[SinkRecord]) -> Result<(Vec<u8>, usize)> {
         let limit = self.function.max_payload_bytes();
-        if payload.len() > limit {
-            let size = payload.len();
-            return Err(ConnectError::data(format!(
-                "The payload has {size} bytes, and Lambda accepts {limit}"
-            )));
+        let mut payload = [b"[", event_json(&records[0])?.as_slice()].concat();
+        let mut count = 1;
+        for event in records.iter().take(self.batch_size).skip(1).map_while(|it| event_json(it).ok()) {
+            if payload.len() + event.len() + ",]".len() > limit {
+                break;
+            }
+            payload.push(b',');
+            payload.extend(event);
+            count += 1;
         }
-        self.function.invoke(&payload).await
+        payload.push(b']');
+        match payload.len() {
+            size if size > limit => {
+                Err(ConnectError::data(format!("The payload has {size} bytes, and Lambda accepts {limit}")))
+            }
+            _ => Ok((payload, count)),
+        }
+    }
+}
+
+#[async_trait]
+impl Destination for Invoker {
+    async fn send(&mut self, records: &[SinkRecord]) -> Exchange {
+        match self.payload(records) {
+            Ok((payload, count)) => self.function.invoke(&payload, count).await,
+            Err(error) => Exchange::without_response(1, Err(error)),
+        }
     }
 
     fn reject(
-        &mut self,
+        &self,
         index: usize,
         record: &SinkRecord,
         error: &ConnectError,
-        bad: &mut BadRecords,
+        put: &mut PutContext,
     ) -> Result<()> {
         let SinkRecord { partition, offset, .. } = record;
         match self.on_error {
-            OnError::Fail => return bad.report(index, error.message()),
+            OnError::Fail => return put.report(index, error.message()),
+            // The setting is about the function's failures, and this record has not reached it.
+            _ if event_json(record).is_err() => return put.report(index, error.message()),
             OnError::Log => self.context.warn(format!(
                 "The record at offset {offset} of {}-{} was skipped. {error}",
                 partition.topic, partition.index
             )),
             OnError::Ignore => {}
         }
-        self.skipped_records += 1;
-        self.context.set_gauge("skipped_records", self.skipped_records);
+        self.context.add_to_gauge("skipped_records", 1);
         Ok(())
-    }
-}
-
-#[async_trait]
-impl SinkTask for Task {
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
-        // Each event is followed by a comma or by the closing bracket.
-        let (mut batch, mut bytes) = (Vec::new(), "[".len());
-        for (index, record) in records.iter().enumerate() {
-            let json = match event_json(record) {
-                Ok(json) => json,
-                Err(error) => {
-                    bad.report(index, error.message())?;
-                    continue;
-                }
-            };
-            let is_full =
-                batch.len() == self.batch_size || bytes + json.len() >= self.function.max_payload_bytes();
-            if is_full && !batch.is_empty() {
-                self.deliver(&std::mem::take(&mut batch), records, bad).await?;
-                bytes = "[".len();
-            }
-            bytes += json.len() + 1;
-            batch.push(Event { index, json });
-        }
-        if !batch.is_empty() {
-            self.deliver(&batch, records, bad).await?;
-        }
-        Ok(Durable::All)
     }
 }
 

@@ -10,11 +10,12 @@
 //! - A failure to connect, send or receive is retriable. So are the statuses 408, 429 and most of 5xx.
 //! - Proxy variables of the environment are ignored, as by Java connectors.
 //!
-//! What it does not know: records, offsets, and any particular API.
+//! What it does not know: offsets, and any particular API.
 
 #![warn(missing_docs)]
 
 mod client;
+pub mod delivery;
 mod oauth;
 mod response;
 mod retry;

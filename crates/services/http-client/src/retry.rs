@@ -2,15 +2,17 @@
 
 use std::time::Duration;
 
+use headwater_connector_api::PutContext;
+
 const MAX_BACKOFF: Duration = Duration::from_secs(10);
-/// A longer `Retry-After` is shortened to this, because a sink that waits does not poll its consumer.
+/// A longer `Retry-After` is shortened to this, because a task in [`Retries::wait`] neither polls nor pauses.
 const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
 /// The total wait after which a request is not repeated, for the same reason.
 const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);
 
 /// Exponential back-off for a few attempts.
 ///
-/// The worker retries every outage without limit, but it restarts the task and repeats a whole batch. A few attempts in the
+/// The worker retries every outage without limit, but it restarts the task, which rebalances its group. A few attempts in the
 /// connector avoid that after a single 429 or 503.
 #[derive(Clone, Copy, Debug)]
 pub struct Retries {
@@ -31,6 +33,13 @@ impl Retries {
     pub async fn wait(&mut self, retry_after: Option<Duration>) -> bool {
         let (wait, is_repeated) = self.next(retry_after);
         tokio::time::sleep(wait).await;
+        is_repeated
+    }
+
+    /// As [`Self::wait`], within the time budget of a `put`. Check [`PutContext::should_yield`] before the next attempt.
+    pub async fn back_off(&mut self, retry_after: Option<Duration>, put: &mut PutContext) -> bool {
+        let (wait, is_repeated) = self.next(retry_after);
+        put.back_off(wait).await;
         is_repeated
     }
 

@@ -2,11 +2,12 @@
 
 mod settings;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{Config, ConfigDef, ConnectError, Properties, Result};
 use headwater_connector_api::{
-    BadRecords, Connector, Context, Durable, Problem, SinkConnector, SinkRecord, SinkTask, async_trait,
+    Connector, Context, Problem, PutContext, SinkConnector, SinkRecord, SinkTask, async_trait, reporter,
 };
-use headwater_http_client::Method;
+use headwater_http_client::delivery::{Delivery, Destination, Exchange};
+use headwater_http_client::{Method, Response};
 
 use crate::endpoint::{Endpoint, Head};
 use settings::{OnError, OnNull, Settings, URL};
@@ -32,13 +33,16 @@ impl Connector for HttpSink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        Task::new(properties, context).err().into_iter().collect()
+        Vec::from_iter(
+            configure(properties, context)
+                .map_or_else(Some, |(_, config)| reporter::cluster_warning(&config)),
+        )
     }
 
     /// It sends nothing to the API itself, where any request could have an effect.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let Ok(mut task) = Task::new(properties, context) else { return Vec::new() };
-        task.endpoint.check().await.err().into_iter().collect()
+        let Ok((mut api, _)) = configure(properties, context) else { return Vec::new() };
+        api.endpoint.check().await.err().into_iter().collect()
     }
 
     async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
@@ -49,118 +53,123 @@ impl Connector for HttpSink {
 #[async_trait]
 impl SinkConnector for HttpSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        Ok(Box::new(
-            Task::new(properties, &context).map_err(|problem| ConnectError::config(problem.message))?,
-        ))
+        let (api, config) =
+            configure(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let retries = api.endpoint.retries;
+        Ok(Box::new(Delivery::new(api, retries, &config, context)))
     }
 }
 
-/// A record's index in its `put`, and its part of a body.
-type Item = (usize, Vec<u8>);
+fn configure(properties: &Properties, context: &Context) -> Result<(HttpApi, Config), Problem> {
+    let config =
+        settings::config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
+    let api = HttpApi {
+        settings: Settings::new(&config)?,
+        endpoint: Endpoint::new(&config, context)?,
+        context: context.clone(),
+    };
+    Ok((api, config))
+}
 
 struct Batch {
     head: Head,
-    items: Vec<Item>,
-    bytes: usize,
+    body: Vec<u8>,
+    /// The records that it covers, including omitted tombstones.
+    count: usize,
 }
 
-struct Task {
+struct HttpApi {
     settings: Settings,
     endpoint: Endpoint,
     context: Context,
 }
 
 #[async_trait]
-impl SinkTask for Task {
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
-        let mut open: Option<Batch> = None;
-        for (index, source) in records.iter().enumerate() {
-            let prepared = match (source.record.is_tombstone(), self.settings.on_null) {
-                (true, OnNull::Ignore) => continue,
-                (true, OnNull::Log) => {
-                    self.context.warn(format!("Tombstones of {} are skipped.", source.partition.topic));
-                    continue;
-                }
-                (true, OnNull::Fail) => {
-                    Err(ConnectError::data("The value is null, and behavior.on.null.values is fail"))
-                }
-                _ => self.settings.request(source),
-            };
-            let (head, body) = match prepared {
-                Ok(request) => request,
-                Err(error) => {
-                    self.skip(index, &error, bad)?;
-                    continue;
-                }
-            };
-            let is_closed = |batch: &mut Batch| {
-                let is_full =
-                    batch.items.len() >= self.settings.max_records || batch.bytes >= MAX_BATCH_BYTES;
-                is_full || batch.head != head || head.method == Method::DELETE
-            };
-            if let Some(batch) = open.take_if(is_closed) {
-                self.send(&batch, bad).await?;
-            }
-            let batch = open.get_or_insert_with(|| Batch { head, items: Vec::new(), bytes: 0 });
-            batch.bytes += body.len();
-            batch.items.push((index, body));
-        }
-        if let Some(batch) = open {
-            self.send(&batch, bad).await?;
-        }
-        Ok(Durable::All)
-    }
-}
-
-impl Task {
-    fn new(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let config =
-            settings::config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
-        Ok(Self {
-            settings: Settings::new(&config)?,
-            endpoint: Endpoint::new(&config, context)?,
-            context: context.clone(),
-        })
-    }
-
-    /// A refused request is halved until the records at fault are alone.
-    async fn send(&mut self, batch: &Batch, bad: &mut BadRecords) -> Result<()> {
-        let is_delete = batch.head.method == Method::DELETE;
-        let mut requests = vec![batch.items.as_slice()];
-        while let Some(items) = requests.pop() {
-            let body = if is_delete {
-                Vec::new()
-            } else {
-                self.settings.body(items.iter().map(|(_, part)| part.as_slice()))
-            };
-            let response = self.endpoint.send(&batch.head, &body).await?;
-            let is_refused = match response.status.as_u16() {
-                200..300 => continue,
-                // A replay deletes again.
-                404 | 410 if is_delete => continue,
-                404 | 410 | 414 | 431 => self.settings.has_variables,
-                status => matches!(status, 400 | 409 | 412 | 413 | 422),
-            };
-            match items {
-                _ if !is_refused => return Err(response.error()),
-                [(index, _)] => self.skip(*index, &response.error(), bad)?,
-                _ => {
-                    let (first, second) = items.split_at(items.len() / 2);
-                    requests.extend([second, first]);
-                }
+impl Destination for HttpApi {
+    async fn send(&mut self, records: &[SinkRecord]) -> Exchange {
+        let Batch { head, body, count } = match self.batch(records) {
+            Ok(Some(batch)) => batch,
+            Ok(None) => return Exchange::without_response(1, Ok(())),
+            Err(error) => return Exchange::without_response(1, Err(ConnectError::data(error.message()))),
+        };
+        match self.endpoint.send_authenticated(&head, &body).await {
+            Ok(response) => Exchange {
+                count,
+                result: self.classify(&head, &response),
+                is_retried: self.endpoint.is_retried(&response),
+                response: Some(response),
+            },
+            Err(error) => {
+                Exchange { count, response: None, is_retried: error.is_retriable(), result: Err(error) }
             }
         }
-        Ok(())
     }
 
-    fn skip(&self, index: usize, error: &ConnectError, bad: &mut BadRecords) -> Result<()> {
+    fn omits(&self, source: &SinkRecord) -> bool {
+        source.record.is_tombstone() && matches!(self.settings.on_null, OnNull::Ignore | OnNull::Log)
+    }
+
+    fn reject(&self, index: usize, _: &SinkRecord, error: &ConnectError, put: &mut PutContext) -> Result<()> {
         self.context.add_to_gauge("refused_records", 1);
         match self.settings.on_error {
             OnError::Ignore => {}
             OnError::Log => self.context.warn(format!("A record was skipped: {error}")),
-            OnError::Report => bad.report(index, error.message())?,
+            OnError::Report => put.report(index, error.message())?,
         }
         Ok(())
+    }
+}
+
+impl HttpApi {
+    /// The request that starts with the first record; `None` if that record is omitted, and an error if it is bad.
+    fn batch(&self, records: &[SinkRecord]) -> Result<Option<Batch>> {
+        let Some((head, first)) = self.request(&records[0])? else { return Ok(None) };
+        if head.method == Method::DELETE {
+            return Ok(Some(Batch { head, body: Vec::new(), count: 1 }));
+        }
+        let mut bytes = first.len();
+        let mut parts = vec![first];
+        let mut count = 1;
+        while count < records.len() && parts.len() < self.settings.max_records && bytes < MAX_BATCH_BYTES {
+            match self.request(&records[count]) {
+                Ok(None) => {}
+                Ok(Some((next, part))) if next == head => {
+                    bytes += part.len();
+                    parts.push(part);
+                }
+                _ => break,
+            }
+            count += 1;
+        }
+        Ok(Some(Batch { head, body: self.settings.body(parts.iter().map(Vec::as_slice)), count }))
+    }
+
+    fn request(&self, source: &SinkRecord) -> Result<Option<(Head, Vec<u8>)>> {
+        match (source.record.is_tombstone(), self.settings.on_null) {
+            (true, OnNull::Ignore) => Ok(None),
+            (true, OnNull::Log) => {
+                self.context.warn(format!("Tombstones of {} are skipped.", source.partition.topic));
+                Ok(None)
+            }
+            (true, OnNull::Fail) => {
+                Err(ConnectError::data("The value is null, and behavior.on.null.values is fail"))
+            }
+            _ => self.settings.request(source).map(Some),
+        }
+    }
+
+    fn classify(&self, head: &Head, response: &Response) -> Result<()> {
+        let is_bad_record = match response.status.as_u16() {
+            200..300 => return Ok(()),
+            // A replay deletes again.
+            404 | 410 if head.method == Method::DELETE => return Ok(()),
+            401 | 407 | 429 => false,
+            status if self.settings.bad_statuses.iter().any(|range| range.contains(&status)) => true,
+            404 | 410 | 414 | 431 => self.settings.has_variables,
+            status => matches!(status, 400 | 409 | 412 | 413 | 422),
+        };
+        let error = response.error();
+        Err(if is_bad_record { ConnectError::data(error.message()) } else { error })
     }
 }
 

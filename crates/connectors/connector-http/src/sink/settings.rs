@@ -1,16 +1,19 @@
 //! The sink's settings, and the request that they make of a record.
 
+use std::ops::RangeInclusive;
+
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Members};
-use headwater_connect_data::{Config, ConfigDef, Result, SchemaAndValue, Setting, Value};
-use headwater_connector_api::{Problem, SinkRecord};
+use headwater_connect_data::{Config, ConfigDef, Result, SchemaAndValue, Setting, Validator, Value};
+use headwater_connector_api::{Problem, SinkRecord, reporter};
 use headwater_http_client::Method;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderValue};
 
-use crate::endpoint::{self, Head, invalid};
+use crate::endpoint::{self, Head, invalid, status_ranges};
 use crate::template::{HeaderTemplates, UrlTemplate};
 
 pub(super) const URL: &str = "http.api.url";
+const BAD_STATUSES: &str = "bad.record.status.codes";
 const ON_NULL: &str = "behavior.on.null.values";
 
 pub(super) fn config_def() -> ConfigDef {
@@ -28,6 +31,12 @@ pub(super) fn config_def() -> ConfigDef {
         .define(Setting::string("request.body.format").default("string").one_of(&["string", "json"]))
         .define(Setting::string(ON_NULL).default("ignore").one_of(&["ignore", "log", "delete", "fail"]))
         .define(Setting::string("behavior.on.error").default("fail").one_of(&["ignore", "log", "fail"]))
+        .define(
+            Setting::string(BAD_STATUSES)
+                .validator(Validator::Custom(|text| status_ranges(text).map(drop)))
+                .low()
+                .doc("Further statuses that make a record bad after its retries, such as 500."),
+        )
         .group("Batches")
         .define(Setting::int("batch.max.size").default(1).at_least(1).doc("The most records in a request."))
         .define(
@@ -40,10 +49,11 @@ pub(super) fn config_def() -> ConfigDef {
         .define(Setting::string("batch.suffix").low())
         .define(Setting::string("batch.separator").default(",").low())
         .embed("", endpoint::config_def())
+        .embed("", reporter::config_def())
         .group("Other")
         .refuse(&["regex.patterns", "regex.replacements"], "use a transform")
         .refuse(&["batch.key.pattern"], "a batch has the records with the same URL and headers")
-        .ignore(&["regex.separator", "report.errors.as", "reporter.*"])
+        .ignore(&["regex.separator", "report.errors.as"])
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -74,6 +84,7 @@ pub(super) struct Settings {
     pub max_records: usize,
     pub on_null: OnNull,
     pub on_error: OnError,
+    pub bad_statuses: Vec<RangeInclusive<u16>>,
 }
 
 impl Settings {
@@ -118,6 +129,7 @@ impl Settings {
             ],
             max_records: max_records.unsigned_abs() as usize,
             on_null,
+            bad_statuses: status_ranges(config.string(BAD_STATUSES)).unwrap_or_default(),
             on_error: match config.string("behavior.on.error") {
                 // A dead-letter queue gets the records that this setting would only skip.
                 _ if config.string("errors.tolerance") == "all" => OnError::Report,

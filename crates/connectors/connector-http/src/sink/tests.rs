@@ -1,7 +1,9 @@
 use std::collections::VecDeque;
 
 use headwater_connect_data::{ErrorKind, Record, SchemaAndValue, Value};
-use headwater_connector_api::suite::{SinkFixture, check_sink};
+use headwater_connector_api::suite::{
+    Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
+};
 use headwater_connector_api::{FileAccess, Partition};
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 
@@ -12,6 +14,7 @@ struct Api {
     /// The statuses of the next responses.
     statuses: VecDeque<u16>,
     tokens: u32,
+    faults: Faults,
     accepted: Vec<Request>,
 }
 
@@ -25,8 +28,11 @@ impl Api {
             self.tokens += 1;
             return Reply::new(200, format!(r#"{{"access_token":"t{}"}}"#, self.tokens));
         }
-        let status =
-            self.statuses.pop_front().unwrap_or(if request.body.contains("bad") { 422 } else { 200 });
+        let status = self
+            .statuses
+            .pop_front()
+            .or(self.faults.next_status())
+            .unwrap_or(if request.body.contains("bad") { 422 } else { 200 });
         self.accepted.extend((status == 200).then_some(request));
         Reply::new(status, "")
     }
@@ -90,7 +96,7 @@ impl Fixture {
             partition: Partition { topic: "items".into(), index: 0 },
             offset,
         };
-        let mut bad = BadRecords::new(true);
+        let mut bad = PutContext::new(true);
         task.put(&Vec::from_iter(records.into_iter().zip(0..).map(sink_record)), &mut bad).await?;
         Ok(bad.iter().map(|(index, _)| index).collect())
     }
@@ -168,4 +174,24 @@ async fn an_oauth_token_is_kept_until_it_is_refused() {
         Vec::from_iter(api.accepted.iter().map(|it| &it.header("authorization")[7..])),
         ["t1", "t1", "t2", "t2"]
     );
+}
+
+impl FaultySinkFixture for Fixture {
+    fn set_faults(&mut self, faults: Faults) {
+        self.0.state().faults = faults;
+    }
+}
+
+#[tokio::test]
+async fn it_repeats_nothing_under_faults() {
+    check_sink_under_faults(&HttpSink, &mut Fixture::new().await).await;
+}
+
+#[tokio::test]
+async fn a_listed_status_makes_a_record_bad_after_its_retries() {
+    let fixture = Fixture::new().await;
+    let properties = fixture.settings("/", &[("max.retries", "1"), ("bad.record.status.codes", "400-")]);
+    let records = || vec![record("k", "v"); 3];
+    assert_eq!(fixture.put(&properties, &[500, 200, 500, 500], records()).await, Ok(vec![1]));
+    assert!(fixture.put(&properties, &[401], records()).await.is_err());
 }

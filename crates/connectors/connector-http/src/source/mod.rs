@@ -1,6 +1,7 @@
 //! The source: requests the next page of each entity at once while its position moves, and otherwise after an interval.
 
 mod page;
+mod seen;
 mod settings;
 
 use std::sync::Arc;
@@ -60,7 +61,7 @@ impl SourceConnector for HttpSource {
         let entity = |name: &String| {
             let position = match offsets.get(&partition(name)) {
                 Some(stored) => position(stored)?,
-                None => Position { offset: settings.initial_offset.clone(), skipped: 0 },
+                None => Position::at(settings.initial_offset.clone()),
             };
             Ok(Entity {
                 name: name.clone(),
@@ -130,11 +131,8 @@ impl SourceTask for Task {
         let request = self.settings.request(&entity.name, &entity.position.offset);
         let (head, body) = request.map_err(|error| ConnectError::fatal(error.message()))?;
         let response = self.endpoint.send(&head, body.as_bytes()).await?.success()?;
-        let Page { records, next, lacks_data } = read(&self.settings, &entity.position, &response)?;
-        if lacks_data {
-            let pointer = &self.settings.data_pointer;
-            self.context.warn(format!("A response had nothing at {pointer}. If no records arrive, check http.response.data.json.pointer."));
-        }
+        let Page { records, next, warnings } = read(&self.settings, &entity.position, &response)?;
+        warnings.into_iter().for_each(|warning| self.context.warn(warning));
         let has_moved = self.settings.has_offset && next.offset != entity.position.offset;
         // An API can return a new cursor with every empty page.
         let wait = if has_moved && !records.is_empty() { Duration::ZERO } else { self.settings.interval };

@@ -2,31 +2,40 @@
 
 use headwater_connect_data::json::{self, Members};
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::Fields;
+use headwater_connector_api::{Fields, first_inexact_number};
 use serde_json::value::RawValue;
 
+use super::seen::{MAX_HASHES, Seen};
 use super::settings::{Mode, Settings};
 
 /// Where an entity continues.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
     /// For `${offset}` in the next request.
     pub offset: String,
     /// The records of that request's response that are written already. The last page has no cursor, so it is requested again.
-    pub skipped: usize,
+    seen: Seen,
+    /// With `CHAINING`, the most records that a response has had.
+    page_size: usize,
 }
 
 impl Position {
+    pub(super) fn at(offset: String) -> Self {
+        Self { offset, ..Self::default() }
+    }
+
     pub(super) fn from_fields(fields: &Fields) -> Option<Self> {
         let offset = fields
             .text("offset")
             .map(String::from)
             .or_else(|| Some(fields.integer("offset")?.to_string()))?;
-        Some(Self { offset, skipped: fields.integer("skipped").unwrap_or(0).try_into().ok()? })
+        let page_size = fields.integer("page_size").unwrap_or(0).try_into().ok()?;
+        Some(Self { offset, seen: Seen::from_fields(fields)?, page_size })
     }
 
     pub(super) fn to_fields(&self) -> Fields {
-        Fields::new().with("offset", self.offset.as_str()).with("skipped", self.skipped)
+        let fields = self.seen.add_to(Fields::new().with("offset", self.offset.as_str()));
+        if self.page_size > 0 { fields.with("page_size", self.page_size) } else { fields }
     }
 }
 
@@ -34,61 +43,84 @@ pub(super) struct Page {
     /// Keys and values.
     pub records: Vec<(Option<String>, Value)>,
     pub next: Position,
-    /// The response has nothing at the data pointer. Many APIs leave out an empty array, but the pointer may also be wrong.
-    pub lacks_data: bool,
+    pub warnings: Vec<String>,
 }
 
 impl Page {
     pub(super) fn parse(settings: &Settings, position: &Position, body: &str) -> Result<Self> {
         let body = Some(body.trim()).filter(|body| !body.is_empty());
         let data = body.map_or(Ok(Some("null")), |body| find(body, &settings.data_pointer))?;
-        let mut items = data.map_or(Ok(Vec::new()), items)?;
-        let at = |offset: String| Position { offset, skipped: 0 };
-        let next = match &settings.mode {
+        let items = data.map_or(Ok(Vec::new()), items)?;
+        let mut warnings = Vec::new();
+        // Many APIs leave out an empty array, but the pointer may also be wrong.
+        if data.is_none() {
+            let pointer = &settings.data_pointer;
+            warnings.push(format!("A response had nothing at {pointer}. If no records arrive, check http.response.data.json.pointer."));
+        }
+        let (new, next) = match &settings.mode {
             Mode::Count => {
                 let count = position
                     .offset
                     .parse::<u64>()
                     .map_err(|_| ConnectError::fatal("the stored offset is not a number"))?;
-                at(count.saturating_add(items.len() as u64).to_string())
+                let next = Position::at(count.saturating_add(items.len() as u64).to_string());
+                (items, next)
             }
-            Mode::Chaining(pointer) => {
-                let offset_of = |item: &str| {
-                    scalar(item, pointer)?
-                        .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
-                };
-                // An API whose lower bound is inclusive repeats the records with the request's offset.
-                let offsets = items.iter().map(|item| offset_of(item)).collect::<Result<Vec<_>>>()?;
-                let repeated =
-                    offsets.iter().take_while(|it| **it == position.offset).count().min(position.skipped);
-                items.drain(..repeated);
-                match offsets.last() {
-                    Some(last) if !items.is_empty() => Position {
-                        offset: last.clone(),
-                        skipped: offsets.iter().rev().take_while(|it| *it == last).count(),
-                    },
-                    _ => position.clone(),
-                }
-            }
+            Mode::Chaining(pointer) => chain(&items, pointer, position, &mut warnings)?,
             Mode::Cursor(pointer) => {
-                let count = items.len().max(position.skipped);
-                items.drain(..position.skipped.min(items.len()));
-                let cursor = body.map_or(Ok(None), |body| scalar(body, pointer))?;
-                let cursor = cursor.filter(|cursor| !cursor.is_empty() && *cursor != position.offset);
-                cursor.map_or_else(|| Position { offset: position.offset.clone(), skipped: count }, at)
+                let new = position.seen.unseen(&items);
+                let next = match body.map_or(Ok(None), |body| scalar(body, pointer))? {
+                    Some(cursor) if !cursor.is_empty() && cursor != position.offset => Position::at(cursor),
+                    _ if new.is_empty() && items.len() < position.seen.count => position.clone(),
+                    _ => Position { seen: Seen::of(&items), ..position.clone() },
+                };
+                (new, next)
             }
         };
+        if next.seen.count > MAX_HASHES {
+            warnings.push(format!("The last page has more than {MAX_HASHES} records, so only records at its end are recognized as new."));
+        }
+        if new.iter().any(|item| first_inexact_number(item).is_some()) {
+            warnings.push("A number in a response does not fit into 64 bits, and was rounded.".to_owned());
+        }
         let record = |item: &str| {
             let key =
                 settings.key_pointer.as_ref().map(|pointer| scalar(item, pointer)).transpose()?.flatten();
             Ok((key, json::read(item, None, json::Options::default())?))
         };
-        Ok(Self {
-            records: items.into_iter().map(record).collect::<Result<_>>()?,
-            next,
-            lacks_data: data.is_none(),
-        })
+        Ok(Self { records: new.into_iter().map(record).collect::<Result<_>>()?, next, warnings })
     }
+}
+
+/// The new items and the next position with `CHAINING`.
+fn chain<'a>(
+    items: &[&'a str],
+    pointer: &str,
+    position: &Position,
+    warnings: &mut Vec<String>,
+) -> Result<(Vec<&'a str>, Position)> {
+    let offset_of = |item: &&str| {
+        scalar(item, pointer)?
+            .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
+    };
+    let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
+    // An API whose lower bound is inclusive repeats the records with the request's offset.
+    let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
+    let mut new = position.seen.unseen(&items[..repeated]);
+    new.extend(&items[repeated..]);
+    let Some(last) = offsets.last().filter(|_| !new.is_empty()) else {
+        if repeated > 1 && repeated >= position.page_size {
+            warnings.push(format!(
+                "All {repeated} records of a response have the offset {}. If that is a full page, the source cannot get past it: \
+                 request larger pages, or use a unique offset.",
+                position.offset
+            ));
+        }
+        return Ok((new, position.clone()));
+    };
+    let ties = offsets.iter().rev().take_while(|it| *it == last).count();
+    let seen = Seen::of(&items[items.len() - ties..]);
+    Ok((new, Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) }))
 }
 
 /// The elements of an array, or a single value.

@@ -102,3 +102,55 @@ async fn a_data_pointer_that_finds_nothing_is_a_warning() {
     assert!(task.expect("valid settings").poll().await.expect("a response").records.is_empty());
     assert!(context.report().warnings[0].contains("nothing at /item"));
 }
+
+/// Each page is read by a new task. Its letters are the ids of records with the same time. Returns the written ids and the warnings.
+async fn read_pages(mode: &str, stored: Fields, pages: &[&str]) -> Result<(String, Vec<String>)> {
+    let server = TestServer::start(String::new(), |page, _| {
+        Reply::new(200, json!(Vec::from_iter(page.chars().map(|id| json!({"id": id, "time": 1})))))
+    })
+    .await;
+    let settings = [
+        (URL, server.url()),
+        ("topic.name.pattern", "t"),
+        ("entity.names", "items"),
+        ("http.request.parameters", "from=${offset}"),
+        ("http.offset.mode", mode),
+        ("http.offset.json.pointer", "/time"),
+        ("http.next.page.json.pointer", "/next"),
+        ("http.key.json.pointer", "/id"),
+    ];
+    let properties = settings.map(|(name, value)| (name.into(), value.into())).into();
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
+    let mut offsets = SourceOffsets::new();
+    offsets.set(partition("items"), stored);
+    let mut ids = String::new();
+    for page in pages {
+        *server.state() = (*page).to_owned();
+        let batch = HttpSource.start(&properties, &offsets, context.clone()).await?.poll().await?;
+        ids.extend(batch.records.iter().map(|record| record.key.value.to_string()));
+        offsets.merge(batch.offsets);
+    }
+    Ok((ids, context.report().warnings))
+}
+
+#[tokio::test]
+async fn the_records_of_a_changing_page_are_identified_also_after_an_offset_without_hashes() -> Result<()> {
+    for mode in ["CURSOR_PAGINATION", "CHAINING"] {
+        let stored = Fields::new().with("offset", "1").with("skipped", 1);
+        assert_eq!(
+            read_pages(mode, stored, &["bdf", "dfg", "", "adfg", "adfgg"]).await?.0,
+            "dfgag",
+            "{mode}"
+        );
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn stored_hashes_stay_valid_and_a_page_of_equal_offsets_is_a_warning() -> Result<()> {
+    let stored = Fields::new().with("offset", "1").with("skipped", 1).with("hashes", "3a30ffe6a0592368");
+    let (ids, warnings) = read_pages("CHAINING", stored, &["abc", "abc"]).await?;
+    assert_eq!(ids, "ac");
+    assert!(warnings.concat().starts_with("All 3 records of a response have the offset 1."), "{warnings:?}");
+    Ok(())
+}

@@ -5,7 +5,9 @@
 use std::collections::VecDeque;
 
 use headwater_connect_data::{ErrorKind, Header, Record, SchemaAndValue, Value};
-use headwater_connector_api::suite::{SinkFixture, check_sink};
+use headwater_connector_api::suite::{
+    Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
+};
 use headwater_connector_api::{
     BadRecords, Connector, Context, FileAccess, Partition, Properties, Result, SinkConnector, SinkRecord,
 };
@@ -21,13 +23,16 @@ struct Lambda {
     /// Sent before the function runs.
     refusals: VecDeque<Reply>,
     requests: Vec<Request>,
+    faults: Faults,
     /// The values of the invocations that succeeded.
     accepted: Vec<u64>,
 }
 
 fn respond(lambda: &mut Lambda, request: Request) -> Reply {
     lambda.requests.push(request.clone());
-    if let Some(reply) = lambda.refusals.pop_front() {
+    if let Some(reply) =
+        lambda.refusals.pop_front().or(lambda.faults.next_status().map(|it| refusal(it, "Fault")))
+    {
         return reply;
     }
     let events: Vec<serde_json::Value> = serde_json::from_str(&request.body).unwrap();
@@ -193,11 +198,50 @@ async fn behavior_on_error_log_skips_only_the_failing_record() {
 
 #[test]
 fn settings_that_would_change_the_data_are_refused_by_name() {
-    for name in
-        ["reporter.result.topic.name", "record.converter.class", "aws.credentials.provider.sts.role.arn"]
-    {
+    for name in ["record.converter.class", "aws.credentials.provider.profile"] {
         let problems =
             LambdaSink.config_def().validate(&Properties::from([(name.to_owned(), "x".to_owned())]));
         assert!(problems.iter().any(|problem| problem.name == name), "{name}");
     }
+}
+
+impl FaultySinkFixture for Fixture {
+    fn set_faults(&mut self, faults: Faults) {
+        self.server.state().faults = faults;
+    }
+}
+
+#[tokio::test]
+async fn it_repeats_nothing_under_faults() {
+    check_sink_under_faults(&LambdaSink, &mut Fixture::new([]).await).await;
+}
+
+#[tokio::test]
+async fn results_and_errors_go_to_the_reporter_topics() {
+    let fixture = Fixture::new([]).await;
+    let mut properties = fixture.properties();
+    properties
+        .extend(["result", "error"].map(|kind| (format!("reporter.{kind}.topic.name"), kind.to_owned())));
+    let partition = Partition { topic: "orders".into(), index: 0 };
+    let records = [1, POISON].map(|value| SinkRecord {
+        record: record(value),
+        partition: partition.clone(),
+        offset: 0,
+    });
+    let mut put = BadRecords::new(true);
+    LambdaSink
+        .start(&properties, fixture.context.clone())
+        .await
+        .unwrap()
+        .put(&records, &mut put)
+        .await
+        .unwrap();
+    let reported = put
+        .reporter_records()
+        .iter()
+        .map(|(index, it)| format!("{index} {} {}", it.topic.name, String::from_utf8_lossy(&it.value)));
+    assert_eq!(
+        Vec::from_iter(reported),
+        [r#"0 result "null""#, r#"1 error "The function has failed with ValueError: no""#]
+    );
 }

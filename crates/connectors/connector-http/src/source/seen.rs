@@ -1,0 +1,59 @@
+//! Identifies the written records of a page that is requested again.
+
+use std::collections::HashMap;
+
+use headwater_connector_api::Fields;
+
+/// Keeps an offset below 200 KB.
+pub(super) const MAX_HASHES: usize = 10_000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Seen {
+    pub count: usize,
+    /// Sorted. Without hashes, the first `count` records are the written ones.
+    hashes: Vec<u64>,
+}
+
+impl Seen {
+    pub(super) fn of(items: &[&str]) -> Self {
+        let hashed = if items.len() <= MAX_HASHES { items } else { &[] };
+        let mut hashes = Vec::from_iter(hashed.iter().copied().map(hash));
+        hashes.sort_unstable();
+        Self { count: items.len(), hashes }
+    }
+
+    pub(super) fn from_fields(fields: &Fields) -> Option<Self> {
+        let hashes = fields.text("hashes").unwrap_or_default().split_terminator(',');
+        Some(Self {
+            count: fields.integer("skipped").unwrap_or(0).try_into().ok()?,
+            hashes: hashes.map(|text| u64::from_str_radix(text, 16).ok()).collect::<Option<_>>()?,
+        })
+    }
+
+    pub(super) fn add_to(&self, fields: Fields) -> Fields {
+        let fields = fields.with("skipped", self.count);
+        let hashes = Vec::from_iter(self.hashes.iter().map(|hash| format!("{hash:x}")));
+        if hashes.is_empty() { fields } else { fields.with("hashes", hashes.join(",")) }
+    }
+
+    /// Equal records count separately.
+    pub(super) fn unseen<'a>(&self, items: &[&'a str]) -> Vec<&'a str> {
+        if self.hashes.is_empty() {
+            return items.iter().copied().skip(self.count).collect();
+        }
+        let mut remaining = HashMap::<u64, isize>::new();
+        self.hashes.iter().for_each(|hash| *remaining.entry(*hash).or_default() += 1);
+        let is_new = |item: &&str| {
+            let count = remaining.entry(hash(item)).or_default();
+            *count -= 1;
+            *count < 0
+        };
+        items.iter().copied().filter(is_new).collect()
+    }
+}
+
+/// FNV-1a. It is stored in offsets, so it must not change.
+fn hash(item: &str) -> u64 {
+    item.bytes()
+        .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+}

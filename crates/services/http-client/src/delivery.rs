@@ -1,0 +1,138 @@
+//! Delivers a sink's records in order, one request at a time, to an API that accepts or refuses a request as a whole.
+
+use std::sync::Arc;
+
+use headwater_connect_data::{Config, ConnectError, ErrorKind, Result};
+use headwater_connector_api::reporter::ReporterTopic;
+use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
+
+use crate::response::Response;
+use crate::retry::Retries;
+
+/// The API of a sink.
+#[async_trait]
+pub trait Destination: Send {
+    /// Sends one request with as many of the first records as fit, at least one.
+    async fn send(&mut self, records: &[SinkRecord]) -> Exchange;
+
+    /// Whether `send` leaves this record out.
+    fn omits(&self, _record: &SinkRecord) -> bool {
+        false
+    }
+
+    /// Skips or reports a record that the API refuses.
+    ///
+    /// # Errors
+    /// Bad records are not tolerated.
+    fn reject(
+        &self,
+        index: usize,
+        record: &SinkRecord,
+        error: &ConnectError,
+        put: &mut PutContext,
+    ) -> Result<()>;
+}
+
+/// One attempt to send some records.
+pub struct Exchange {
+    /// The number of records.
+    pub count: usize,
+    /// The response, if there was one.
+    pub response: Option<Response>,
+    /// A data error if one of the records is at fault.
+    pub result: Result<()>,
+    /// Whether an error counts only after the retries are used up.
+    pub is_retried: bool,
+}
+
+impl Exchange {
+    /// An attempt without a response, which is not retried.
+    #[must_use]
+    pub fn without_response(count: usize, result: Result<()>) -> Self {
+        Self { count, response: None, result, is_retried: false }
+    }
+}
+
+/// The task of a [`Destination`]. Its state outlasts a `put`, so that a retry or the search for a bad record continues in the next.
+pub struct Delivery<D> {
+    destination: D,
+    context: Context,
+    result_topic: Option<Arc<ReporterTopic>>,
+    error_topic: Option<Arc<ReporterTopic>>,
+    all_retries: Retries,
+    remaining_retries: Retries,
+    /// The sizes of the remaining parts of a refused request, which is halved until the bad records are alone. The last is next.
+    halves: Vec<usize>,
+}
+
+impl<D: Destination> Delivery<D> {
+    /// `config` has the settings of the reporter topics.
+    pub fn new(destination: D, retries: Retries, config: &Config, context: Context) -> Self {
+        Self {
+            destination,
+            context,
+            result_topic: ReporterTopic::for_results(config),
+            error_topic: ReporterTopic::for_errors(config),
+            all_retries: retries,
+            remaining_retries: retries,
+            halves: Vec::new(),
+        }
+    }
+
+    /// Backs off after a failed exchange. Returns whether to repeat it.
+    async fn retries(&mut self, exchange: &Exchange, put: &mut PutContext) -> bool {
+        let (Err(error), true) = (&exchange.result, exchange.is_retried) else { return false };
+        self.context.set_retrying(Some(error.clone()));
+        self.remaining_retries.back_off(exchange.response.as_ref().and_then(Response::retry_after), put).await
+    }
+
+    /// Handles the final result for the first unacknowledged records.
+    fn settle(&mut self, exchange: Exchange, records: &[SinkRecord], put: &mut PutContext) -> Result<()> {
+        let Exchange { count, response, result, .. } = exchange;
+        let first = put.acknowledged();
+        let status = response.as_ref().map(|response| response.status.as_u16());
+        self.halves.pop();
+        match result {
+            Err(error) if error.kind() != ErrorKind::Data => return Err(error),
+            Err(_) if count > 1 => {
+                self.halves.extend([count - count / 2, count / 2]);
+                return Ok(());
+            }
+            Err(error) => {
+                if let Some(topic) = &self.error_topic {
+                    put.publish(first, topic.record(error.message().as_bytes(), status));
+                }
+                self.destination.reject(first, &records[first], &error, put)?;
+            }
+            Ok(()) => {
+                if let Some((topic, response)) = self.result_topic.as_ref().zip(response) {
+                    let record = topic.record(&response.body, status);
+                    let sent =
+                        (first..first + count).filter(|index| !self.destination.omits(&records[*index]));
+                    sent.for_each(|index| put.publish(index, record.clone()));
+                }
+            }
+        }
+        put.acknowledge(first + count);
+        Ok(())
+    }
+}
+
+#[async_trait]
+impl<D: Destination> SinkTask for Delivery<D> {
+    async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
+        while let rest @ [_, ..] = &records[put.acknowledged()..] {
+            if put.should_yield() {
+                return Ok(put.defer());
+            }
+            let limit = self.halves.last().map_or(rest.len(), |half| rest.len().min(*half));
+            let exchange = self.destination.send(&rest[..limit]).await;
+            if !self.retries(&exchange, put).await {
+                self.settle(exchange, records, put)?;
+                self.remaining_retries = self.all_retries;
+                self.context.set_retrying(None);
+            }
+        }
+        Ok(Durable::All)
+    }
+}
