@@ -37,6 +37,7 @@ def run(connect: Connect) -> None:
                            "redis.key.cert": str(server.tls.identity), "redis.key.file": str(server.tls.identity)}
         connect.check("strings, hashes and streams are complete despite kills, and tombstones delete", copy, connect, server, plain, secured)
         connect.check("validation finds a wrong password and an unknown CA", refusals, connect, secured)
+        connect.check("without its replica, only WAIT is repeated and no record is committed", missing_replica, connect, server, plain)
 
 
 def records(numbers: range) -> Iterator[tuple[str, str | None]]:
@@ -70,3 +71,14 @@ def refusals(connect: Connect, secured: dict[str, str]) -> None:
         result = connect.worker.request("PUT", f"/connector-plugins/{CLASS}/config/validate", secured | {"name": "refused"} | change)
         errors = " ".join(error for setting in result["configs"] for error in setting["value"]["errors"])
         must(cause in errors.lower() and "herring" not in errors, f"{change}: {errors}")
+
+
+def missing_replica(connect: Connect, server: Redis, plain: dict[str, str]) -> None:
+    connect.create_topic("redis-waiting", 1)
+    connect.produce("redis-waiting", records(range(1, 2)))
+    connect.worker.put("redis-waiting", plain | PLAIN_JSON | {"topics": "redis-waiting", "redis.type": "STREAM", "redis.wait.replicas": "1",
+                                                              "redis.wait.timeout": "50", "errors.retry.timeout": "2000"})
+    connect.until(lambda: must("Only 0 of 1 replicas" in connect.worker.task("redis-waiting").get("trace", ""), "the task has not failed"))
+    must((length := server.call("XLEN", "redis-waiting")) == "1", f"the stream has {length} entries")
+    offsets = connect.worker.request("GET", "/connectors/redis-waiting/offsets")["offsets"]
+    must(all(it["offset"] == {"kafka_offset": 0} for it in offsets), f"{offsets}")

@@ -3,7 +3,7 @@
 //! `settings` reads the settings, `commands` turns a record into commands, and `task` sends those of one `put` as one pipeline.
 //!
 //! Invariants
-//! - A `put` returns after Redis, and `redis.wait.replicas` replicas, have acknowledged every command.
+//! - Records are durable after Redis, and `redis.wait.replicas` replicas, have acknowledged every command.
 //! - Only a key of the wrong type makes the server's error a bad record. A server that is loading, full or read-only is an outage.
 //!
 //! What it does not know: Redis Cluster, Sentinel, and whether Redis syncs its writes, about which it only warns.

@@ -1,9 +1,10 @@
 //! The connection, and what the server's responses mean.
 
 use std::path::Path;
+use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait};
 use redis::aio::MultiplexedConnection;
 use redis::{
     AsyncConnectionConfig, Client, ClientTlsConfig, ConnectionAddr, Pipeline, RedisError, TlsCertificates,
@@ -17,6 +18,8 @@ use crate::settings::Settings;
 /// The server is starting, busy, full, unable to persist, or no longer the primary.
 const TRANSIENT_CODES: [&str; 9] =
     ["LOADING", "BUSY", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOREPLICAS", "TRYAGAIN", "UNBLOCKED"];
+/// The pause between two `WAIT` commands for the same writes.
+const REPLICA_BACKOFF: Duration = Duration::from_millis(200);
 /// The most that is read of a file of certificates.
 const MAX_PEM_BYTES: u64 = 4 * 1024 * 1024;
 
@@ -24,6 +27,8 @@ pub struct Task {
     settings: Settings,
     context: Context,
     connection: MultiplexedConnection,
+    /// Too few replicas have acknowledged the last writes.
+    awaits_replicas: bool,
 }
 
 impl Task {
@@ -36,7 +41,7 @@ impl Task {
         // A server that requires a password accepts the connection without one. A user need not be allowed to ping.
         match cmd("PING").exec_async(&mut connection).await {
             Err(error) if error.code() != Some("NOPERM") => Err(classify(error)),
-            _ => Ok(Self { settings, context, connection }),
+            _ => Ok(Self { settings, context, connection, awaits_replicas: false }),
         }
     }
 
@@ -82,21 +87,30 @@ impl Task {
         }
     }
 
-    async fn wait_for_replicas(&mut self) -> Result<()> {
+    /// `WAIT` covers all earlier writes of the connection, so it can be repeated without them.
+    async fn wait_for_replicas(&mut self) -> Result<Durable> {
         let Settings { replicas, replica_timeout_ms, .. } = self.settings;
-        let wait = cmd("WAIT").arg(replicas).arg(replica_timeout_ms).take();
-        match wait.query_async::<i64>(&mut self.connection).await.map_err(classify)? {
-            count if count >= replicas => Ok(()),
-            count => Err(ConnectError::retriable(format!(
-                "Only {count} of {replicas} replicas have acknowledged the writes."
-            ))),
+        if self.awaits_replicas {
+            let wait = cmd("WAIT").arg(replicas).arg(replica_timeout_ms).take();
+            let count = wait.query_async::<i64>(&mut self.connection).await.map_err(classify)?;
+            self.awaits_replicas = count < replicas;
+            self.context.set_retrying(self.awaits_replicas.then(|| {
+                ConnectError::retriable(format!(
+                    "Only {count} of {replicas} replicas have acknowledged the writes."
+                ))
+            }));
         }
+        Ok(if self.awaits_replicas { Durable::Unchanged } else { Durable::All })
     }
 }
 
 #[async_trait]
 impl SinkTask for Task {
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
+    async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
+        if self.wait_for_replicas().await? != Durable::All {
+            put.back_off(REPLICA_BACKOFF).await;
+            return Ok(put.defer());
+        }
         // Each command, and the index of its record.
         let (mut commands, mut indexes) = (Vec::new(), Vec::new());
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
@@ -105,7 +119,7 @@ impl SinkTask for Task {
             }
             match self.settings.mapping.commands(record) {
                 Ok(more) => commands.extend(more),
-                Err(error) => bad.report(index, error.message())?,
+                Err(error) => put.report(index, error.message())?,
             }
             indexes.resize(commands.len(), index);
         }
@@ -115,16 +129,23 @@ impl SinkTask for Task {
         for (response, index) in self.send(commands).await?.into_iter().zip(indexes) {
             match response {
                 Value::ServerError(error) if error.code() == "WRONGTYPE" => {
-                    bad.report(index, "The key already has a value of another type in Redis.")?;
+                    put.report(index, "The key already has a value of another type in Redis.")?;
                 }
-                Value::ServerError(error) => return Err(classify(error.into())),
+                Value::ServerError(error) => {
+                    if self.settings.replicas == 0 {
+                        put.acknowledge(index);
+                    }
+                    return Err(classify(error.into()));
+                }
                 _ => {}
             }
         }
-        if self.settings.replicas > 0 {
-            self.wait_for_replicas().await?;
-        }
-        Ok(Durable::All)
+        self.awaits_replicas = self.settings.replicas > 0;
+        self.wait_for_replicas().await
+    }
+
+    async fn flush(&mut self, _: Flush) -> Result<Durable> {
+        self.wait_for_replicas().await
     }
 }
 
