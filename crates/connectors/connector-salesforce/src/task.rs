@@ -21,6 +21,12 @@ const DEFAULT_WAIT_MS: i64 = 10 * MINUTE_MS;
 /// The first round looks this far back for open transactions. Salesforce keeps the delete log for at least two hours.
 const FIRST_SPAN_MS: i64 = 60 * MINUTE_MS;
 const WARNING_LAG_MS: i64 = 60 * MINUTE_MS;
+const FIRST_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(300);
+/// The start of 2000. The first query's range is halved from here, but it has no lower bound.
+const EARLIEST_MS: i64 = 946_684_800_000;
+/// The precision of `SystemModstamp`.
+const SECOND_MS: i64 = 1000;
 
 /// The response of sObject Get Deleted.
 #[derive(Deserialize)]
@@ -53,6 +59,8 @@ struct Round {
     end_ms: i64,
     /// In order; `None` when all are written.
     deletes: Option<std::vec::IntoIter<Cursor>>,
+    /// The end of the current query's range; at most `end_ms`.
+    query_end_ms: i64,
     next_page: Option<String>,
     rows_read: u64,
 }
@@ -64,11 +72,49 @@ pub(crate) struct Task {
     context: Context,
     round: Option<Round>,
     next_round: Instant,
+    /// The pause after the next failed round.
+    backoff: Duration,
+    /// The longest range of a query, after one has timed out.
+    max_range_ms: Option<i64>,
 }
 
 #[async_trait]
 impl SourceTask for Task {
+    /// The task retries by itself, because a restart would request a new token, and Salesforce limits those requests.
     async fn poll(&mut self) -> Result<SourceBatch> {
+        match self.step().await {
+            Err(error) if error.is_retriable() => {
+                self.context.set_retrying(Some(error));
+                self.next_round = Instant::now() + self.backoff.min(self.settings.interval);
+                self.backoff = (self.backoff * 2).min(MAX_BACKOFF);
+                Ok(SourceBatch::default())
+            }
+            outcome => outcome,
+        }
+    }
+}
+
+impl Task {
+    pub(crate) fn new(settings: Settings, session: Session, position: Position, context: Context) -> Self {
+        Self {
+            settings,
+            session,
+            position,
+            context,
+            round: None,
+            next_round: Instant::now(),
+            backoff: FIRST_BACKOFF,
+            max_range_ms: None,
+        }
+    }
+
+    fn end_outage(&mut self) {
+        self.backoff = FIRST_BACKOFF;
+        self.context.set_retrying(None);
+    }
+
+    /// A retriable error ends the round and leaves the position unchanged.
+    async fn step(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         let Some(mut round) = self.round.take() else {
             if self.next_round > Instant::now() {
@@ -76,6 +122,9 @@ impl SourceTask for Task {
             } else {
                 self.next_round = Instant::now() + self.settings.interval;
                 self.round = self.begin().await?;
+                if self.round.is_none() {
+                    self.end_outage();
+                }
             }
             return Ok(batch);
         };
@@ -89,12 +138,6 @@ impl SourceTask for Task {
         }
         batch.offsets.set(self.settings.partition(), self.position.to_fields());
         Ok(batch)
-    }
-}
-
-impl Task {
-    pub(crate) fn new(settings: Settings, session: Session, position: Position, context: Context) -> Self {
-        Self { settings, session, position, context, round: None, next_round: Instant::now() }
     }
 
     /// Other applications share the organization's daily limit.
@@ -128,6 +171,7 @@ impl Task {
             object,
             end_ms,
             deletes,
+            query_end_ms: end_ms,
             next_page: None,
             rows_read: 0,
         }))
@@ -197,21 +241,40 @@ impl Task {
         }
     }
 
-    /// Returns whether another page follows.
-    async fn write_page(&mut self, round: &mut Round, records: &mut Vec<Record>) -> Result<bool> {
+    /// A timeout halves the range of the next query, and a result of one page doubles it.
+    async fn read_page(&mut self, round: &mut Round) -> Result<Page> {
+        let cursor = self.position.records.as_ref();
+        let start_ms = cursor.map_or(EARLIEST_MS, |cursor| cursor.time_ms);
+        let is_first = round.next_page.is_none();
         let response = match round.next_page.take() {
             Some(path) => self.session.get(&path, &[]).await?,
             None => {
-                let query = round.object.query(&self.settings, self.position.records.as_ref(), round.end_ms);
+                round.query_end_ms =
+                    self.max_range_ms.map_or(round.end_ms, |ms| round.end_ms.min(start_ms + ms));
+                let query = round.object.query(&self.settings, cursor, round.query_end_ms);
                 self.session.get(&self.session.path("queryAll"), &[("q", &query)]).await?
             }
         };
+        if error_code(&response) == "QUERY_TIMEOUT" {
+            self.max_range_ms = Some(((round.query_end_ms - start_ms) / 2 / SECOND_MS).max(1) * SECOND_MS);
+        }
         let page: Page = parse(response)?;
+        if is_first && page.next_records_url.is_none() {
+            self.max_range_ms =
+                self.max_range_ms.filter(|_| round.query_end_ms < round.end_ms).map(|ms| ms * 2);
+        }
+        self.end_outage();
+        Ok(page)
+    }
+
+    /// Returns whether another page or query follows.
+    async fn write_page(&mut self, round: &mut Round, records: &mut Vec<Record>) -> Result<bool> {
+        let page = self.read_page(round).await?;
         for row in &page.records {
             let text = |name: &str| row[name].as_str().unwrap_or_default();
             let cursor = Cursor { time_ms: time(text("SystemModstamp"))?, id: text("Id").to_owned() };
             // A row that has changed since the query began must not move the cursor. A later round reads it.
-            if cursor.time_ms >= round.end_ms {
+            if cursor.time_ms >= round.query_end_ms {
                 continue;
             }
             match row["IsDeleted"] == true {
@@ -230,9 +293,9 @@ impl Task {
         }));
         round.next_page = page.next_records_url;
         if round.next_page.is_none() {
-            advance(&mut self.position.records, round.end_ms);
+            advance(&mut self.position.records, round.query_end_ms);
         }
-        Ok(round.next_page.is_some())
+        Ok(round.next_page.is_some() || round.query_end_ms < round.end_ms)
     }
 
     fn record(&self, id: &str, value: SchemaAndValue) -> Record {

@@ -27,6 +27,9 @@ struct Org {
     /// The rest of the open query. Its pages have the rows' current values.
     locator: Vec<String>,
     used_requests: i64,
+    tokens: usize,
+    /// A query with more rows times out.
+    max_rows: Option<usize>,
     errors: Vec<(u16, &'static str)>,
     targets: Vec<String>,
 }
@@ -42,6 +45,7 @@ fn id(number: u64) -> String {
 impl Org {
     fn handle(&mut self, request: Request) -> Reply {
         if request.target == "/services/oauth2/token" {
+            self.tokens += 1;
             return Reply::new(200, json!({"access_token": "token", "instance_url": self.url}));
         }
         let resource = request
@@ -59,7 +63,7 @@ impl Org {
                 parse_time(&request.parameter(it).expect("the parameter is present"))
                     .expect("the parameter is present")
             })),
-            _ => (200, self.page(request.parameter("q"))),
+            _ => self.page(request.parameter("q")),
         };
         let date = SimpleDateFormat::new("EEE, dd MMM yyyy HH:mm:ss 'GMT'")
             .expect("a valid pattern")
@@ -90,7 +94,7 @@ impl Org {
         (200, json!({"deletedRecords": entries, "latestDateCovered": response_time(covered)}))
     }
 
-    fn page(&mut self, query: Option<String>) -> Json {
+    fn page(&mut self, query: Option<String>) -> (u16, Json) {
         if let Some(query) = query {
             let operand =
                 |prefix: &str| Some(query.split_once(prefix)?.1.split([' ', '\'']).next()?.to_owned());
@@ -98,6 +102,9 @@ impl Org {
             let after = (time("SystemModstamp >= ").unwrap_or(0), operand("OR Id > '").unwrap_or_default());
             let mut rows = Vec::from_iter(self.rows.iter().map(|(id, (time, _))| (*time, id.clone())));
             rows.retain(|row| *row > after && Some(row.0) < time("SystemModstamp < "));
+            if self.max_rows.is_some_and(|max| rows.len() > max) {
+                return (400, json!([{"errorCode": "QUERY_TIMEOUT"}]));
+            }
             rows.sort();
             self.locator = rows.into_iter().map(|(_, id)| id).collect();
         }
@@ -108,7 +115,10 @@ impl Org {
         };
         let records = Vec::from_iter(self.locator.drain(..self.locator.len().min(PAGE)).map(row));
         let next = (!self.locator.is_empty()).then_some("/services/data/v62.0/query/01g-40");
-        json!({"totalSize": records.len(), "done": next.is_none(), "nextRecordsUrl": next, "records": records})
+        (
+            200,
+            json!({"totalSize": records.len(), "done": next.is_none(), "nextRecordsUrl": next, "records": records}),
+        )
     }
 
     /// Changes records in the same second, and lets time pass.
@@ -124,6 +134,7 @@ impl Org {
 struct Fixture {
     server: TestServer<Org>,
     offsets: SourceOffsets,
+    context: Context,
 }
 
 impl SourceFixture for Fixture {
@@ -154,12 +165,16 @@ impl Fixture {
         let server =
             TestServer::start(Org { now_ms: 1_700_000_007_000, ..Org::default() }, Org::handle).await;
         server.state().url = server.url().to_owned();
-        Self { server, offsets: SourceOffsets::new() }
+        Self {
+            server,
+            offsets: SourceOffsets::new(),
+            context: Context::new("test", 0, FileAccess::Unrestricted),
+        }
     }
 
     async fn start(&self) -> Box<dyn SourceTask> {
         SalesforceSource
-            .start(&self.properties(), &self.offsets, Context::new("test", 0, FileAccess::Unrestricted))
+            .start(&self.properties(), &self.offsets, self.context.clone())
             .await
             .expect("the call succeeds")
     }
@@ -241,15 +256,10 @@ async fn it_pauses_above_its_share_of_the_api_limit_and_retries_when_the_limit_i
     fixture.server.state().used_requests = 91;
     assert_eq!(fixture.read().await, [0; 0]);
     assert!(fixture.server.state().targets.iter().all(|target| target.ends_with("describe")));
-    for (error, is_retriable) in
-        [((403, "REQUEST_LIMIT_EXCEEDED"), true), ((403, "API_DISABLED_FOR_ORG"), false)]
-    {
-        fixture.server.state().errors.push(error);
-        assert_eq!(
-            fixture.start().await.poll().await.expect_err("the call fails").is_retriable(),
-            is_retriable
-        );
-    }
+    fixture.server.state().errors = vec![(403, "API_DISABLED_FOR_ORG"), (403, "REQUEST_LIMIT_EXCEEDED")];
+    fixture.start().await.poll().await.expect("the task retries");
+    assert!(fixture.context.retrying().is_some_and(|it| it.message().contains("REQUEST_LIMIT_EXCEEDED")));
+    assert!(!fixture.start().await.poll().await.expect_err("the call fails").is_retriable());
     fixture.server.state().used_requests = 90;
     fixture.server.state().errors.push((401, "INVALID_SESSION_ID"));
     assert_eq!(fixture.read().await, [1]);
@@ -273,4 +283,16 @@ async fn fields_have_their_types() {
         [&times[..], &[Value::Int64(3), Value::Null]].concat()
     );
     assert_eq!(&*record.topic, "sf-account");
+}
+
+#[tokio::test]
+async fn a_query_that_times_out_is_narrowed_with_the_same_token() {
+    let mut fixture = Fixture::new().await;
+    for first in [0, 50, 100, 150] {
+        fixture.append(first..first + 50).await;
+    }
+    fixture.server.state().max_rows = Some(60);
+    let mut task = fixture.start().await;
+    assert_eq!(fixture.poll(&mut task, 300).await, Vec::from_iter(0..200));
+    assert_eq!((fixture.server.state().tokens, fixture.context.retrying()), (1, None));
 }
