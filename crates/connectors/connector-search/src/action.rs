@@ -4,16 +4,15 @@ use std::sync::Arc;
 
 use headwater_connect_data::json::{Members, write_string};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
-use headwater_connector_api::SinkRecord;
+use headwater_connector_api::{Partition, SinkRecord};
 
 use crate::document::{self, write_document};
+use crate::indexes::Epoch;
 use crate::settings::{DataStream, IdSource, OnNull, Settings};
 
 /// A longer id makes the server refuse the whole request.
 const MAX_ID_BYTES: usize = 512;
 const MAX_INDEX_NAME_BYTES: usize = 255;
-/// The low bits of a version, which hold the offset. The index's epoch is above them.
-const OFFSET_BITS: u32 = 48;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operation {
@@ -28,8 +27,13 @@ pub(crate) enum Operation {
 #[derive(Clone)]
 pub(crate) struct Target {
     pub index: Arc<str>,
-    /// See [`crate::indexes`].
-    pub epoch: i64,
+    pub epoch: Epoch,
+}
+
+/// The origin of a version that is made from an offset.
+pub(crate) struct Version {
+    pub epoch: Epoch,
+    pub partition: Partition,
 }
 
 pub(crate) struct Action {
@@ -38,6 +42,7 @@ pub(crate) struct Action {
     pub operation: Operation,
     pub index: Arc<str>,
     pub id: Option<String>,
+    pub version: Option<Version>,
     /// The action's line and the document's.
     pub lines: Vec<u8>,
 }
@@ -97,7 +102,7 @@ impl Action {
         if is_versioned(settings, &record.topic) {
             let version = match &settings.version_header {
                 Some(header) => header_version(record, header)?,
-                None => (target.epoch << OFFSET_BITS).saturating_add(source.offset),
+                None => target.epoch.version(source.offset),
             };
             lines.extend_from_slice(
                 format!(",\"version_type\":\"external\",\"version\":{version}").as_bytes(),
@@ -108,7 +113,9 @@ impl Action {
             write_source(&mut lines, settings, record)?;
             lines.push(b'\n');
         }
-        Ok(Self { record: position, operation, index: Arc::clone(&target.index), id, lines })
+        let version = is_versioned_by_offset(settings, &record.topic)
+            .then(|| Version { epoch: target.epoch, partition: source.partition.clone() });
+        Ok(Self { record: position, version, operation, index: Arc::clone(&target.index), id, lines })
     }
 }
 

@@ -3,17 +3,17 @@
 //! Offsets order the states of a document only while its key stays in one partition of one topic. After the topic is recreated or
 //! gets more partitions, new records can have lower offsets, and the server would refuse them like replays. So the index's
 //! `_meta` has the id and partition count of its topics, and an epoch that rises when they change. The epoch is the high bits of
-//! each version.
+//! each version. It also rises if a document has a version that the sink cannot have written.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Result, SchemaType};
-use headwater_connector_api::{Context, SinkRecord, TopicInfo};
-use headwater_http_client::{Method, StatusCode};
+use headwater_connector_api::{Context, Partition, SinkRecord, TopicInfo};
+use headwater_http_client::{Method, Response, StatusCode};
 use serde_json::{Value, json};
 
-use crate::action::{Target, index_name, is_versioned_by_offset};
+use crate::action::{Target, Version, index_name, is_versioned_by_offset};
 use crate::cluster::{Cluster, json};
 use crate::document::mapping;
 use crate::settings::Settings;
@@ -21,6 +21,41 @@ use crate::settings::Settings;
 const META: &str = "headwater";
 /// A transform can route to a new index every day.
 const MAX_CACHED_TARGETS: usize = 10_000;
+/// The low bits of a version, which hold the offset.
+const OFFSET_BITS: u32 = 48;
+const MAX_EPOCH: i64 = i64::MAX >> OFFSET_BITS;
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Epoch {
+    number: i64,
+    /// The index had fields before the sink wrote the topic to it, so versions of this epoch may be another writer's.
+    is_inherited: bool,
+}
+
+impl Epoch {
+    fn of(mapping: &Value) -> Self {
+        let ours = &mapping["_meta"][META];
+        Self { number: ours["epoch"].as_i64().unwrap_or(0), is_inherited: ours["inherited"] == true }
+    }
+
+    fn after(number: i64) -> Result<Self> {
+        if number >= MAX_EPOCH {
+            return Err(ConnectError::fatal(
+                "The index has no higher versions left. Use a new index, or write.method=upsert",
+            ));
+        }
+        Ok(Self { number: number + 1, is_inherited: false })
+    }
+
+    pub(crate) fn version(self, offset: i64) -> i64 {
+        (self.number << OFFSET_BITS).saturating_add(offset)
+    }
+
+    /// The offset in a version, if only the sink writes versions of its epoch.
+    pub(crate) fn own_offset(self, version: i64) -> Option<i64> {
+        (version >> OFFSET_BITS == self.number && !self.is_inherited).then(|| version - self.version(0))
+    }
+}
 
 #[derive(Default)]
 pub(crate) struct Indexes {
@@ -34,6 +69,40 @@ impl Indexes {
         // Even if the topic is unchanged, because another task may have raised the epoch.
         self.targets.retain(|(consumed, _), _| **consumed != *topic.name);
         self.topics.insert(topic.name.clone(), topic);
+    }
+
+    /// Moves to a later epoch after `refused` has lost to a stored version that is no replay.
+    pub(crate) async fn supersede(
+        &mut self,
+        cluster: &mut Cluster,
+        context: &Context,
+        index: &str,
+        refused: &Version,
+        stored: i64,
+    ) -> Result<()> {
+        let Partition { topic, index: partition } = &refused.partition;
+        let cause = format!("The index {index} has versions that may not be offsets of {topic}-{partition}");
+        let failed =
+            |error: ConnectError| error.context(format_args!("{cause}, and its epoch cannot be raised"));
+        let response =
+            cluster.send(Method::GET, &[index, "_mapping"], None).await?.success().map_err(failed)?;
+        let mappings = json(&response)?;
+        let (name, mapping) =
+            newest(&mappings).ok_or_else(|| response.unexpected("a mapping", "it has no index"))?;
+        let mut epoch = Epoch::of(mapping);
+        // Otherwise another task has raised it.
+        if epoch.number <= refused.epoch.number {
+            epoch = Epoch::after(refused.epoch.number.max(stored >> OFFSET_BITS)).map_err(failed)?;
+            store(cluster, name, mapping, epoch, self.topics.get(&**topic))
+                .await?
+                .success()
+                .map_err(failed)?;
+            context.warn(format!("{cause}. New records now supersede its documents."));
+        }
+        for (target, _) in self.targets.values_mut().filter(|(target, _)| *target.index == *index) {
+            target.epoch = epoch;
+        }
+        Ok(())
     }
 
     /// The record's index, which is created if necessary. A data error is that of a bad record.
@@ -53,7 +122,8 @@ impl Indexes {
             }
             _ => {}
         }
-        let mut target = Target { index: index_name(settings, &record.topic)?.into(), epoch: 0 };
+        let mut target =
+            Target { index: index_name(settings, &record.topic)?.into(), epoch: Epoch::default() };
         // The server creates a data stream from its template.
         if settings.data_stream.is_none() {
             let schema =
@@ -106,33 +176,57 @@ fn concrete(mappings: &Value) -> impl Iterator<Item = (&String, &Value)> {
     mappings.as_object().into_iter().flatten().map(|(index, body)| (index, &body["mappings"]))
 }
 
+/// The concrete index with the highest epoch.
+fn newest(mappings: &Value) -> Option<(&String, &Value)> {
+    concrete(mappings).max_by_key(|(_, mapping)| mapping["_meta"][META]["epoch"].as_i64())
+}
+
+/// The request replaces all of `_meta`, so it repeats the other entries.
+async fn store(
+    cluster: &mut Cluster,
+    index: &str,
+    mapping: &Value,
+    epoch: Epoch,
+    topic: Option<&TopicInfo>,
+) -> Result<Response> {
+    let object = |value: &Value| value.as_object().cloned().unwrap_or_default();
+    let mut topics = object(&mapping["_meta"][META]["topics"]);
+    topics.extend(topic.map(|it| (it.name.clone(), json!({"id": it.id, "partitions": it.partitions}))));
+    let mut meta = object(&mapping["_meta"]);
+    meta.insert(
+        META.to_owned(),
+        json!({"epoch": epoch.number, "inherited": epoch.is_inherited, "topics": topics}),
+    );
+    cluster.send(Method::PUT, &[index, "_mapping"], Some(&json!({"_meta": meta}))).await
+}
+
 /// Records the topic in `_meta`, and returns the epoch.
-async fn epoch(cluster: &mut Cluster, mappings: &Value, topic: &TopicInfo, context: &Context) -> Result<i64> {
-    let epoch_of = |mapping: &Value| mapping["_meta"][META]["epoch"].as_i64();
-    let Some((index, mapping)) = concrete(mappings).max_by_key(|(_, mapping)| epoch_of(mapping)) else {
-        return Ok(0);
-    };
-    let (mut epoch, ours) = (epoch_of(mapping).unwrap_or(0), &mapping["_meta"][META]);
-    let known = &ours["topics"][&topic.name];
+async fn epoch(
+    cluster: &mut Cluster,
+    mappings: &Value,
+    topic: &TopicInfo,
+    context: &Context,
+) -> Result<Epoch> {
+    let Some((index, mapping)) = newest(mappings) else { return Ok(Epoch::default()) };
+    let stored = Epoch::of(mapping);
+    let known = &mapping["_meta"][META]["topics"][&topic.name];
     let change = match known["partitions"].as_i64() {
         None => None,
         Some(_) if known["id"] != topic.id => Some("was recreated"),
         Some(partitions) if partitions < topic.partitions.into() => Some("has more partitions"),
-        Some(_) => return Ok(epoch),
+        Some(_) => return Ok(stored),
     };
-    epoch += i64::from(change.is_some());
-    // The request replaces all of `_meta`, so it repeats the entries of others.
-    let object = |value: &Value| value.as_object().cloned().unwrap_or_default();
-    let (mut meta, mut topics) = (object(&mapping["_meta"]), object(&ours["topics"]));
-    topics.insert(topic.name.clone(), json!({"id": topic.id, "partitions": topic.partitions}));
-    meta.insert(META.to_owned(), json!({"epoch": epoch, "topics": topics}));
-    let response = cluster.send(Method::PUT, &[index, "_mapping"], Some(&json!({"_meta": meta}))).await?;
+    let epoch = match change {
+        Some(_) => Epoch::after(stored.number)?,
+        None => Epoch { is_inherited: mapping.get("properties").is_some(), ..stored },
+    };
+    let response = store(cluster, index, mapping, epoch, Some(topic)).await?;
     let name = &topic.name;
     if change.is_none() && response.status == StatusCode::FORBIDDEN {
         context.warn(format!(
             "The user may not change the mapping of {index}, so a recreated topic is not noticed."
         ));
-        return Ok(epoch);
+        return Ok(stored);
     }
     response.success().map_err(|error| {
         error.context(format_args!("Cannot record the topic {name} in the index {index}"))

@@ -4,7 +4,7 @@
 //! the actions through `cluster` and judges the result of each.
 //!
 //! Invariants
-//! - `put` returns only when every action has succeeded or was reported. Nothing is buffered between calls.
+//! - A record is acknowledged only when its action and all earlier ones have succeeded or were reported. Nothing is buffered between calls.
 //! - The actions of one document are applied in order, also when some are repeated.
 //! - A document's version is its record's offset plus the index's epoch, so a replay cannot overwrite a later state.
 //!
@@ -14,6 +14,7 @@ mod action;
 mod cluster;
 mod document;
 mod indexes;
+mod outcome;
 mod settings;
 mod task;
 

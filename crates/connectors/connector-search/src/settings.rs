@@ -44,6 +44,12 @@ pub(crate) fn config_def(on_null: &str) -> ConfigDef {
                 .default(false)
                 .refused("use data.stream.type and data.stream.dataset"),
         )
+        .refuse(&["topic.to.existing.resource.mapping"], "use the transform RegexRouter")
+        .define(
+            Setting::string("existing.resource.type")
+                .default("none")
+                .refused("use the transform RegexRouter"),
+        )
         .refuse(&["routing.*"], "documents are routed by their id")
 }
 
@@ -229,6 +235,8 @@ pub(crate) struct Settings {
     pub on_invalid: OnError,
     pub on_malformed: OnError,
     pub on_conflict: OnError,
+    /// For a conflict that no version shows to be a replay, such as a repeated id in a data stream.
+    pub on_unexplained_conflict: OnError,
     pub max_actions: usize,
     pub max_bytes: usize,
     pub retries: Retries,
@@ -274,6 +282,10 @@ impl Settings {
             }),
             on_malformed: unless_tolerant(on_error("behavior.on.malformed.documents")),
             on_conflict: on_error("behavior.on.version.conflict"),
+            on_unexplained_conflict: match on_error("behavior.on.version.conflict") {
+                OnError::Report => OnError::Report,
+                _ => unless_tolerant(OnError::Warn),
+            },
             max_actions: config.int("batch.size").unsigned_abs() as usize,
             max_bytes: config.long("bulk.size.bytes").try_into().unwrap_or(usize::MAX),
             retries: Retries::new(

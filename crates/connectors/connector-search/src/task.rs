@@ -1,32 +1,27 @@
 //! Sends bulk requests and judges each item of their responses, which have the status 200 even if every item has failed.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
-use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, TopicInfo, async_trait};
-use headwater_http_client::{Response, StatusCode, is_retriable};
-use serde_json::Value;
+use headwater_connector_api::{
+    Context, Durable, Partition, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
+};
+use headwater_http_client::Retries;
 
-use crate::action::{Action, Operation, is_skipped};
+use crate::action::{Action, Operation, Version, is_skipped};
 use crate::cluster::{Cluster, json};
 use crate::indexes::Indexes;
+use crate::outcome::{Outcome, is_refused, outcome};
 use crate::settings::{OnError, OnNull, Settings};
-
-/// The result of one action.
-enum Outcome {
-    Done,
-    /// The document has this or a later version: normally a replay.
-    Conflict(String),
-    Malformed(String),
-    Failed(ConnectError),
-}
 
 /// What is left to do after a bulk request.
 enum Remainder<'a> {
     Nothing,
     /// The server refuses the request as a whole, because of its size or of one action.
     Refused(ConnectError),
+    /// An index has a new epoch, so the records from this index of the `put` need new versions.
+    NewEpoch(usize),
     Retry {
         actions: Vec<&'a Action>,
         error: ConnectError,
@@ -39,6 +34,9 @@ pub(crate) struct Task {
     cluster: Cluster,
     context: Context,
     indexes: Indexes,
+    remaining_retries: Retries,
+    /// The last known end offsets of the partitions that have had version conflicts.
+    end_offsets: HashMap<Partition, i64>,
 }
 
 #[async_trait]
@@ -48,49 +46,73 @@ impl SinkTask for Task {
     }
 
     fn set_topic(&mut self, topic: TopicInfo) {
+        self.end_offsets.clear();
         self.indexes.set_topic(topic);
     }
 
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
-        let (mut actions, mut bytes) = (Vec::new(), 0);
-        for (position, record) in records.iter().enumerate() {
-            let Some(action) = self.action(position, record, bad).await? else { continue };
-            if actions.len() == self.settings.max_actions
-                || bytes + action.lines.len() > self.settings.max_bytes
-            {
-                self.write(&actions, bad).await?;
-                (actions, bytes) = (Vec::new(), 0);
+    async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
+        while put.acknowledged() < records.len() {
+            if put.should_yield() {
+                return Ok(put.defer());
             }
-            bytes += action.lines.len();
-            actions.push(action);
+            let (actions, end) = self.next_actions(records, put).await?;
+            let unfinished = self.write(&actions, put).await?;
+            put.acknowledge(unfinished.unwrap_or(end));
         }
-        self.write(&actions, bad).await?;
         Ok(Durable::All)
     }
 }
 
 impl Task {
     pub(crate) fn new(settings: Settings, cluster: Cluster, context: Context) -> Self {
-        Self { settings, cluster, context, indexes: Indexes::default() }
+        Self {
+            remaining_retries: settings.retries,
+            settings,
+            cluster,
+            context,
+            indexes: Indexes::default(),
+            end_offsets: HashMap::new(),
+        }
+    }
+
+    /// The actions of one request for the first unacknowledged records, and the index after those records.
+    async fn next_actions(
+        &mut self,
+        records: &[SinkRecord],
+        put: &mut PutContext,
+    ) -> Result<(Vec<Action>, usize)> {
+        let mut actions = Vec::new();
+        let mut bytes = 0;
+        for (position, record) in records.iter().enumerate().skip(put.acknowledged()) {
+            let Some(action) = self.action(position, record, put).await? else { continue };
+            bytes += action.lines.len();
+            if actions.len() == self.settings.max_actions
+                || bytes > self.settings.max_bytes && !actions.is_empty()
+            {
+                return Ok((actions, position));
+            }
+            actions.push(action);
+        }
+        Ok((actions, records.len()))
     }
 
     async fn action(
         &mut self,
         position: usize,
         source: &SinkRecord,
-        bad: &mut BadRecords,
+        put: &mut PutContext,
     ) -> Result<Option<Action>> {
         if is_skipped(&self.settings, &source.record) {
             return Ok(None);
         }
         if source.record.is_tombstone() && self.settings.on_null == OnNull::Fail {
-            bad.report(position, "The value is null. Set behavior.on.null.values to delete or ignore")?;
+            put.report(position, "The value is null. Set behavior.on.null.values to delete or ignore")?;
             return Ok(None);
         }
         let target = self.indexes.target(&mut self.cluster, &self.settings, &self.context, source).await;
         match target.and_then(|target| Action::new(&self.settings, &target, position, source)) {
             Err(error) if error.kind() == ErrorKind::Data => self
-                .skip(self.settings.on_invalid, "invalid_records", position, error.message(), bad)
+                .skip(self.settings.on_invalid, "invalid_records", position, error.message(), put)
                 .map(|()| None),
             outcome => outcome.map(Some),
         }
@@ -103,44 +125,92 @@ impl Task {
         counter: &'static str,
         position: usize,
         why: &str,
-        bad: &mut BadRecords,
+        put: &mut PutContext,
     ) -> Result<()> {
         self.context.add_to_gauge(counter, 1);
         match on_error {
             OnError::Ignore => {}
             OnError::Warn => self.context.warn(format!("A record was skipped: {why}")),
-            OnError::Report => bad.report(position, why)?,
+            OnError::Report => put.report(position, why)?,
         }
         Ok(())
     }
 
-    async fn write(&mut self, actions: &[Action], bad: &mut BadRecords) -> Result<()> {
+    /// Returns the index of the first unfinished record, if it and all later ones are to be written again.
+    async fn write(&mut self, actions: &[Action], put: &mut PutContext) -> Result<Option<usize>> {
         // The last one is sent next.
         let mut requests = vec![Vec::from_iter(actions)];
-        let mut retries = self.settings.retries;
         while let Some(mut request) = requests.pop().filter(|request| !request.is_empty()) {
-            match self.send(&request, bad).await? {
+            match self.send(&request, put).await? {
                 Remainder::Nothing => {}
+                Remainder::NewEpoch(record) => return Ok(Some(record)),
                 Remainder::Refused(error) if request.len() == 1 => {
-                    self.malformed(request[0], error.message(), bad)?
+                    self.malformed(request[0], error.message(), put)?
                 }
                 Remainder::Refused(_) => requests.extend([request.split_off(request.len() / 2), request]),
-                Remainder::Retry { actions, error, after } => {
-                    if !retries.wait(after).await {
+                Remainder::Retry { actions: failed, error, after } => {
+                    let first = failed[0].record;
+                    put.acknowledge(first);
+                    self.context.set_retrying(Some(error.clone()));
+                    // Ending the `put` would repeat the actions that have succeeded after a failed one.
+                    let is_suffix = actions[actions.len() - failed.len()].record == first;
+                    let retries = &mut self.remaining_retries;
+                    let is_repeated = if is_suffix {
+                        retries.back_off(after, put).await
+                    } else {
+                        retries.wait(after).await
+                    };
+                    if !is_repeated {
                         return Err(error);
                     }
-                    requests.push(actions);
+                    if is_suffix && put.should_yield() {
+                        return Ok(Some(first));
+                    }
+                    requests.push(failed);
                 }
             }
         }
-        Ok(())
+        self.remaining_retries = self.settings.retries;
+        self.context.set_retrying(None);
+        Ok(None)
     }
 
-    fn malformed(&self, action: &Action, why: &str, bad: &mut BadRecords) -> Result<()> {
-        self.skip(self.settings.on_malformed, "malformed_documents", action.record, why, bad)
+    /// Whether the record's partition can have written the stored version.
+    async fn is_replay(&mut self, version: &Version, stored: i64, put: &PutContext) -> Result<bool> {
+        let Some(offset) = version.epoch.own_offset(stored) else { return Ok(false) };
+        if self.end_offsets.get(&version.partition).is_some_and(|end| offset < *end) {
+            return Ok(true);
+        }
+        let end = put.end_offset(&version.partition).await?.unwrap_or(i64::MAX);
+        self.end_offsets.insert(version.partition.clone(), end);
+        Ok(offset < end)
     }
 
-    async fn send<'a>(&mut self, actions: &[&'a Action], bad: &mut BadRecords) -> Result<Remainder<'a>> {
+    /// Skips the record, or changes the index's epoch. Returns whether the record is to be written again.
+    async fn resolve_conflict(
+        &mut self,
+        action: &Action,
+        why: &str,
+        stored: Option<i64>,
+        put: &mut PutContext,
+    ) -> Result<bool> {
+        if let Some((version, stored)) = action.version.as_ref().zip(stored)
+            && !self.is_replay(version, stored, put).await?
+        {
+            self.indexes.supersede(&mut self.cluster, &self.context, &action.index, version, stored).await?;
+            return Ok(true);
+        }
+        let is_unexplained = action.operation == Operation::Create || stored.is_none();
+        let on_error =
+            if is_unexplained { self.settings.on_unexplained_conflict } else { self.settings.on_conflict };
+        self.skip(on_error, "version_conflicts", action.record, why, put).map(|()| false)
+    }
+
+    fn malformed(&self, action: &Action, why: &str, put: &mut PutContext) -> Result<()> {
+        self.skip(self.settings.on_malformed, "malformed_documents", action.record, why, put)
+    }
+
+    async fn send<'a>(&mut self, actions: &[&'a Action], put: &mut PutContext) -> Result<Remainder<'a>> {
         let body = Vec::from_iter(actions.iter().map(|action| action.lines.as_slice())).concat();
         let retry_all = |error, after| Ok(Remainder::Retry { actions: actions.to_vec(), error, after });
         let response = match self.cluster.bulk(body).await {
@@ -165,10 +235,12 @@ impl Task {
             }
             match outcome(action, item) {
                 Outcome::Done => {}
-                Outcome::Conflict(why) => {
-                    self.skip(self.settings.on_conflict, "version_conflicts", action.record, &why, bad)?
+                Outcome::Conflict { why, stored_version } => {
+                    if self.resolve_conflict(action, &why, stored_version, put).await? {
+                        return Ok(Remainder::NewEpoch(repeated.first().unwrap_or(&action).record));
+                    }
                 }
-                Outcome::Malformed(why) => self.malformed(action, &why, bad)?,
+                Outcome::Malformed(why) => self.malformed(action, &why, put)?,
                 Outcome::Failed(error) if error.is_retriable() => {
                     repeated.push(action);
                     documents.extend(document);
@@ -182,38 +254,5 @@ impl Task {
             error,
             after: None,
         }))
-    }
-}
-
-/// A 400 without the server's kind of error comes from a proxy, and is no record's fault.
-fn is_refused(response: &Response) -> bool {
-    match response.status {
-        StatusCode::PAYLOAD_TOO_LARGE => true,
-        StatusCode::BAD_REQUEST => json(response).is_ok_and(|body| body["error"]["type"].is_string()),
-        _ => false,
-    }
-}
-
-fn outcome(action: &Action, item: &Value) -> Outcome {
-    let item = item.as_object().and_then(|item| item.values().next()).unwrap_or(&Value::Null);
-    let status = item["status"].as_u64().and_then(|status| u16::try_from(status).ok()).unwrap_or_default();
-    if matches!((status, action.operation), (200..300, _) | (404, Operation::Delete)) {
-        return Outcome::Done;
-    }
-    let (error, index) = (&item["error"], &action.index);
-    let kind = error["type"].as_str().unwrap_or_default();
-    let reasons =
-        Vec::from_iter([error, &error["caused_by"]].into_iter().filter_map(|it| it["reason"].as_str()));
-    let why = format!("The index {index} responded {status} {kind}: {}", reasons.join(": "));
-    // A read-only, closed or deleted index is an outage, whatever its status is.
-    let is_unavailable =
-        matches!(kind, "cluster_block_exception" | "index_closed_exception" | "index_not_found_exception");
-    match status {
-        _ if is_unavailable || is_retriable(status) => Outcome::Failed(ConnectError::retriable(why)),
-        // An update conflicts with a concurrent writer, and has not been applied.
-        409 if action.operation == Operation::Update => Outcome::Failed(ConnectError::retriable(why)),
-        409 => Outcome::Conflict(why),
-        400 => Outcome::Malformed(why),
-        _ => Outcome::Failed(ConnectError::fatal(why)),
     }
 }

@@ -1,12 +1,15 @@
 //! Against a mock, for the failures that a real server cannot be made to show. `conformance/services/connectors` has OpenSearch.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 use headwater_connect_data::{
     BigDecimal, ErrorKind, Record, Schema, SchemaAndValue, SchemaBuilder, Struct, Value,
 };
-use headwater_connector_api::suite::{SinkFixture, check_sink};
-use headwater_connector_api::{BadRecords, FileAccess, Partition, SinkRecord, TopicInfo};
+use headwater_connector_api::suite::{
+    Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
+};
+use headwater_connector_api::{BadRecords, FileAccess, Partition, PutHost, SinkRecord, TopicInfo};
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 use serde_json::{Value as Json, json};
 
@@ -18,10 +21,11 @@ struct Mock {
     mappings: Option<Json>,
     documents: BTreeMap<String, Json>,
     versions: BTreeMap<String, i64>,
-    /// The statuses and error types of the next items; 0 for the normal result.
+    /// The statuses and errors (`TYPE` or `TYPE:REASON`) of the next items; 0 for the normal result.
     faults: VecDeque<(u16, &'static str)>,
     max_request_bytes: Option<usize>,
     bulks: Vec<String>,
+    request_faults: Faults,
 }
 
 impl Mock {
@@ -40,6 +44,9 @@ impl Mock {
             _ if self.max_request_bytes.is_some_and(|max| request.body.len() > max) => Reply::new(413, ""),
             _ => {
                 assert!(request.target.starts_with("/_bulk?"), "{request:?}");
+                if let Some(status) = self.request_faults.next_status() {
+                    return Reply::new(status, "");
+                }
                 let mut lines =
                     request.body.lines().map(|line| serde_json::from_str::<Json>(line).expect("valid JSON"));
                 let mut items = Vec::new();
@@ -48,9 +55,10 @@ impl Mock {
                         action.as_object().expect("an object").iter().next().expect("it is not empty");
                     let (status, kind) =
                         self.apply(action, if name == "delete" { None } else { lines.next() });
-                    items.push(
-                        json!({name: {"status": status, "error": {"type": kind, "reason": "because"}}}),
-                    );
+                    let stored = action["_id"].as_str().and_then(|id| self.versions.get(id)).unwrap_or(&1);
+                    let conflict = format!("version conflict, current version [{stored}] is higher or equal");
+                    let (kind, reason) = kind.split_once(':').unwrap_or((kind, &conflict));
+                    items.push(json!({name: {"status": status, "error": {"type": kind, "reason": reason}}}));
                 }
                 self.bulks.push(request.body);
                 Reply::new(200, json!({"items": items}))
@@ -93,8 +101,12 @@ fn record(key: &str, value: impl Into<Value>) -> Record {
 
 impl SinkFixture for Fixture {
     fn properties(&self) -> Properties {
-        let settings =
-            [(URL, self.server.url()), ("retry.backoff.ms", "0"), ("behavior.on.null.values", "delete")];
+        let settings = [
+            (URL, self.server.url()),
+            ("retry.backoff.ms", "0"),
+            ("batch.size", "30"),
+            ("behavior.on.null.values", "delete"),
+        ];
         settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
     }
 
@@ -137,6 +149,21 @@ impl Fixture {
     }
 }
 
+/// A worker whose partitions end at offset 100.
+#[derive(Debug)]
+struct HundredRecords;
+
+#[async_trait]
+impl PutHost for HundredRecords {
+    fn is_interrupted(&self) -> bool {
+        false
+    }
+
+    async fn end_offset(&self, _: &Partition) -> Result<i64> {
+        Ok(100)
+    }
+}
+
 /// Puts records with offsets from `first`, and returns the indexes of the bad ones.
 async fn put(
     task: &mut Box<dyn SinkTask>,
@@ -149,7 +176,7 @@ async fn put(
         partition: partition.clone(),
         offset,
     });
-    let mut bad = BadRecords::new(true);
+    let mut bad = BadRecords::new(true).with_host(Arc::new(HundredRecords));
     task.put(&Vec::from_iter(records), &mut bad).await?;
     Ok(bad.iter().map(|(index, _)| index).collect())
 }
@@ -186,6 +213,8 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
         ((403, "cluster_block_exception"), ErrorKind::Retriable),
         ((400, "index_closed_exception"), ErrorKind::Retriable),
         ((429, "rejected_execution_exception"), ErrorKind::Retriable),
+        ((400, "validation_exception"), ErrorKind::Retriable),
+        ((400, "illegal_argument_exception:no write index is defined for alias"), ErrorKind::Retriable),
         ((403, "security_exception"), ErrorKind::Fatal),
     ] {
         fixture.server.state().faults = [fault].into();
@@ -275,4 +304,61 @@ async fn a_data_stream_gets_a_timestamp_and_the_position_as_id() {
     let expected =
         format!("{}\n{{\"@timestamp\":1,\"at\":1}}\n{}\n{{\"@timestamp\":2}}\n", action(5), action(6));
     assert_eq!(fixture.server.state().bulks, [expected]);
+}
+
+impl FaultySinkFixture for Fixture {
+    fn set_faults(&mut self, faults: Faults) {
+        self.server.state().request_faults = faults;
+    }
+}
+
+#[tokio::test]
+async fn it_repeats_nothing_under_faults() {
+    check_sink_under_faults(&ELASTICSEARCH_SINK, &mut Fixture::new().await).await;
+}
+
+#[tokio::test]
+async fn a_version_that_the_partition_has_not_written_is_superseded() {
+    let foreign = json!({"properties": {}});
+    let ours =
+        json!({"_meta": {"headwater": {"epoch": 0, "topics": {"Items": {"id": "A", "partitions": 3}}}}});
+    let mut inherited = ours.clone();
+    inherited["_meta"]["headwater"]["inherited"] = true.into();
+    for (mappings, version) in
+        [(&foreign, 5000), (&foreign, 50), (&foreign, 3 << 48), (&ours, 100), (&inherited, 50)]
+    {
+        let fixture = Fixture::new().await;
+        *fixture.server.state() = Mock {
+            mappings: Some(mappings.clone()),
+            documents: ["a", "b"].map(|id| (id.to_owned(), json!({"n": 0}))).into(),
+            versions: ["a", "b"].map(|id| (id.to_owned(), version)).into(),
+            ..Mock::default()
+        };
+        for conflicts in [None, Some(&2)] {
+            let mut task = fixture.task(&[]).await;
+            task.set_topic(TopicInfo { name: "Items".to_owned(), id: "A".to_owned(), partitions: 3 });
+            assert_eq!(
+                put(&mut task, 0, [record("a", r#"{"n":1}"#), record("b", Value::Null)]).await,
+                Ok(vec![])
+            );
+            assert_eq!(fixture.numbers(), [1], "{mappings} {version}");
+            assert_eq!(fixture.context.report().gauges.get("version_conflicts"), conflicts);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_repeated_id_in_a_data_stream_is_a_dead_letter_or_a_warning() {
+    for (tolerance, bad, warnings) in [("all", vec![0], 0), ("none", vec![], 1)] {
+        let fixture = Fixture::new().await;
+        fixture.server.state().faults = [(409, "version_conflict_engine_exception")].into();
+        let settings = [
+            ("data.stream.type", "logs"),
+            ("data.stream.dataset", "app"),
+            ("behavior.on.null.values", "ignore"),
+            ("errors.tolerance", tolerance),
+        ];
+        assert_eq!(put(&mut fixture.task(&settings).await, 0, [fixture.record(1)]).await, Ok(bad));
+        assert_eq!(fixture.context.report().warnings.len(), warnings);
+    }
 }
