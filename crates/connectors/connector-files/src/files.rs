@@ -51,7 +51,8 @@ pub(crate) fn io_error(action: &str, path: impl std::fmt::Display) -> impl FnOnc
 /// None if the file does not exist. Opening anything but a regular file, such as a pipe, could block forever.
 pub(crate) fn open(path: &std::path::Path) -> io::Result<Option<(File, Metadata)>> {
     let opened = path.metadata().and_then(|metadata| match metadata.is_file() {
-        true => Ok((File::open(path)?, metadata)),
+        // The path may name another file by now.
+        true => File::open(path).and_then(|file| file.metadata().map(|metadata| (file, metadata))),
         false => Err(io::Error::other("it is not a regular file")),
     });
     match opened {

@@ -7,6 +7,7 @@
 //!
 //! This crate does not know converters or brokers.
 
+mod checksum;
 mod directory;
 mod files;
 mod lines;

@@ -19,13 +19,15 @@ pub(crate) struct Lines<R> {
     is_complete: bool,
     /// After the last line that was returned.
     pub position: u64,
+    /// Whether that line has no line break.
+    pub is_unterminated: bool,
     line: Vec<u8>,
 }
 
 impl<R: BufRead> Lines<R> {
     /// `input` is at `position`.
     pub fn new(input: R, position: u64, units: Units, is_complete: bool) -> Self {
-        Self { input, units, is_complete, position, line: Vec::new() }
+        Self { input, units, is_complete, position, is_unterminated: false, line: Vec::new() }
     }
 
     /// The next line without its end. After none, the reader must not be used again: it has consumed an unfinished line.
@@ -64,6 +66,7 @@ impl<R: BufRead> Lines<R> {
                 _ => {}
             }
         };
+        self.is_unterminated = end_bytes == 0;
         self.position += self.line.len() as u64;
         Ok(Some(&self.line[..self.line.len() - end_bytes]))
     }

@@ -1,5 +1,6 @@
 //! Kafka's `FileStreamSourceConnector`: each line of a file is a record.
 
+use std::fs::File;
 use std::io::{self, BufReader, Seek, SeekFrom};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use headwater_connector_api::{
 };
 use tokio::sync::mpsc;
 
+use crate::checksum;
 use crate::files::{self, BATCH_BYTES, Blocking, file_setting, io_error};
 use crate::lines::{Lines, Units};
 
@@ -106,7 +108,14 @@ impl SourceConnector for FileStreamSource {
             return Ok(Box::new(StandardInput::start(topic, batch_size)));
         };
         let position = offsets.get(&partition(name)).map_or(Ok(0), position_of)?;
-        Ok(Box::new(Blocking::new(Tail { name: name.to_owned(), topic, batch_size, position, context })))
+        Ok(Box::new(Blocking::new(Tail {
+            name: name.to_owned(),
+            topic,
+            batch_size,
+            position,
+            last: None,
+            context,
+        })))
     }
 
     fn supports_exactly_once(&self, properties: &Properties) -> bool {
@@ -148,6 +157,8 @@ struct Tail {
     topic: Arc<str>,
     batch_size: usize,
     position: u64,
+    /// The file that was last read, and its checksum before `position`.
+    last: Option<(File, u32)>,
     context: Context,
 }
 
@@ -155,30 +166,57 @@ impl Tail {
     /// The file is opened for each batch, so that a rotated file is followed by its name.
     fn read(&mut self, path: &std::path::Path) -> io::Result<SourceBatch> {
         let mut batch = SourceBatch::default();
-        let Some((mut file, metadata)) = files::open(path)? else { return Ok(batch) };
+        let Some((file, _)) = files::open(path)? else { return Ok(batch) };
         let stored = self.position;
-        if metadata.len() < self.position {
-            self.context.warn(format!(
-                "The file {} became shorter than what had been read, and is read from its start.",
-                self.name
-            ));
-            self.position = 0;
-        }
-        file.seek(SeekFrom::Start(self.position))?;
-        let mut lines =
-            Lines::new(BufReader::with_capacity(1 << 16, file), self.position, Units::Bytes, false);
-        while batch.records.len() < self.batch_size && lines.position < self.position + BATCH_BYTES {
-            match lines.next() {
-                Ok(Some(line)) => batch.records.push(record(&self.topic, line)),
-                Err(error) if batch.records.is_empty() => return Err(error),
-                _ => break,
+        if self.continues_in(&file)? {
+            batch.records = self.read_lines(file, false)?;
+        } else {
+            // A renamed file may have received more lines before its rotation.
+            if let Some((rotated, _)) = &self.last
+                && self.continues_in(rotated)?
+            {
+                batch.records = self.read_lines(rotated.try_clone()?, true)?;
+            }
+            if batch.records.is_empty() {
+                self.context.warn(format!(
+                    "The file {} was rotated or replaced, and is read from its start.",
+                    self.name
+                ));
+                self.position = 0;
+                batch.records = self.read_lines(file, false)?;
             }
         }
-        self.position = lines.position;
         if self.position != stored || !batch.records.is_empty() {
             batch.offsets.set(partition(&self.name), Fields::new().with("position", self.position));
         }
         Ok(batch)
+    }
+
+    /// Whether the file has what was read. The inode would not tell: `copytruncate` keeps it, and an editor changes it.
+    fn continues_in(&self, file: &File) -> io::Result<bool> {
+        Ok(match &self.last {
+            _ if file.metadata()?.len() < self.position => false,
+            Some((_, expected)) => checksum::of_ends(file, self.position)? == *expected,
+            None => true,
+        })
+    }
+
+    fn read_lines(&mut self, mut file: File, is_complete: bool) -> io::Result<Vec<Record>> {
+        file.seek(SeekFrom::Start(self.position))?;
+        let mut lines =
+            Lines::new(BufReader::with_capacity(1 << 16, &file), self.position, Units::Bytes, is_complete);
+        let mut records = Vec::new();
+        while records.len() < self.batch_size && lines.position < self.position + BATCH_BYTES {
+            match lines.next() {
+                Ok(Some(line)) => records.push(record(&self.topic, line)),
+                Err(error) if records.is_empty() => return Err(error),
+                _ => break,
+            }
+        }
+        self.position = lines.position;
+        // If the file was truncated meanwhile, the next read finds it shorter than the position.
+        self.last = checksum::of_ends(&file, self.position).ok().map(|checksum| (file, checksum));
+        Ok(records)
     }
 }
 

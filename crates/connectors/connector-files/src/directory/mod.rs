@@ -1,6 +1,7 @@
 //! The directory source: each row of the CSV and JSON Lines files in a directory is a record.
 
 mod csv;
+mod cursor;
 mod reader;
 mod scanner;
 mod text;
@@ -17,7 +18,7 @@ use headwater_connector_api::{
 use regex::Regex;
 
 use crate::files::{self, Blocking, io_error};
-use reader::Cursor;
+use cursor::Cursor;
 use scanner::Scanner;
 
 /// The longest that a poll may wait.

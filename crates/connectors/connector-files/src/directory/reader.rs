@@ -1,47 +1,17 @@
 //! Reads one batch of one file.
 
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 
 use headwater_connect_data::{Record, Schema, SchemaAndValue, SchemaType, Value, json};
-use headwater_connector_api::{ConnectError, Context, Fields, Result};
+use headwater_connector_api::{ConnectError, Context, Result, first_inexact_number};
 
 use super::Settings;
 use super::csv::{Header, Rows, separator_of};
+use super::cursor::{Cursor, Place};
 use super::text::TextFile;
 use crate::files::{BATCH_BYTES, io_error};
-
-/// The checksum covers this many bytes at the start of a file, and as many before the position.
-const CHECKED_BYTES: u64 = 4096;
-
-/// How far a file has been read.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Cursor {
-    position: u64,
-    /// The lines before the position, for messages.
-    lines: u64,
-    /// Tells a file that has grown from another with the same name. An offset that a user has set may have none.
-    checksum: Option<u32>,
-}
-
-impl Cursor {
-    pub fn from_offset(offset: &Fields) -> Result<Self> {
-        let position = offset.integer("position").and_then(|position| position.try_into().ok());
-        Ok(Self {
-            position: position.ok_or_else(|| {
-                ConnectError::fatal("An offset needs the key 'position' with a number of bytes")
-            })?,
-            lines: offset.integer("line").unwrap_or(0).unsigned_abs(),
-            checksum: offset.integer("checksum").map(|checksum| checksum as u32),
-        })
-    }
-
-    pub fn to_offset(self) -> Fields {
-        Fields::new().with("position", self.position).with("line", self.lines).with("checksum", self.checksum)
-    }
-}
 
 pub(super) struct Batch {
     pub records: Vec<Record>,
@@ -52,7 +22,7 @@ pub(super) struct Batch {
 pub(super) struct Reader<'a> {
     pub name: &'a str,
     pub file: &'a File,
-    pub length: u64,
+    pub metadata: &'a Metadata,
     pub is_complete: bool,
     pub settings: &'a Settings,
     pub context: &'a Context,
@@ -67,43 +37,73 @@ enum Format {
 type Row = (u64, Result<SchemaAndValue, String>);
 
 impl Reader<'_> {
-    /// The cursor is unchanged if nothing is new. A bad row ends the batch, and is the error of the next.
-    pub fn read(&self, stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
+    /// The cursor is unchanged if nothing is new. A bad row ends the batch, and is the error of the next. A data error
+    /// means that the rest of the file cannot be read.
+    pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
-        let failed = |error| io_error("read", self.name)(error);
-        let mut text = TextFile::open(self.file, self.length, self.is_complete).map_err(failed)?;
+        let failed = |error| self.read_error(error);
+        let mut text = TextFile::open(self.file, self.metadata.len(), self.is_complete).map_err(failed)?;
         let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
-        let is_same = stored.position <= self.length
-            && stored
-                .checksum
-                .map_or(Ok(true), |old| Ok(old == self.checksum(stored.position)?))
-                .map_err(failed)?;
-        if !is_same {
+        if !stored.matches(self.file, self.metadata).map_err(failed)? {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
-        } else if stored.position > text.position() {
-            text.seek(stored.position, stored.lines).map_err(failed)?;
+            stored = Cursor::default();
         }
-        let start = text.position();
-        let mut end = (start, text.line_number);
-        while batch.records.len() < self.settings.batch_size && end.0 < start + BATCH_BYTES {
-            let Some((line, value)) = format.next_row(&mut text).map_err(failed)? else { break };
+        let mut open_row = self.resume(&mut text, &stored).map_err(failed)?;
+        let start = place(&text);
+        let mut end = start;
+        while open_row.is_none()
+            && batch.records.len() < self.settings.batch_size
+            && end.position < start.position + BATCH_BYTES
+        {
+            let (line, value) = match format.next_row(&mut text) {
+                Ok(Some(row)) => row,
+                Err(error) if end == start => return Err(failed(error)),
+                _ => break,
+            };
             match value.and_then(|value| self.record(value)) {
                 Ok(record) => batch.records.extend(record),
                 Err(problem) if self.settings.skips_bad_rows => {
                     self.context.warn(format!("{} line {line} is skipped: {problem}", self.name));
                     batch.skipped += 1;
                 }
-                Err(problem) if end.0 == start => return Err(self.bad_line(line, &problem)),
+                Err(problem) if end == start => return Err(self.bad_line(line, &problem)),
                 Err(_) => break,
             }
-            end = (text.position(), text.line_number);
+            open_row = text.is_unterminated().then_some(end);
+            end = place(&text);
         }
         if text.is_windows_1252 {
             self.context.warn(format!("{} is not UTF-8, and is read as Windows-1252.", self.name));
         }
-        batch.cursor =
-            Cursor { position: end.0, lines: end.1, checksum: Some(self.checksum(end.0).map_err(failed)?) };
+        batch.cursor = stored.moved(end, open_row, self.file, self.metadata).map_err(failed)?;
         Ok(batch)
+    }
+
+    /// Moves to the first row that is new or has grown. Returns the stored open row if no line break follows it yet.
+    fn resume(&self, text: &mut TextFile<'_>, stored: &Cursor) -> io::Result<Option<Place>> {
+        if stored.next.position <= text.position() {
+            return Ok(None);
+        }
+        text.seek(stored.next.position, stored.next.lines)?;
+        let Some(row) = stored.open_row else { return Ok(None) };
+        match text.next()? {
+            None => return Ok(Some(row)),
+            Some("") => text.line_number = stored.next.lines,
+            Some(_) => {
+                self.context.warn(format!(
+                    "{} line {} has grown after it was read, so the topic has an incomplete row before the whole one. \
+                     Raise file.minimum.age.ms, or rename files after their upload.", self.name, row.lines + 1));
+                text.seek(row.position, row.lines)?;
+            }
+        }
+        Ok(None)
+    }
+
+    /// The kind `Other` is about the content; the operating system never returns it.
+    fn read_error(&self, error: io::Error) -> ConnectError {
+        let is_content = error.kind() == io::ErrorKind::Other;
+        let error = io_error("read", self.name)(error);
+        if is_content { ConnectError::data(error.message()) } else { error }
     }
 
     fn bad_line(&self, line: u64, problem: &str) -> ConnectError {
@@ -112,7 +112,7 @@ impl Reader<'_> {
 
     /// Reads up to the first row of data. None if the file ends before that.
     fn format(&self, text: &mut TextFile<'_>, shared_schema: &mut Option<Schema>) -> Result<Option<Format>> {
-        let failed = |error| io_error("read", self.name)(error);
+        let failed = |error| self.read_error(error);
         let mut separator = self.settings.separator;
         loop {
             let before = (text.position(), text.line_number);
@@ -153,18 +153,10 @@ impl Reader<'_> {
         };
         Ok(Some(Record::new(Arc::clone(&self.settings.topic), key, value)))
     }
+}
 
-    /// FNV-1a. It is stored in offsets, so it must not change.
-    fn checksum(&self, position: u64) -> io::Result<u32> {
-        let length = position.min(CHECKED_BYTES);
-        let mut bytes = vec![0; 2 * length as usize];
-        let (first, last) = bytes.split_at_mut(length as usize);
-        self.file.read_exact_at(first, 0)?;
-        self.file.read_exact_at(last, position - length)?;
-        Ok(bytes
-            .into_iter()
-            .fold(0x811c_9dc5, |hash, byte| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)))
-    }
+fn place(text: &TextFile<'_>) -> Place {
+    Place { position: text.position(), lines: text.line_number }
 }
 
 impl Format {
@@ -194,7 +186,12 @@ fn json_object(line: &str) -> Result<SchemaAndValue, String> {
         return Ok(SchemaAndValue::NULL);
     }
     match json::read(line, None, json::Options::default()) {
-        Ok(object @ Value::Map(_)) => Ok(SchemaAndValue::schemaless(object)),
+        Ok(object @ Value::Map(_)) => match first_inexact_number(line) {
+            Some(number) => {
+                Err(format!("the number {number:.40} does not fit into 64 bits; write it as a string"))
+            }
+            None => Ok(SchemaAndValue::schemaless(object)),
+        },
         Ok(_) => Err(format!("it is not an object; {HINT}")),
         Err(error) => Err(format!("{}; {HINT}", error.message().replace("line 1 column", "column"))),
     }

@@ -3,13 +3,14 @@
 use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::path::Path;
-use std::time::{Instant, SystemTime};
+use std::time::Instant;
 
-use headwater_connect_data::Schema;
+use headwater_connect_data::{ErrorKind, Schema};
 use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceOffsets};
 
 use super::Settings;
-use super::reader::{Cursor, Reader};
+use super::cursor::{Cursor, Stamp};
+use super::reader::Reader;
 use crate::files::{self, io_error};
 
 pub(super) struct Scanner {
@@ -18,8 +19,8 @@ pub(super) struct Scanner {
     offsets: SourceOffsets,
     pending: BTreeSet<String>,
     last_scan: Option<Instant>,
-    /// The size and modification time of the files that have been read to their end.
-    finished: HashMap<String, (u64, SystemTime)>,
+    /// The size and stamp of the files that have been read to their end.
+    finished: HashMap<String, (u64, Stamp)>,
     /// Converters cache by a schema's identity, so files with the same header share one.
     schema: Option<Schema>,
     skipped_rows: i64,
@@ -77,7 +78,7 @@ impl Scanner {
             let Some(metadata) = entry.path().metadata().ok().filter(std::fs::Metadata::is_file) else {
                 continue;
             };
-            let stamp = (metadata.len(), metadata.modified()?);
+            let stamp = (metadata.len(), Stamp::of(&metadata));
             if earlier.remove(&name) == Some(stamp) {
                 self.finished.insert(name, stamp);
             } else {
@@ -103,12 +104,21 @@ impl Scanner {
         let reader = Reader {
             name,
             file: &file,
-            length: metadata.len(),
+            metadata: &metadata,
             is_complete,
             settings: &self.settings,
             context: &self.context,
         };
-        let rows = reader.read(stored, &mut self.schema)?;
+        let stamp = (metadata.len(), Stamp::of(&metadata));
+        let rows = match reader.read(stored, &mut self.schema) {
+            Err(error) if self.settings.skips_bad_rows && error.kind() == ErrorKind::Data => {
+                self.context.warn(format!("{name} is skipped until it changes. {error}"));
+                self.context.add_to_gauge("skipped_files", 1);
+                self.finished.insert(name.to_owned(), stamp);
+                return Ok(batch);
+            }
+            rows => rows?,
+        };
         if rows.skipped > 0 {
             self.skipped_rows += rows.skipped;
             self.context.set_gauge("skipped_rows", self.skipped_rows);
@@ -118,7 +128,7 @@ impl Scanner {
             batch.offsets.set(partition.clone(), rows.cursor.to_offset());
             self.offsets.set(partition, rows.cursor.to_offset());
         } else if is_complete {
-            self.finished.insert(name.to_owned(), (metadata.len(), modified));
+            self.finished.insert(name.to_owned(), stamp);
         }
         Ok(batch)
     }

@@ -75,6 +75,11 @@ impl<'a> TextFile<'a> {
         self.lines.position
     }
 
+    /// Whether the last line returned has no line break.
+    pub fn is_unterminated(&self) -> bool {
+        self.lines.is_unterminated
+    }
+
     pub fn seek(&mut self, position: u64, line_number: u64) -> io::Result<()> {
         self.lines = lines_from(self.file, position..self.length, self.units, self.is_complete)?;
         self.line_number = line_number;

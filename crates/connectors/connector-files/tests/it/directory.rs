@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use headwater_connect_data::Record;
 use headwater_connector_api::suite::{SourceFixture, check_source};
-use headwater_connector_api::{Context, Properties, SourceConnector, SourceOffsets, SourceTask};
+use headwater_connector_api::{Context, Fields, Properties, SourceConnector, SourceOffsets, SourceTask};
 use headwater_connector_files::DirectorySource;
 
 use crate::{Scratch, properties};
@@ -186,4 +186,61 @@ async fn hidden_files_and_links_out_of_the_allowed_directory_are_skipped() {
     let (mut task, context) = start(&scratch, &[]).await;
     assert_eq!(drain(&mut task).await, ["Struct{name=b.csv}"]);
     assert!(context.report().warnings[0].starts_with("a.csv is skipped"));
+}
+
+#[tokio::test]
+async fn a_last_row_that_grows_is_written_again_with_a_warning() {
+    let scratch = Scratch::new();
+    let (mut task, context) = start(&scratch, &[]).await;
+    for (piece, expected) in
+        [("a,b\n2,12", "Struct{a=2,b=12}"), ("500", "Struct{a=2,b=12500}"), ("\n3,4\n", "Struct{a=3,b=4}")]
+    {
+        scratch.append("a.csv", piece);
+        assert_eq!(drain(&mut task).await, [expected]);
+    }
+    assert!(matches!(&context.report().warnings[..], [it] if it.starts_with("a.csv line 2 has grown")));
+}
+
+#[tokio::test]
+async fn a_change_in_the_middle_of_a_file_is_found_and_an_equal_copy_is_not_read_again() {
+    let scratch = Scratch::new();
+    let (mut task, _) = start(&scratch, &[]).await;
+    let rows = "1.00\n".repeat(2000);
+    for (price, count) in [("10.00", 4001), ("10.00", 0), ("99.00", 4001)] {
+        scratch.append(".new", format!("price\n{rows}{price}\n{rows}"));
+        std::fs::rename(scratch.path(".new"), scratch.path("a.csv")).unwrap();
+        assert_eq!(drain(&mut task).await.len(), count, "{price}");
+    }
+}
+
+#[tokio::test]
+async fn offsets_with_and_without_a_digest_stay_valid() {
+    let scratch = Scratch::new();
+    scratch.append("a.csv", "a\n1\n2\n");
+    let released = Fields::new().with("position", 4).with("line", 2).with("checksum", 1_044_080_957_u32);
+    let current = released.clone().with("digest", 4_238_587_817_u32).with("inode", 1).with("modified_us", 1);
+    for offset in [released, current] {
+        let mut offsets = SourceOffsets::new();
+        offsets.set(Fields::new().with("directory", scratch.path("")).with("filename", "a.csv"), offset);
+        let mut task =
+            DirectorySource.start(&settings(&scratch, &[]), &offsets, scratch.context()).await.unwrap();
+        assert_eq!(drain(&mut task).await, ["Struct{a=2}"]);
+    }
+}
+
+#[tokio::test]
+async fn a_number_that_would_be_rounded_is_a_bad_row() {
+    let found = read("a.jsonl", b"{\"id\":18446744073709551615}\n", &[]).await;
+    assert!(found[0].starts_with("a.jsonl line 1: the number 18446744073709551615"), "{found:?}");
+}
+
+#[tokio::test]
+async fn a_tolerated_bad_file_does_not_stop_the_directory() {
+    let scratch = Scratch::new();
+    for (name, text) in [("a.csv", "a,a\n1,2\n"), ("b.csv", "PK\x03\x04"), ("c.csv", "a\n3\n")] {
+        scratch.append(name, text);
+    }
+    let (mut task, context) = start(&scratch, &[("errors.tolerance", "all")]).await;
+    assert_eq!(drain(&mut task).await, ["Struct{a=3}"]);
+    assert_eq!(context.report().gauges["skipped_files"], 2);
 }

@@ -106,3 +106,22 @@ async fn only_allowed_files_are_used() {
     std::os::unix::fs::symlink("../private", scratch.path("later")).unwrap();
     assert!(task.poll().await.unwrap_err().message().contains("is not allowed"));
 }
+
+#[tokio::test]
+async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_longer_one() {
+    let scratch = Scratch::new();
+    let settings = properties(&[("file", "log"), ("topic", "t")]);
+    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    scratch.append("log", "a\n");
+    assert!(poll(&mut task).await.starts_with(r#"["a"]"#));
+    scratch.append("log", "b\n");
+    std::fs::rename(scratch.path("log"), scratch.path("log.1")).unwrap();
+    scratch.append("log", "c\nd\ne\n");
+    assert!(poll(&mut task).await.starts_with(r#"["b"]"#));
+    assert!(poll(&mut task).await.starts_with(r#"["c", "d", "e"]"#));
+    std::fs::write(scratch.path("log"), "in place\n").unwrap();
+    assert!(poll(&mut task).await.starts_with(r#"["in place"]"#));
+    scratch.append("edited", "in place\nmore\n");
+    std::fs::rename(scratch.path("edited"), scratch.path("log")).unwrap();
+    assert!(poll(&mut task).await.starts_with(r#"["more"]"#));
+}

@@ -1,0 +1,113 @@
+//! How far a file has been read, and whether it is still the same file.
+
+use std::fs::{File, Metadata};
+use std::io;
+use std::os::unix::fs::MetadataExt;
+
+use headwater_connector_api::{ConnectError, Fields, Result};
+
+use crate::checksum;
+
+/// If a larger file grows in place, only the ends of what was read are compared. Otherwise each append would cost a whole read.
+const MAX_COMPARED_BYTES: u64 = 16 << 20;
+
+/// Changes when a file is written or replaced.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Stamp {
+    inode: i64,
+    modified_us: i64,
+}
+
+impl Stamp {
+    pub fn of(metadata: &Metadata) -> Self {
+        let modified_us = metadata.mtime().wrapping_mul(1_000_000).wrapping_add(metadata.mtime_nsec() / 1000);
+        Self { inode: metadata.ino().cast_signed(), modified_us }
+    }
+}
+
+/// The start of a line.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Place {
+    pub position: u64,
+    /// The lines before the position, for messages.
+    pub lines: u64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Cursor {
+    pub next: Place,
+    /// The last row, if it had no line break and so may still grow.
+    pub open_row: Option<Place>,
+    /// Of the ends of what was read. An offset that a user has set may have none.
+    checksum: Option<u32>,
+    /// Of all that was read.
+    digest: Option<u32>,
+    stamp: Stamp,
+}
+
+impl Cursor {
+    pub fn from_offset(offset: &Fields) -> Result<Self> {
+        let number = |name| offset.integer(name).unwrap_or(0);
+        let place = |position, line| {
+            Some(Place {
+                position: offset.integer(position)?.try_into().ok()?,
+                lines: number(line).unsigned_abs(),
+            })
+        };
+        let invalid = || ConnectError::fatal("An offset needs the key 'position' with a number of bytes");
+        Ok(Self {
+            next: place("position", "line").ok_or_else(invalid)?,
+            open_row: place("row_position", "row_line"),
+            checksum: offset.integer("checksum").map(|checksum| checksum as u32),
+            digest: offset.integer("digest").map(|digest| digest as u32),
+            stamp: Stamp { inode: number("inode"), modified_us: number("modified_us") },
+        })
+    }
+
+    pub fn to_offset(self) -> Fields {
+        let offset = Fields::new()
+            .with("position", self.next.position)
+            .with("line", self.next.lines)
+            .with("checksum", self.checksum)
+            .with("digest", self.digest)
+            .with("inode", self.stamp.inode)
+            .with("modified_us", self.stamp.modified_us);
+        match self.open_row {
+            Some(row) => offset.with("row_position", row.position).with("row_line", row.lines),
+            None => offset,
+        }
+    }
+
+    /// Whether the file starts with what was read.
+    pub fn matches(&self, file: &File, metadata: &Metadata) -> io::Result<bool> {
+        let position = self.next.position;
+        if position > metadata.len()
+            || self.checksum.is_some() && self.checksum != Some(checksum::of_ends(file, position)?)
+        {
+            return Ok(false);
+        }
+        let stamp = Stamp::of(metadata);
+        let is_large_append =
+            stamp.inode == self.stamp.inode && (MAX_COMPARED_BYTES..metadata.len()).contains(&position);
+        match self.digest.filter(|_| stamp != self.stamp && !is_large_append) {
+            Some(digest) => Ok(checksum::extend(checksum::EMPTY, file, 0..position)? == digest),
+            None => Ok(true),
+        }
+    }
+
+    /// The cursor at another place of a file that it matches.
+    pub fn moved(
+        &self,
+        next: Place,
+        open_row: Option<Place>,
+        file: &File,
+        metadata: &Metadata,
+    ) -> io::Result<Self> {
+        let digest = match self.digest.filter(|_| self.next.position <= next.position) {
+            Some(digest) => checksum::extend(digest, file, self.next.position..next.position)?,
+            None => checksum::extend(checksum::EMPTY, file, 0..next.position)?,
+        };
+        let checksum = Some(checksum::of_ends(file, next.position)?);
+        Ok(Self { next, open_row, checksum, digest: Some(digest), stamp: Stamp::of(metadata) })
+    }
+}
