@@ -8,7 +8,7 @@ use bytes::Bytes;
 use headwater_aws::{Aws, Service, connect_error};
 use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator};
 use headwater_connector_api::{Context, Problem};
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::list::{PaginatedListOptions, PaginatedListStore};
 use object_store::multipart::{MultipartStore, PartId};
 use object_store::{
@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use crate::key;
 
 pub(crate) const NAME: &str = "s3.bucket.name";
+pub(crate) const SEND_DIGEST: &str = "s3.send.digest";
 const CUSTOMER_KEY: &str = "s3.sse.customer.key";
 const KMS_KEY: &str = "s3.sse.kms.key.id";
 const ENCRYPTION: &str = "s3.ssea.name";
@@ -152,12 +153,15 @@ impl Bucket {
             },
             ..RetryConfig::default()
         };
-        let builder = aws
+        let mut builder = aws
             .s3_builder()
             .with_bucket_name(name)
             .with_endpoint(endpoint)
             .with_virtual_hosted_style_request(!is_path_style)
             .with_retry(retry);
+        if config.boolean(SEND_DIGEST) {
+            builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        }
         let store = with_encryption(builder, config).build();
         store.map(Self).map_err(|error| ConnectError::config(error.to_string()))
     }
@@ -192,6 +196,14 @@ impl Bucket {
             Ok(object) => object.bytes().await.map(Some).map_err(failed("read", key)),
             Err(Error::NotFound { .. }) => Ok(None),
             Err(error) => Err(failed("read", key)(error)),
+        }
+    }
+
+    pub async fn exists(&self, key: &str) -> Result<bool> {
+        match self.0.head(&key::parse(key)?).await {
+            Ok(_) => Ok(true),
+            Err(Error::NotFound { .. }) => Ok(false),
+            Err(error) => Err(failed("look up", key)(error)),
         }
     }
 

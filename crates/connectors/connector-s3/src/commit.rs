@@ -50,6 +50,14 @@ pub(crate) struct File {
 }
 
 impl Commit {
+    /// The timestamps of its records, in order; -1 for a record without one.
+    pub fn timestamps(&self) -> impl Iterator<Item = i64> {
+        self.timestamp_deltas.iter().scan(0_i64, |timestamp, delta| {
+            *timestamp = timestamp.wrapping_add(*delta);
+            Some(*timestamp)
+        })
+    }
+
     pub fn uploads(&self) -> impl Iterator<Item = &Upload> {
         self.file_sets.iter().flatten().flatten().map(|file| &file.upload)
     }
@@ -95,16 +103,21 @@ impl CommitLog {
 
     /// The start offsets of at most `limit` commits that do not start before `from`, newest first.
     pub async fn newest(&self, bucket: &Bucket, from: i64, limit: usize) -> Result<Vec<i64>> {
-        let (mut starts, mut token) = (Vec::new(), None);
+        let mut starts = self.list_until(bucket, from, limit).await?;
+        starts.pop_if(|start| *start < from);
+        Ok(starts)
+    }
+
+    /// The start offsets of at most `limit` commits, newest first, up to and including the first one before `bound`.
+    pub async fn list_until(&self, bucket: &Bucket, bound: i64, limit: usize) -> Result<Vec<i64>> {
+        let mut starts = Vec::new();
+        let mut token = None;
         loop {
             let max_keys = if token.is_none() { FIRST_PAGE_KEYS } else { PAGE_KEYS };
             let (keys, next) = bucket.list(&self.directory, max_keys, token).await?;
             for start in keys.iter().filter_map(|key| self.start_of(key)) {
-                if start < from {
-                    return Ok(starts);
-                }
                 starts.push(start);
-                if starts.len() == limit {
+                if start < bound || starts.len() == limit {
                     return Ok(starts);
                 }
             }

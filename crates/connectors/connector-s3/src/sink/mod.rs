@@ -3,6 +3,7 @@
 mod batch;
 mod partitioner;
 mod repair;
+mod replay;
 mod settings;
 mod task;
 mod writer;

@@ -4,6 +4,7 @@ use headwater_connect_data::java::{SimpleDateFormat, literal_text};
 use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator, Value};
 use headwater_connector_api::{Problem, SinkRecord};
 use jiff::Timestamp;
+use jiff::fmt::temporal::DateTimeParser;
 use jiff::tz::TimeZone;
 
 use crate::key;
@@ -59,7 +60,11 @@ pub(super) fn config_def() -> ConfigDef {
 }
 
 fn time_zone(name: &str) -> Result<TimeZone, jiff::Error> {
-    if name.is_empty() { Ok(TimeZone::UTC) } else { TimeZone::get(name) }
+    match name.bytes().next() {
+        None => Ok(TimeZone::UTC),
+        Some(b'+' | b'-') => DateTimeParser::new().parse_time_zone(name),
+        Some(_) => TimeZone::get(name),
+    }
 }
 
 enum Scheme {
@@ -144,7 +149,11 @@ impl Partitioner {
     /// A time without an offset is in the connector's time zone.
     fn parse_time(&self, text: &str) -> Option<i64> {
         let local = || self.zone.to_timestamp(text.parse().ok()?).ok();
-        text.parse::<Timestamp>().ok().or_else(local).map(Timestamp::as_millisecond)
+        text.parse::<Timestamp>()
+            .ok()
+            .or_else(local)
+            .map(Timestamp::as_millisecond)
+            .or_else(|| text.parse().ok())
     }
 
     fn local_ms(&self, epoch_ms: i64) -> Result<i64> {

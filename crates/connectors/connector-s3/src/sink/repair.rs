@@ -24,11 +24,7 @@ pub(super) struct Repair {
 impl Repair {
     pub fn new(commit: Commit, keys: Vec<String>) -> Self {
         let sets = commit.order.iter().flat_map(|(set, count)| std::iter::repeat_n(*set, *count));
-        let timestamps = commit.timestamp_deltas.iter().scan(0_i64, |timestamp, delta| {
-            *timestamp = timestamp.wrapping_add(*delta);
-            Some(*timestamp)
-        });
-        let expected = Vec::from_iter(sets.zip(timestamps)).into_iter();
+        let expected = Vec::from_iter(sets.zip(commit.timestamps())).into_iter();
         let batches = (0..commit.file_sets.len())
             .filter(|set| commit.file_sets[*set].iter().flatten().any(|file| keys.contains(&file.upload.key)))
             .map(|set| (set, Batch::default()))

@@ -169,7 +169,13 @@ fn objects_def() -> ConfigDef {
                 .refused("schema names are not part of object keys"),
         )
         .refuse(&["s3.acl.canned"], "use a bucket policy, or the object ownership \"bucket owner enforced\"")
-        .ignore(&["s3.send.digest", "s3.object.behavior.on.tagging.error"])
+        .define(
+            Setting::boolean(bucket::SEND_DIGEST)
+                .default(true)
+                .low()
+                .doc("Whether uploads have a SHA-256 checksum, which Object Lock requires."),
+        )
+        .ignore(&["s3.object.behavior.on.tagging.error"])
 }
 
 pub(super) enum OnNull {

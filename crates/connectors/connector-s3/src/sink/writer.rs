@@ -8,6 +8,7 @@ use serde_json::value::RawValue;
 
 use super::batch::{Batch, OpenFile, OpenFileSet};
 use super::repair::Repair;
+use super::replay::ReplayCheck;
 use super::settings::Settings;
 use crate::bucket::{Bucket, Completion, Upload};
 use crate::commit::{self, Commit, CommitLog, File, FileSet};
@@ -43,12 +44,13 @@ pub(super) struct Writer {
     last: Option<Committed>,
     /// Of the last commit.
     repair: Option<Repair>,
+    replays: ReplayCheck,
 }
 
 impl Writer {
     /// Call `recover` before anything else.
     pub fn new(log: CommitLog) -> Self {
-        Self { log, last: None, repair: None }
+        Self { log, last: None, repair: None, replays: ReplayCheck::default() }
     }
 
     pub fn end_offset(&self) -> Option<i64> {
@@ -92,11 +94,11 @@ impl Writer {
         self.repair.as_ref().map(|repair| repair.commit.start_offset)
     }
 
-    /// Takes a record that is in a committed file. With the last one that a repair needs, it writes the repair's files.
+    /// Takes a record that must be in a committed file. With the last one that a repair needs, it writes the repair's files.
     pub async fn replay(&mut self, bucket: &Bucket, settings: &Settings, record: &SinkRecord) -> Result<()> {
         let Some(mut repair) = self.repair.take_if(|repair| record.offset >= repair.commit.start_offset)
         else {
-            return Ok(());
+            return self.replays.check(bucket, &self.log, record).await;
         };
         if !repair.add(settings, record) {
             return Err(self.cannot_repair(&repair));
@@ -121,7 +123,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Whether the record is in the bucket already. An error if it has such an offset but cannot be the record that was written.
+    /// Whether the record precedes the end of the last commit. An error if it has such an offset but cannot be the record that was written.
     pub fn has_written(&self, record: &SinkRecord, topic_id: Option<&str>) -> Result<bool> {
         let Some(last) = self.last.as_ref().filter(|last| record.offset < last.end_offset) else {
             return self.repair.as_ref().map_or(Ok(false), |repair| Err(self.cannot_repair(repair)));
@@ -154,6 +156,12 @@ impl Writer {
             return Ok(());
         };
         let Batch { file_sets, order, timestamps, .. } = batch;
+        let keys = file_sets
+            .iter()
+            .flat_map(|set| set.files.iter().flatten())
+            .map(|file| file.key.clone())
+            .collect();
+        self.check_unused_keys(bucket, keys).await?;
         let mut schemas = Vec::new();
         let mut uploads = Vec::new();
         for set in file_sets {
@@ -190,6 +198,19 @@ impl Writer {
         }
         self.last = Some((&commit).into());
         Ok(())
+    }
+
+    /// Completing an upload replaces an existing object, such as another connector's file of an earlier topic with the same name.
+    async fn check_unused_keys(&self, bucket: &Bucket, keys: Vec<String>) -> Result<()> {
+        let lookups = Vec::from_iter(keys.iter().map(|key| bucket.exists(key)));
+        let found: Vec<bool> = stream::iter(lookups).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
+        let Some((key, _)) = keys.iter().zip(found).find(|(_, exists)| *exists) else { return Ok(()) };
+        if self.log.newest(bucket, 0, 1).await?.pop() != self.last.as_ref().map(|last| last.start_offset) {
+            return Err(ConnectError::retriable(format!("Another task has written {key}")));
+        }
+        Err(ConnectError::fatal(format!(
+            "The file {key} exists, and is not in this connector's commits. Use another topics.dir, or move the file, so that it is not replaced"
+        )))
     }
 
     /// The step that decides whether the files will become visible.

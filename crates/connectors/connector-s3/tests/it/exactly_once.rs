@@ -211,3 +211,35 @@ async fn record_time_rotates_files_and_a_quiet_topic_is_flushed_too() {
         assert_eq!((task.flush(Flush::Periodic).await, mock.stored_ids()), (Ok(Durable::All), vec![0, 1]));
     }
 }
+
+#[tokio::test]
+async fn a_file_of_another_writer_is_not_replaced() {
+    let mock = Mock::start().await;
+    let key = "topics/orders/partition=0/orders+0+0000000000.json";
+    mock.state().objects.insert(key.to_owned(), "archived".into());
+    let error = mock.write(&[], &items(0..3)).await.unwrap_err();
+    assert!(error.kind() == ErrorKind::Fatal && error.message().contains(key), "{error}");
+    assert_eq!(mock.text(key), "archived");
+}
+
+#[tokio::test]
+async fn only_a_record_that_a_commit_has_is_skipped_as_a_replay() {
+    let mock = Mock::start().await;
+    for ids in [10..40, 50..55] {
+        mock.write(&[("flush.size", "2")], &items(ids)).await.unwrap();
+    }
+    mock.write(&[], &[items(11..40), items(50..56)].concat()).await.unwrap();
+    for (ids, missing) in [(0..20, "offset 0"), (35..55, "offset 40")] {
+        let error = mock.write(&[], &items(ids)).await.unwrap_err();
+        assert!(error.kind() == ErrorKind::Fatal && error.message().contains(missing), "{error}");
+    }
+    assert_eq!(mock.stored_ids(), Vec::from_iter((10..40).chain(50..56)));
+}
+
+#[tokio::test]
+async fn a_bucket_with_object_lock_accepts_every_write() {
+    let mock = Mock::start().await;
+    mock.state().has_object_lock = true;
+    assert!(mock.write(&[("s3.send.digest", "false")], &items(0..3)).await.is_err());
+    mock.write(&[], &items(0..3)).await.unwrap();
+}

@@ -115,3 +115,16 @@ async fn wrong_settings_are_named() {
     let bad = mock.write(&[("format.class", PARQUET)], &items(0..1)).await.unwrap();
     assert!(bad[0].1.starts_with("Parquet needs a schema"), "{bad:?}");
 }
+
+#[tokio::test]
+async fn a_time_zone_may_be_an_offset_and_milliseconds_may_be_text() {
+    let mock = Mock::start().await;
+    let settings = [
+        ("partitioner.class", "io.confluent.connect.storage.partitioner.HourlyPartitioner"),
+        ("timezone", "+08:00"),
+        ("timestamp.extractor", "RecordField"),
+        ("timestamp.field", "group"),
+    ];
+    mock.write(&settings, &consumed(0, [grouped(0, "1700000000000")])).await.unwrap();
+    assert_eq!(mock.files(), ["topics/orders/year=2023/month=11/day=15/hour=06/orders+0+0000000000.json"]);
+}

@@ -29,6 +29,8 @@ pub struct State {
     pub loses_parts_of: Option<&'static str>,
     pub without_parts: BTreeSet<String>,
     pub requests: usize,
+    /// Every upload needs a checksum.
+    pub has_object_lock: bool,
     /// With the number of the request that it strikes.
     pub fault: Option<(usize, Fault)>,
 }
@@ -97,6 +99,9 @@ impl State {
         let key = String::from(object_store::path::Path::from_url_path(key).unwrap());
         let document = match (method.as_str(), query.get("uploadId")) {
             (_, Some(id)) if !self.uploads.contains_key(id) => return error(404, "NoSuchUpload"),
+            ("PUT", _) if self.has_object_lock && !headers.contains_key("x-amz-checksum-sha256") => {
+                return error(400, "InvalidRequest");
+            }
             ("PUT", Some(id)) => {
                 // No file of these tests has a second part.
                 self.uploads.insert(id.clone(), body.to_vec());

@@ -1,0 +1,64 @@
+//! Checks that a record before the end of the commit log is in a commit. An offset alone does not show that: the sink may have started
+//! after it, or its consumer may have been moved past it.
+
+use std::collections::HashMap;
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::SinkRecord;
+
+use crate::bucket::Bucket;
+use crate::commit::CommitLog;
+
+#[derive(Default)]
+pub(super) struct ReplayCheck {
+    /// The start offsets of the commits after the current one, newest first.
+    later_starts: Vec<i64>,
+    next_offset: i64,
+    /// Of the current commit.
+    end_offset: i64,
+    /// How many records of the current commit have each timestamp and have not been replayed.
+    timestamps: HashMap<i64, usize>,
+}
+
+impl ReplayCheck {
+    /// Takes each replayed record that the sink would otherwise write.
+    pub async fn check(&mut self, bucket: &Bucket, log: &CommitLog, record: &SinkRecord) -> Result<()> {
+        let offset = record.offset;
+        if offset < self.next_offset {
+            *self = Self::default();
+        }
+        self.next_offset = offset + 1;
+        if offset >= self.end_offset {
+            self.load(bucket, log, offset).await?;
+        }
+        // A record that was stored without a timestamp matches any.
+        let is_stored = |timestamp: &i64| self.timestamps.get(timestamp).is_some_and(|count| *count > 0);
+        let timestamp = record.record.timestamp_ms.filter(is_stored).unwrap_or(-1);
+        let Some(count @ 1..) = self.timestamps.get_mut(&timestamp) else {
+            return Err(ConnectError::fatal(format!(
+                "No commit in {} has the record at offset {offset}, and later offsets are written already. To write it, use another \
+                 topics.dir. To skip it, move the connector's offset forward",
+                log.directory()
+            )));
+        };
+        *count -= 1;
+        Ok(())
+    }
+
+    /// Reads the commit that covers `offset`, if there is one.
+    async fn load(&mut self, bucket: &Bucket, log: &CommitLog, offset: i64) -> Result<()> {
+        self.timestamps.clear();
+        if self.later_starts.first().is_none_or(|newest| *newest <= offset) {
+            self.later_starts = log.list_until(bucket, offset + 1, usize::MAX).await?;
+        }
+        let later = self.later_starts.partition_point(|start| *start > offset);
+        let start = self.later_starts.drain(later..).next();
+        if let Some(start) = start
+            && let Some(commit) = log.read(bucket, start).await?.filter(|it| offset < it.end_offset)
+        {
+            self.end_offset = commit.end_offset;
+            commit.timestamps().for_each(|timestamp| *self.timestamps.entry(timestamp).or_default() += 1);
+        }
+        Ok(())
+    }
+}
