@@ -5,13 +5,13 @@ use std::time::Duration;
 use headwater_connect_data::{Config, ConnectError, Result};
 use headwater_connector_api::Context;
 use headwater_http_client::header::HeaderMap;
-use headwater_http_client::{Client, Method, Response, parse_url};
+use headwater_http_client::{Client, Method, Options, Response, Tls, parse_url};
 use object_store::aws::{AmazonS3Builder, AwsAuthorizer, AwsCredentialProvider};
 use object_store::client::HttpRequest;
 
-use crate::credentials::Source;
+use crate::credentials::{REQUEST_TIMEOUT, Source, role};
 use crate::environment::Environment;
-use crate::service::Service;
+use crate::service::{Service, endpoint};
 use crate::transport::{Transport, connect_error};
 
 /// A connector's access to one service.
@@ -43,11 +43,29 @@ impl Aws {
     ) -> Result<Self> {
         let region = service.region(config, environment)?;
         let options = service.options(config, context, request_timeout)?;
+        let mut credentials = Source::find(config, environment, &region)?.provider(options.proxy.clone())?;
+        if service.has_role(config) {
+            // As for a web identity, the connector's endpoint and CAs do not apply to STS.
+            let options = Options {
+                request_timeout: REQUEST_TIMEOUT,
+                proxy: options.proxy.clone(),
+                ..Options::new(Tls::system())
+            };
+            let endpoint = endpoint(environment.endpoint("sts"), "sts", &region)?;
+            let sts = Self {
+                service: "sts",
+                region: region.clone(),
+                endpoint,
+                client: Client::new(&options)?,
+                credentials,
+            };
+            credentials = role::provider(config, service.provider_prefix, sts);
+        }
         Ok(Self {
             service: service.name,
             endpoint: service.endpoint(config, environment, &region)?,
             client: Client::new(&options)?,
-            credentials: Source::find(config, environment, &region)?.provider(options.proxy)?,
+            credentials,
             region,
         })
     }

@@ -6,13 +6,14 @@ use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, V
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::{Options, Proxy, Tls, check_url, parse_url};
 
-use crate::credentials::{self, KEY_ID, SECRET_KEY, SESSION_TOKEN};
+use crate::credentials::{self, KEY_ID, SECRET_KEY, SESSION_TOKEN, role};
 use crate::environment::Environment;
 
-/// The default chain in both versions of AWS's Java SDK.
-const DEFAULT_PROVIDERS: &[&str] = &[
+/// The default chain in both versions of AWS's Java SDK, and Confluent's provider of roles.
+const PROVIDERS: &[&str] = &[
     "software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider",
     "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
+    role::PROVIDER_CLASS,
 ];
 const TLS_PREFIX: &str = "aws.";
 
@@ -49,12 +50,13 @@ impl Service {
             .define(Setting::password(SESSION_TOKEN).low().doc("The token of a temporary access key."))
             .define(
                 Setting::class(format!("{provider}.class"))
-                    .default(DEFAULT_PROVIDERS[0])
-                    .one_of(DEFAULT_PROVIDERS)
+                    .default(PROVIDERS[0])
+                    .one_of(PROVIDERS)
                     .low()
-                    .doc("Only the default chain is available."),
+                    .doc("The default chain, or the provider that assumes a role."),
             )
-            .refuse(&[&format!("{provider}.*")], "only the default chain of credentials is available")
+            .embed(&format!("{provider}."), role::config_def())
+            .refuse(&[&format!("{provider}.*")], "only the default chain and sts.role.* are available")
             .group("Proxy")
             .define(url(&format!("{proxy}.url")).low().doc("An HTTP proxy."))
             .define(Setting::string(format!("{proxy}.user")).low())
@@ -68,9 +70,18 @@ impl Service {
     /// What is wrong with the settings of [`Self::config_def`]. It does not look at the environment, which may differ between workers.
     pub fn validate(&self, config: &Config, context: &Context) -> Result<(), Problem> {
         credentials::from_settings(config).map_err(|error| Problem::error(KEY_ID, error.message()))?;
+        let prefix = self.provider_prefix;
+        if config.string(&format!("{prefix}.class")) == role::PROVIDER_CLASS && !self.has_role(config) {
+            let setting = format!("{prefix}.{}", role::ARN);
+            return Err(Problem::error(&setting, format!("This credentials provider needs {setting}.")));
+        }
         let tls = Tls::from_config(config, TLS_PREFIX, context);
         tls.map(drop)
             .map_err(|error| Problem::error(format!("{TLS_PREFIX}ssl.truststore.location"), error.message()))
+    }
+
+    pub(crate) fn has_role(&self, config: &Config) -> bool {
+        config.optional_string(&format!("{}.{}", self.provider_prefix, role::ARN)).is_some()
     }
 
     pub(crate) fn region(&self, config: &Config, environment: &Environment) -> Result<String> {

@@ -36,6 +36,13 @@ fn respond(requests: &mut Vec<Request>, request: Request) -> Reply {
         "/latest/meta-data/iam/security-credentials/role" if has_session => json("INSTANCE", FUTURE),
         "/container" => json(&format!("CONTAINER{}", request.header("authorization")), FUTURE),
         "/expiring" => json(&format!("KEY{}", requests.len()), "2020-01-01T00:00:00Z"),
+        "/" if request.parameter("ExternalId").as_deref() == Some("a&b") => Reply::new(
+            200,
+            format!(
+                "<Credentials><AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey>\
+                 <SessionToken>session</SessionToken><Expiration>{FUTURE}</Expiration></Credentials>"
+            ),
+        ),
         "/call" => Reply::new(
             200,
             format!("{} {}", request.header("authorization"), request.header("x-amz-security-token")),
@@ -207,4 +214,28 @@ fn container_addresses_and_incomplete_keys_are_checked() {
     assert!(find("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://credentials.invalid/").is_err());
     assert!(find("AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://[::1]:1/").is_ok());
     assert!(find("AWS_ACCESS_KEY_ID", "WITHOUT-SECRET").is_err());
+}
+
+#[tokio::test]
+async fn a_role_is_assumed_once_with_the_other_credentials_and_a_refusal_is_fatal() -> Result<()> {
+    let fixture = Fixture::new("role").await;
+    let arn = "arn:aws:iam::123456789012:role/archive";
+    let settings = |id| {
+        [
+            ("aws.access.key.id", "BASE"),
+            ("aws.secret.access.key", "s"),
+            ("provider.sts.role.arn", arn),
+            ("provider.sts.role.external.id", id),
+        ]
+    };
+    let aws = fixture.aws(&settings("a&b"), &[])?;
+    let signature = call(&aws).await.and(call(&aws).await)?;
+    assert!(signature.contains("Credential=ROLE/") && signature.ends_with(" session"), "{signature}");
+    let requests = fixture.server.state().clone();
+    let signature = requests[0].header("authorization");
+    assert!(signature.contains("Credential=BASE/") && signature.contains("/sts/"), "{signature}");
+    assert_eq!((requests.len(), requests[0].parameter("RoleArn").as_deref()), (3, Some(arn)));
+    let error = fixture.key_id(&settings("wrong"), &[]).await.expect_err("a refusal");
+    assert!(error.kind() == ErrorKind::Fatal && error.message().contains("AccessDenied"), "{error}");
+    Ok(())
 }

@@ -4,7 +4,7 @@ use std::error::Error;
 
 use headwater_connect_data::{ConnectError, ErrorKind};
 use headwater_connector_api::async_trait;
-use headwater_http_client::{Client, is_retriable};
+use headwater_http_client::{Client, StatusCode, is_retriable};
 use object_store::ClientOptions;
 use object_store::client::{
     HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
@@ -52,16 +52,22 @@ impl HttpService for Transport {
         }
         let region = head.headers.get("x-amz-bucket-region").and_then(|value| value.to_str().ok());
         let hint = region.map(|region| format!(" (the bucket's region is {region})")).unwrap_or_default();
-        let first_line = element(&text, "Message").lines().next().unwrap_or_default();
-        let message: String = format!("{code}: {first_line}").chars().take(MAX_MESSAGE_CHARS).collect();
-        let kind = if TRANSIENT_CODES.contains(&code) { ErrorKind::Retriable } else { ErrorKind::Fatal };
-        let error = ConnectError::new(kind, format!("The server responded {status}, {message}{hint}"));
-        Err(HttpError::new(HttpErrorKind::Unknown, error))
+        Err(HttpError::new(HttpErrorKind::Unknown, refusal(status, &text, &hint)))
     }
 }
 
-/// The text of an element of an XML error; empty if there is none.
-fn element<'a>(document: &'a str, name: &str) -> &'a str {
+/// The error of a response with an XML body.
+pub(crate) fn refusal(status: StatusCode, document: &str, hint: &str) -> ConnectError {
+    let code = element(document, "Code");
+    let first_line = element(document, "Message").lines().next().unwrap_or_default();
+    let message: String = format!("{code}: {first_line}").chars().take(MAX_MESSAGE_CHARS).collect();
+    let is_transient = is_retriable(status.as_u16()) || TRANSIENT_CODES.contains(&code);
+    let kind = if is_transient { ErrorKind::Retriable } else { ErrorKind::Fatal };
+    ConnectError::new(kind, format!("The server responded {status}, {message}{hint}"))
+}
+
+/// The text of an element of an XML document; empty if there is none.
+pub(crate) fn element<'a>(document: &'a str, name: &str) -> &'a str {
     let rest = document.split_once(&format!("<{name}>")).map_or("", |(_, rest)| rest);
     rest.split('<').next().unwrap_or_default()
 }

@@ -1,25 +1,21 @@
 //! The credentials of an ECS task or an EKS pod. `object_store` has no provider for a full URI without a token file.
 
-use std::fmt;
 use std::net::IpAddr;
-use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::async_trait;
 use headwater_http_client::header::AUTHORIZATION;
 use headwater_http_client::{Client, Method, Url, parse_url};
-use jiff::{SignedDuration, Timestamp};
-use object_store::CredentialProvider;
+use jiff::Timestamp;
 use object_store::aws::AwsCredential;
-use tokio::sync::Mutex;
 
-use super::{access_key, store_error};
+use super::access_key;
+use super::renewal::Issuer;
 use crate::environment::Environment;
 
 const FULL_URI: &str = "AWS_CONTAINER_CREDENTIALS_FULL_URI";
 /// The agents of ECS and of EKS Pod Identity.
 const AGENT_HOSTS: [&str; 3] = ["169.254.170.2", "169.254.170.23", "[fd00:ec2::23]"];
-const RENEWAL_MARGIN: SignedDuration = SignedDuration::from_mins(5);
 
 pub(crate) struct Container {
     pub url: Url,
@@ -43,22 +39,30 @@ impl Container {
         Ok(Some(Self { url, token: text("AWS_CONTAINER_AUTHORIZATION_TOKEN"), token_file }))
     }
 
-    pub(super) fn provider(self, client: Client) -> Provider {
-        Provider { container: self, client, cached: Mutex::default() }
+    pub(super) fn issuer(self, client: Client) -> impl Issuer {
+        Agent { container: self, client }
     }
+}
 
-    /// The credentials, and when they expire.
-    async fn fetch(&self, client: &Client) -> Result<(Arc<AwsCredential>, Timestamp)> {
+struct Agent {
+    container: Container,
+    client: Client,
+}
+
+#[async_trait]
+impl Issuer for Agent {
+    async fn issue(&self) -> Result<(AwsCredential, Timestamp)> {
+        let Self { container, client } = self;
         // The file's content changes.
-        let token = match &self.token_file {
+        let token = match &container.token_file {
             Some(path) => Some(
                 tokio::fs::read_to_string(path)
                     .await
                     .map_err(|error| ConnectError::retriable(format!("Cannot read {path}: {error}")))?,
             ),
-            None => self.token.clone(),
+            None => container.token.clone(),
         };
-        let request = client.request(Method::GET, self.url.clone());
+        let request = client.request(Method::GET, container.url.clone());
         let request =
             token.iter().fold(request, |request, token| request.header(AUTHORIZATION, token.trim()));
         let response = client.send(request).await?.success()?;
@@ -66,7 +70,7 @@ impl Container {
         let json: serde_json::Value = serde_json::from_slice(response.content()).map_err(|_| invalid())?;
         let key = access_key(["AccessKeyId", "SecretAccessKey", "Token"], |name| json[name].as_str())?;
         let expiration = json["Expiration"].as_str().map_or(Ok(Timestamp::MAX), str::parse).ok();
-        key.map(Arc::new).zip(expiration).ok_or_else(invalid)
+        key.zip(expiration).ok_or_else(invalid)
     }
 }
 
@@ -74,32 +78,4 @@ fn is_local(url: &Url) -> bool {
     let host = url.host_str().unwrap_or_default();
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
     host == "localhost" || AGENT_HOSTS.contains(&host) || address.is_ok_and(|address| address.is_loopback())
-}
-
-pub(super) struct Provider {
-    container: Container,
-    client: Client,
-    cached: Mutex<Option<(Arc<AwsCredential>, Timestamp)>>,
-}
-
-/// Without the token.
-impl fmt::Debug for Provider {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Provider").finish_non_exhaustive()
-    }
-}
-
-#[async_trait]
-impl CredentialProvider for Provider {
-    type Credential = AwsCredential;
-
-    async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
-        let mut cached = self.cached.lock().await;
-        match &*cached {
-            Some((key, expiration)) if expiration.duration_since(Timestamp::now()) > RENEWAL_MARGIN => {
-                Ok(key.clone())
-            }
-            _ => Ok(cached.insert(self.container.fetch(&self.client).await.map_err(store_error)?).0.clone()),
-        }
-    }
 }

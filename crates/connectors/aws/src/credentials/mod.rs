@@ -1,6 +1,8 @@
 //! Finds the source of credentials, in the order of AWS's Java SDK: settings, environment, web identity, profile, container, instance.
 
 mod container;
+mod renewal;
+pub(crate) mod role;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +26,7 @@ const UNSUPPORTED_IN_PROFILES: [&str; 5] =
     ["role_arn", "credential_process", "sso_session", "sso_start_url", "login_session"];
 /// Outside AWS nothing responds at the metadata address, and validation should report that soon.
 const LOCAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 
 pub(crate) enum Source {
     Static(AwsCredential),
@@ -96,7 +98,7 @@ impl Source {
                     .with_config(AmazonS3ConfigKey::StsEndpoint, sts_endpoint);
                 ("the web identity", provider_of(builder, Client::new(&Options { proxy, ..remote() })?)?)
             }
-            Self::Container(container) => ("the container", Arc::new(container.provider(local()?))),
+            Self::Container(container) => ("the container", renewal::provider(container.issuer(local()?))),
             Self::Instance { endpoint } => {
                 let builder = endpoint.into_iter().fold(builder, AmazonS3Builder::with_metadata_endpoint);
                 ("instance metadata, and no other source is configured", provider_of(builder, local()?)?)
