@@ -173,6 +173,11 @@ fn other(def: ConfigDef) -> ConfigDef {
                 .one_of(&["none", "all", "data"])
                 .low(),
         )
+        .define(
+            Setting::boolean("csfle.enabled").default(false).refused("fields would be stored unencrypted."),
+        )
+        .define(Setting::password("csfle.*").ignored())
+        .define(Setting::class("field.value.transformer").refused("this connector cannot load Java classes."))
         .refuse(&formats, "use the transform TimestampConverter.")
         .ignore(&[
             "bulk.write.ordered",

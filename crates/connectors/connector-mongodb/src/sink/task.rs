@@ -1,9 +1,10 @@
 //! Sends consecutive writes of one kind and collection as one ordered command, and finds the records that the server refuses.
 
 use std::collections::HashSet;
+use std::ops::ControlFlow;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{BadRecords, Durable, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{Durable, PutContext, SinkRecord, SinkTask, async_trait};
 use mongodb::Client;
 use mongodb::bson::{Document, RawArrayBuf, RawDocumentBuf, doc, rawdoc, serialize_to_raw_document_buf};
 use mongodb::options::{Acknowledgment, WriteConcern};
@@ -27,6 +28,8 @@ struct Planned<'a> {
     settings: &'a TopicSettings,
     namespace: Namespace,
     write: Write,
+    /// The number of records that are complete after this write, if no later record has been written by then.
+    prefix: Option<usize>,
 }
 
 /// What the server did with a command. Statements before a refused one were applied, and those after it were not.
@@ -71,7 +74,7 @@ impl Task {
 
 #[async_trait]
 impl SinkTask for Task {
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
+    async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
         let mut planned = Vec::with_capacity(records.len());
         for (index, record) in records.iter().enumerate() {
             let settings = self.settings.of_topic(&record.record.topic)?;
@@ -82,25 +85,46 @@ impl SinkTask for Task {
                         settings,
                         namespace: namespace.clone(),
                         write,
+                        prefix: None,
                     }));
                 }
-                Err(error) => bad.report(index, error.message())?,
+                Err(error) => put.report(index, error.message())?,
             }
         }
         // A stable sort: the order matters only within a collection.
         planned.sort_by(|left, right| left.namespace.cmp(&right.namespace));
+        let prefixes = prefixes(&Vec::from_iter(planned.iter().map(|it| it.index)));
+        planned.iter_mut().zip(prefixes).for_each(|(planned, prefix)| planned.prefix = prefix);
         let is_same_command = |left: &Planned<'_>, right: &Planned<'_>| {
             left.namespace == right.namespace && left.write.command == right.write.command
         };
         for run in planned.chunk_by(is_same_command) {
-            self.writer.write_run(run, bad).await?;
+            if self.writer.write_run(run, put).await?.is_break() {
+                return Ok(put.defer());
+            }
         }
         Ok(Durable::All)
     }
 }
 
+/// [`Planned::prefix`] for writes with these record indexes.
+pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
+    let ends = indexes.iter().scan(0, |end, index| {
+        *end = (index + 1).max(*end);
+        Some(Some(*end))
+    });
+    let mut prefixes = Vec::from_iter(ends);
+    let mut first_unwritten = usize::MAX;
+    for (prefix, index) in prefixes.iter_mut().zip(indexes).rev() {
+        *prefix = prefix.filter(|end| *end <= first_unwritten);
+        first_unwritten = first_unwritten.min(*index);
+    }
+    prefixes
+}
+
 impl Writer {
-    async fn write_run(&mut self, mut run: &[Planned<'_>], bad: &mut BadRecords) -> Result<()> {
+    /// Breaks if the `put` is to end here.
+    async fn write_run(&mut self, mut run: &[Planned<'_>], put: &mut PutContext) -> Result<ControlFlow<()>> {
         let settings = run[0].settings;
         if let Some(options) = &settings.time_series {
             self.create_series(&run[0].namespace, options).await?;
@@ -119,19 +143,24 @@ impl Writer {
                 Outcome::Rejected(message) => (usize::from(count == 1), (count == 1).then_some(message)),
             };
             if let Some(message) = refusal {
-                bad.report(run[done - 1].index, format!("MongoDB refuses the record: {message}"))?;
+                put.report(run[done - 1].index, format!("MongoDB refuses the record: {message}"))?;
             }
             // After a refusal the commands are smaller, so that many bad records do not resend the same statements many times.
             limit = if done == count { (limit * 2).min(settings.batch_size) } else { (count / 2).max(1) };
+            put.acknowledge(run[..done].iter().rev().find_map(|it| it.prefix).unwrap_or(0));
+            let may_yield = run[..done].last().is_some_and(|it| it.prefix.is_some());
             run = &run[done..];
             self.command_count += 1;
             if let Some((_, pause)) =
                 settings.rate_limit.filter(|(every, _)| self.command_count.is_multiple_of(*every))
             {
-                tokio::time::sleep(pause).await;
+                if may_yield { put.back_off(pause).await } else { tokio::time::sleep(pause).await }
+            }
+            if may_yield && put.should_yield() {
+                return Ok(ControlFlow::Break(()));
             }
         }
-        Ok(())
+        Ok(ControlFlow::Continue(()))
     }
 
     async fn send(&self, writes: &[Planned<'_>]) -> Result<Outcome> {

@@ -63,10 +63,17 @@ fn settings_that_cannot_work_are_refused_by_name() {
     for (name, value) in [
         ("delete.on.null.values", "true"),
         ("mongo.errors.tolerance", "all"),
+        ("csfle.enabled", "true"),
+        ("field.value.transformer", "com.example.Custom"),
         ("topic.override.t.connection.uri", "mongodb://other"),
         ("writemodel.strategy", "com.example.Custom"),
         ("connection.ssl.truststore", "a.jks"),
     ] {
         assert_eq!(settings(&[(name, value)]).err().as_deref(), Some(name));
     }
+}
+
+#[test]
+fn a_put_is_acknowledged_only_where_the_written_records_are_a_prefix() {
+    assert_eq!(super::task::prefixes(&[0, 0, 2, 1, 4]), [None, Some(1), None, Some(3), Some(5)]);
 }
