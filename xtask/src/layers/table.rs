@@ -360,6 +360,11 @@ pub(super) const LAYERS: &[Row] = &[
         ],
     },
     Row {
+        folder: "crates/connectors/connector-datagen",
+        ours: &["connect-data", "connector-api", "registry-converters"],
+        others: &["regex-syntax", "serde_json", "tokio"],
+    },
+    Row {
         folder: "crates/connectors/connector-http",
         ours: &["connect-data", "connector-api", "http-client"],
         others: &["serde_json", "tokio"],
@@ -382,12 +387,13 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/services/connect",
         ours: &["base", "connect-data", "connector-api", "client", "host", "registry-converters", "serdes"],
-        others: &["axum", "serde", "serde_json", "tokio", "tracing"],
+        others: &["axum", "base64", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-table",
         ours: &[
             "connector-api",
+            "connector-datagen",
             "connector-files",
             "connector-http",
             "connector-jdbc",

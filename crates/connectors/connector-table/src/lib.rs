@@ -61,4 +61,7 @@ pub static CONNECTORS: &[Plugin] = &[
 
     // Salesforce.
     Plugin::Source(&headwater_connector_salesforce::SalesforceSource),
+
+    // Sample data.
+    Plugin::Source(&headwater_connector_datagen::DatagenSource),
 ];

@@ -362,7 +362,7 @@ pub const RINGS: &[Ring] = &[
     },
     Ring {
         name: "connectors",
-        run: "conformance/services/connectors/run mariadb redis http salesforce mirror",
+        run: "conformance/services/connectors/run mariadb redis http salesforce mirror registry",
         ..RING
     },
     Ring {
