@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::clients::connect_error;
+use crate::config::local_registry::LocalRegistry;
 use crate::connector_file::NewConnector;
 use crate::java::{self, JavaWorker};
 use crate::settings::{Mode, WorkerConfig};
@@ -42,7 +43,10 @@ impl Instance {
     pub(crate) fn start(context: Context, mode: Mode, plugins: &'static [Plugin]) -> Arc<Self> {
         let parent = context.settings().text("files.parent").map(Path::new).or(context.directory());
         let files = parent.map(|directory| directory.join(DEFAULT_FILES_DIRECTORY));
-        let config = Arc::new(WorkerConfig::new(mode, context.settings().clone(), plugins, files));
+        let config = Arc::new(WorkerConfig {
+            registry: LocalRegistry::find(&context),
+            ..WorkerConfig::new(mode, context.settings().clone(), plugins, files)
+        });
         let worker = watch::Sender::new(Err("It is reading its topics.".to_owned()));
         let java = java::is_enabled(&config).then(|| JavaWorker::new(context.clone()));
         if java.is_none() && !config.settings.list("plugin.path").is_empty() {
