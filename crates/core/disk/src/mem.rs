@@ -89,6 +89,7 @@ pub(super) struct State {
     /// Syncs of paths that contain this are answered and not made.
     pub(super) syncs_lie: Option<String>,
     pub(super) stats: DiskStats,
+    ignores_case: bool,
 }
 
 /// Clones share one disk; [`MemDisk::fork`] copies it.
@@ -118,8 +119,14 @@ impl MemDisk {
             reported_space: None,
             syncs_lie: None,
             stats: DiskStats::default(),
+            ignores_case: false,
         };
         Self { state: Arc::new(Mutex::new(state)) }
+    }
+
+    /// Finds existing names in any case from now on, as the default file system of macOS does.
+    pub fn ignore_case(&self) {
+        self.lock().ignores_case = true;
     }
 
     /// A copy of the disk as it is, pending operations included. Handles stay with the original.
@@ -273,6 +280,9 @@ impl State {
         let mut node = ROOT;
         for name in path.split('/').filter(|name| !name.is_empty()) {
             match self.nodes.get(&node) {
+                Some(Node::Dir(dir)) if self.ignores_case => {
+                    node = *dir.names.iter().find(|(stored, _)| stored.eq_ignore_ascii_case(name))?.1;
+                }
                 Some(Node::Dir(dir)) => node = *dir.names.get(name)?,
                 _ => return None,
             }

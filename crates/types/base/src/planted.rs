@@ -145,4 +145,8 @@ pub enum PlantedBug {
     FetchesBeforeSync,
     /// A follower does not say of which epoch its last record is, so nobody sees that its log parts from the leader's.
     EpochUnsaid,
+    /// A log has no manifest, so a missing segment looks like retention or compaction, and a transaction index has no checksum.
+    NoManifest,
+    /// A log directory that was restored from an older copy counts as complete.
+    RollbackIgnored,
 }

@@ -482,6 +482,17 @@ impl NodeConfig {
         self.values.long("broker.heartbeat.interval.ms")
     }
 
+    /// Time without a heartbeat after which this broker asks to be fenced. `None` if only Kafka's session applies, as it does when
+    /// one of its two settings is configured.
+    #[must_use]
+    pub fn failover_timeout_ms(&self) -> Option<i16> {
+        if self.is_set("broker.session.timeout.ms") || self.is_set("broker.heartbeat.interval.ms") {
+            return None;
+        }
+        let timeout_ms = i16::try_from(self.values.long("headwater.failover.timeout.ms")).ok()?;
+        (timeout_ms > 0).then_some(timeout_ms.max(500))
+    }
+
     /// How long a starting broker tries to register.
     #[must_use]
     pub fn initial_broker_registration_timeout_ms(&self) -> u64 {

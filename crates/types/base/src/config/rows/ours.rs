@@ -18,6 +18,8 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Maximum number of topics, and of partitions, with their own metrics; the first by name are reported."),
     int("headwater.cores", is("0")).at_least(0.0).used()
         .doc("Threads that serve connections, one per core; 0 takes every core."),
+    int("headwater.failover.timeout.ms", is("0")).between(0.0, 30000.0).used()
+        .doc("Time without a heartbeat after which a Headwater controller moves this broker's partitions; 0 waits for broker.session.timeout.ms. Values below 500 count as 500."),
     list("headwater.faults", is("")).used()
         .doc("Faults to inject for tests of clients: failed, delayed or dropped responses, as API:HOW OFTEN:WHAT, such as produce:1%:NOT_ENOUGH_REPLICAS, fetch:5%:200ms or produce:1x:drop."),
     list("headwater.lower.features", is("")).maybe_empty_list_of(&["eligible.leader.replicas.version", "group.version", "share.version", "streams.version", "transaction.version"]).used()
