@@ -37,6 +37,8 @@ pub struct LogConfig {
     /// Elsewhere blocks are reserved ahead of the appends, without changing the file's length, in steps of up to so many
     /// bytes; 0 for never. A log that comes to rest gives them back.
     pub reserve_bytes: u32,
+    /// Whether the log keeps a manifest of its segments. If not, opening the log deletes an existing one.
+    pub has_manifest: bool,
     /// A bug for the simulation to find.
     pub planted: PlantedBug,
 }
@@ -58,6 +60,7 @@ impl Default for LogConfig {
             preallocate_bytes: 0,
             headroom_bytes: 0,
             reserve_bytes: 0,
+            has_manifest: false,
             planted: PlantedBug::Nothing,
         }
     }

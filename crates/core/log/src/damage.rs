@@ -6,12 +6,12 @@ use std::ops::Range;
 use headwater_base::Offset;
 
 /// Bytes between two valid batches of a segment that cannot be served. It is kept in memory only: after a restart, a read or the
-/// scrub finds it again.
+/// scrub finds it again. Missing batches are found when the log is opened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damage {
     /// The segment's file, relative to the log directory.
     pub file: String,
-    /// The damaged bytes.
+    /// The damaged bytes. Empty, and at the end of the file, if the batches are missing.
     pub bytes: Range<u64>,
     /// The offsets between the valid batch before and the valid batch after. Empty if the bytes cannot have held a record.
     pub offsets: Range<Offset>,
@@ -19,10 +19,21 @@ pub struct Damage {
     pub cause: String,
 }
 
+impl Damage {
+    /// Whether the file ends before these offsets.
+    #[must_use]
+    pub fn is_missing(&self) -> bool {
+        self.bytes.is_empty()
+    }
+}
+
 impl fmt::Display for Damage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Damage { file, bytes, offsets, cause } = self;
         let (first, last) = (offsets.start, offsets.end + -1);
+        if self.is_missing() {
+            return write!(f, "{file}: offsets {first} to {last} are missing: {cause}");
+        }
         write!(
             f,
             "{file}: offsets {first} to {last} (bytes {} to {}) are damaged: {cause}",

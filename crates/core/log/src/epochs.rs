@@ -54,6 +54,21 @@ impl LeaderEpochs {
         true
     }
 
+    /// Notes that a batch in the middle of the log has `epoch`, unless that contradicts an entry.
+    pub(crate) fn insert(&mut self, epoch: LeaderEpoch, start_offset: Offset) {
+        let slot = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
+        let previous = self.entries[..slot].last();
+        let next = self.entries.get(slot);
+        if epoch.0 < 0
+            || previous.is_some_and(|it| it.epoch >= epoch || it.start_offset == start_offset)
+            || next.is_some_and(|it| it.epoch < epoch)
+        {
+            return;
+        }
+        let replaced = usize::from(next.is_some_and(|it| it.epoch == epoch));
+        Arc::make_mut(&mut self.entries).splice(slot..slot + replaced, [EpochEntry { epoch, start_offset }]);
+    }
+
     /// Drops the epochs that start at or behind `end_offset`. True when something changed.
     pub fn truncate_from_end(&mut self, end_offset: Offset) -> bool {
         let keep = self.entries.partition_point(|entry| entry.start_offset < end_offset);

@@ -52,6 +52,14 @@ impl LogError {
         move |source| LogError::Io { path: path.to_owned(), source }
     }
 
+    /// The disk's error, for operations that return only those.
+    pub(crate) fn into_io(self) -> io::Error {
+        match self {
+            LogError::Io { source, .. } => source,
+            error => io::Error::other(error.to_string()),
+        }
+    }
+
     /// Whether the disk had no room for it.
     #[must_use]
     pub fn is_no_space(&self) -> bool {

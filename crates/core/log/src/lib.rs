@@ -11,6 +11,7 @@
 //! - Recovery cuts torn tails, says what it cut and keeps it for a while (`aside.rs`); it never cuts before valid batches
 //!   that were promised.
 //! - A verified read never returns a damaged batch and never skips one. The batches around known [`Damage`] stay readable.
+//! - A segment that the manifest lists and the directory lacks is [`Damage`]. It does not move the log start offset.
 //! - An empty log is a folder and a small struct. Files are opened at first use and given back by
 //!   [`Log::close_idle`].
 //!
@@ -30,7 +31,9 @@ pub mod dir;
 pub mod epochs;
 pub mod error;
 mod index;
+mod lock;
 mod log;
+mod manifest;
 pub mod names;
 pub mod producer;
 mod segment;

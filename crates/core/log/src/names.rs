@@ -85,6 +85,9 @@ pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
 /// File that says up to where compaction may have left offsets without a batch, in a partition's folder. Kafka has none,
 /// and passes over it.
 pub const COMPACTED: &str = "headwater-compacted";
+/// The list of a log's segments. It has the name of an unfinished compaction's file, so Apache Kafka and releases without manifests
+/// delete it when they open the log, before they can make it outdated. With the highest offset, it invalidates no `.swap` file.
+pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
 /// How the names of files begin in which a recovery has kept what it took out of a log, in a partition's folder. They end in
 /// nothing that a start looks for, neither this program's nor Kafka's, and have no dot: Kafka takes digits before a dot for
 /// a segment's.

@@ -19,7 +19,7 @@ use headwater_base::Offset;
 use crate::disk::Disk;
 use crate::error::LogError;
 use crate::names::{
-    COMPACTED, FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, Stage, parse_file_name,
+    COMPACTED, FileKind, LEADER_EPOCH_CHECKPOINT, MANIFEST, PARTITION_METADATA, Stage, parse_file_name,
 };
 use crate::segment::scan::BatchScan;
 
@@ -52,7 +52,11 @@ pub(crate) fn sweep(disk: &dyn Disk, dir: &str, log: &mut Vec<String>) -> Result
     let mut folder = Folder {
         disk,
         dir,
-        names: entries.into_iter().filter(|entry| !entry.is_dir).map(|entry| entry.name).collect(),
+        names: entries
+            .into_iter()
+            .filter(|entry| !entry.is_dir && entry.name != MANIFEST)
+            .map(|entry| entry.name)
+            .collect(),
         log,
     };
     let first_cleaned = folder.first_cleaned();
@@ -121,7 +125,7 @@ impl Folder<'_> {
             None => {
                 let temporary = name.strip_suffix(".tmp");
                 temporary.is_some_and(|name| {
-                    [LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, COMPACTED].contains(&name)
+                    [LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, COMPACTED, MANIFEST].contains(&name)
                         || matches!(parse_file_name(name), Some((_, FileKind::Log, Stage::Final)))
                 })
             }

@@ -5,11 +5,12 @@
 //! | 0    | `.cleaned` files written, all synced              |                | the old segments                      |
 //! | 1    | claimed: nothing else touches the files           | held           | the old segments                      |
 //! | 1b   | up to where offsets may be missing is written     |                | the old segments                      |
+//! | 1c   | the old segments leave the manifest               |                | the old segments                      |
 //! | 2    | `.cleaned` → `.swap`, the `.log` last, synced     |                | the old segments, or as after 3       |
 //! | 3    | the new segment is in the log                     | held           | the new one (a start goes on with it) |
 //! | 4    | old → `.deleted`, oldest first, each synced       |                | the new one, and at most some last    |
 //! |      |                                                   |                | ones of the old, behind its records   |
-//! | 5    | `.swap` → the final names, synced                 |                | the new one                           |
+//! | 5    | `.swap` → the final names, synced, listed         |                | the new one                           |
 //! | 6    | released                                          | held           | the new one                           |
 //!
 //! In 4 the order counts: as long as a segment lies there, so do all that followed it. Else a record could come back
@@ -66,14 +67,14 @@ impl Replacement {
     /// disk's: then the log refuses further changes.
     pub fn run(&self, with_log: WithLog<'_>) -> Result<Vec<String>, LogError> {
         let mut claimed = None;
-        with_log(&mut |log| claimed = log.claim(&self.old));
-        let Some((end, compacted_to)) = claimed else {
+        with_log(&mut |log| claimed = log.claim(&self.old).zip(Some(log.manifest())));
+        let Some(((end, compacted_to), manifest)) = claimed else {
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(LogError::Replaced(self.new.path(FileKind::Log)));
         };
-        if end > compacted_to
-            && let Err(error) = note_compacted(self.disk.as_ref(), &self.dir, end)
-        {
+        let noted =
+            if end > compacted_to { note_compacted(self.disk.as_ref(), &self.dir, end) } else { Ok(()) };
+        if let Err(error) = noted.and_then(|()| manifest.remove(self.new.base()..end)) {
             // Nothing has happened yet.
             with_log(&mut |log| log.release(None));
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
@@ -86,7 +87,7 @@ impl Replacement {
                 log.set_compacted_to(end.max(compacted_to));
             });
             result = self.rename_old().and_then(|()| self.new.rename(Stage::Final));
-            result = result.and_then(|()| self.sync_names());
+            result = result.and_then(|()| self.sync_names()).and_then(|()| manifest.insert(&self.new));
         }
         with_log(&mut |log| log.release(result.as_ref().err()));
         result?;

@@ -108,6 +108,12 @@ pub fn scan(disk: &dyn Disk) -> Result<Folders, LogError> {
     Ok(folders)
 }
 
+/// Whether a formatted log directory is on a file system that ignores the case of names, as the default one of macOS does.
+#[must_use]
+pub fn ignores_case(disk: &dyn Disk) -> bool {
+    disk.exists(&crate::names::META_PROPERTIES.to_ascii_uppercase()).unwrap_or(false)
+}
+
 /// Renames a partition's folder so that it counts as deleted, durably: then the name is free for a new partition. The
 /// files go with [`remove_folder`], when nobody reads them any more.
 ///

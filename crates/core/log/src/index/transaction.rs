@@ -1,12 +1,26 @@
 //! The index of aborted transactions (`.txnindex`), in the order of their markers.
 
 use headwater_base::{Offset, ProducerId};
+use headwater_records::crc32c;
 
 use crate::producer::AbortedTransaction;
 
 /// Bytes of an entry.
 pub(crate) const ENTRY_SIZE: usize = 34;
 const VERSION: i16 = 0;
+
+/// The length and CRC-32C of the start of an index. Kafka's format has no checksum, so the manifest stores this one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Checksum {
+    pub(crate) len: usize,
+    pub(crate) crc: u32,
+}
+
+impl Checksum {
+    pub(crate) fn of(bytes: &[u8]) -> Checksum {
+        Checksum { len: bytes.len(), crc: crc32c(bytes) }
+    }
+}
 
 /// Appends an entry to `out`.
 pub(crate) fn encode(transaction: &AbortedTransaction, out: &mut Vec<u8>) {

@@ -412,6 +412,9 @@ impl Log {
         let segment = Segment::create(self.disk.clone(), self.dir.clone(), base, interval, Stage::Final)?;
         let segment = Arc::new(segment);
         Arc::make_mut(&mut self.segments).push(segment.clone());
+        if self.segments.len() > 1 {
+            self.manifest.segments_changed();
+        }
         self.active_since_ms = now_ms;
         self.unsettled = true;
         self.sync.names_changed();

@@ -54,6 +54,9 @@ impl Log {
             plan.run(self.disk.as_ref()).map_err(LogError::io(&self.dir))?;
             self.mark_durable(&plan);
             (self.unsettled, self.length_is_new) = (false, false);
+        } else if let Some(listing) = self.listing() {
+            // A read may have rebuilt a transaction index.
+            listing.store()?;
         }
         self.close_idle()
     }

@@ -106,6 +106,20 @@ impl Log {
         Ok(Inspection { segment, bounds, uncached, reader: None, found: Vec::new() })
     }
 
+    /// Creates the file of an inspected segment again, empty, after another program has deleted it. The next step finds all of its
+    /// bytes damaged. The caller keeps retention, compaction and truncation away from the log.
+    ///
+    /// # Errors
+    /// The disk's, or [`LogError::Replaced`] if the segment has left the log.
+    pub fn recreate_file(&self, inspection: &Inspection) -> Result<(), LogError> {
+        let segment = &inspection.segment;
+        if !self.segments.iter().any(|known| Arc::ptr_eq(known, segment)) {
+            return Err(LogError::Replaced(segment.path(FileKind::Log)));
+        }
+        self.create_empty_file(segment)?;
+        segment.close()
+    }
+
     /// Records what an inspection has found so far, and returns what was not known. The log must not have been truncated since the
     /// inspection was planned.
     pub fn record_damage(&mut self, inspection: &mut Inspection) -> Vec<Damage> {

@@ -5,6 +5,8 @@ mod close;
 pub(crate) mod compacted;
 mod epoch_recovery;
 mod inspect;
+mod lost;
+mod missing;
 mod open;
 mod producers;
 mod read;
@@ -24,6 +26,7 @@ use crate::config::LogConfig;
 use crate::disk::{Disk, ReadMode};
 use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
+use crate::manifest::Manifest;
 use crate::producer::ProducerState;
 use crate::segment::Segment;
 
@@ -47,6 +50,7 @@ pub struct Log {
     topic_id_written: bool,
     /// Oldest first. The last one is the active one, unless the log never had a record: then there is none.
     segments: Arc<Vec<Arc<Segment>>>,
+    manifest: Arc<Manifest>,
     log_start_offset: Offset,
     log_end_offset: Offset,
     /// When the active segment was created or opened, in milliseconds.

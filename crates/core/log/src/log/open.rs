@@ -14,9 +14,9 @@ use crate::config::LogConfig;
 use crate::disk::{Disk, OpenMode, read_whole};
 use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
+use crate::manifest::Manifest;
 use crate::names::{LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA};
 use crate::producer::ProducerState;
-use crate::segment::Segment;
 use crate::segment::recover::{Cut, Task};
 use crate::sweep::{Swept, sweep};
 
@@ -83,6 +83,10 @@ pub struct RecoveryReport {
     pub swept: Vec<String>,
     /// The recovery point, when the log ends before it: records that were durable are not there.
     pub missing_before: Option<Offset>,
+    /// The file of the last segment was missing.
+    pub lost_active_segment: bool,
+    /// The manifest was damaged, so the segments could not be compared with it.
+    pub lost_manifest: bool,
 }
 
 impl RecoveryReport {
@@ -124,6 +128,12 @@ impl RecoveryReport {
         }
         for file in &self.rebuilt {
             lines.push(format!("{file}: built again from the batches"));
+        }
+        if self.lost_manifest {
+            lines.push(
+                "the segment manifest was damaged: missing segments cannot be detected at this start"
+                    .to_owned(),
+            );
         }
         if let Some(recovery_point) = self.missing_before {
             lines.push(format!(
@@ -169,9 +179,11 @@ impl Log {
     }
 
     pub(super) fn empty(disk: Arc<dyn Disk>, dir_name: &str, config: LogConfig, now_ms: i64) -> Log {
+        let dir: Arc<str> = dir_name.into();
         Log {
+            manifest: Arc::new(Manifest::new(disk.clone(), dir.clone(), config.has_manifest)),
             disk,
-            dir: dir_name.into(),
+            dir,
             config,
             topic_id: None,
             topic_id_written: false,
@@ -208,16 +220,14 @@ impl Log {
         let swept = sweep(disk.as_ref(), dir_name, &mut report.swept)?;
         let mut log = Log::empty(disk, dir_name, config, context.now_ms);
         log.load_topic_id(&swept, context.topic_id)?;
-        let interval = log.config.index_interval_bytes;
-        let segment =
-            |base: &Offset| Arc::new(Segment::new(log.disk.clone(), log.dir.clone(), *base, interval));
-        log.segments = Arc::new(swept.bases.iter().map(segment).collect());
-        let first = swept.bases.first().copied().unwrap_or_default();
-        log.log_start_offset = context.log_start_offset.max(first);
         log.set_aside = aside::find(log.disk.as_ref(), &log.dir, swept.names(), context.now_ms)?;
+        let inventory = log.load_segments(&swept.bases, context, &mut report)?;
+        let first = log.segment_bases().next().unwrap_or_default();
+        log.log_start_offset = context.log_start_offset.max(first);
         log.load_compacted()?;
         let trusted = log.load_epochs(&swept, context, &mut report)?;
-        log.find_end(context, trusted, &mut report)?;
+        log.find_end(context, trusted, inventory.synced_to(), &mut report)?;
+        log.apply_inventory(&inventory, context)?;
         if log.topic_id_written {
             // Neither a kill nor the closing of an empty log syncs it.
             log.sync.topic_id_found(!log.segments.is_empty());
@@ -237,6 +247,7 @@ impl Log {
             log.remove_snapshots(|_| true)?;
         }
         log.open_producers(context, &mut report)?;
+        log.replay_changed_segments(&inventory)?;
         log.unsettled = !context.clean_shutdown;
         log.length_is_new = log.unsettled && context.power_lost;
         log.close_idle()?;
@@ -344,6 +355,7 @@ impl Log {
         &mut self,
         context: &OpenContext,
         epochs_trusted: bool,
+        synced_to: Offset,
         report: &mut RecoveryReport,
     ) -> Result<(), LogError> {
         let recovery_point = context.recovery_point;
@@ -377,7 +389,7 @@ impl Log {
             }
             let walk_from = if epochs_trusted { recovery_point } else { Offset::ZERO };
             self.sync = SyncState::starting_at(recovery_point);
-            self.recover(first, walk_from, context, report)?;
+            self.recover(first, walk_from, synced_to, context, report)?;
             self.sync.truncated(self.log_end_offset);
             let covered = active.base() < recovery_point && self.log_end_offset <= recovery_point;
             if !covered || !report.is_quiet() {
@@ -397,6 +409,7 @@ impl Log {
         &mut self,
         first: usize,
         recovery_point: Offset,
+        synced_to: Offset,
         context: &OpenContext,
         report: &mut RecoveryReport,
     ) -> Result<(), LogError> {
@@ -406,7 +419,7 @@ impl Log {
             let next_base = segments.get(index + 1).map(|next| next.base());
             let task = Task {
                 recovery_point,
-                compacted_to: self.compacted_to,
+                synced_to: synced_to.max(self.compacted_to),
                 power_lost: context.power_lost,
                 gapless: context.gapless,
                 next_base,

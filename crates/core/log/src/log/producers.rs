@@ -55,6 +55,11 @@ impl Log {
         Ok(ProducerState::starting_at(first))
     }
 
+    /// The state of the snapshot at exactly `offset`, which is after the first segment's base offset.
+    pub(super) fn snapshot_at(&self, offset: Offset) -> Result<Option<ProducerState>, LogError> {
+        Ok(Some(self.newest_snapshot(offset, i64::MIN)?).filter(|state| state.map_end_offset() == offset))
+    }
+
     /// The state at `end`, from the newest snapshot and the batches behind it.
     pub(super) fn load_producers(&self, end: Offset, now_ms: i64) -> Result<ProducerState, LogError> {
         let state = self.newest_snapshot(end, now_ms)?;
@@ -86,6 +91,10 @@ impl Log {
                 Ok(())
             };
             segment.for_a_moment(|| segment.walk(from, &mut see))?;
+            if let Some(missing) = segment.missing().filter(|missing| missing.end <= end) {
+                let snapshot = self.snapshot_at(missing.end)?;
+                aborted.append(&mut state.skip_missing(missing.start.max(from)..missing.end, snapshot));
+            }
         }
         aborted.append(&mut state.commit(Update::default(), end));
         Ok((state, aborted))
@@ -199,7 +208,7 @@ impl Log {
         result
     }
 
-    fn write_snapshot_of(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
+    pub(super) fn write_snapshot_of(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
         if !state.needs_snapshot() {
             return Ok(());
         }

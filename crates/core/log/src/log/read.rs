@@ -54,6 +54,7 @@ pub struct ReadPlan {
     active_size: u64,
     epochs: LeaderEpochs,
     verification: Verification,
+    skips_missing: bool,
 }
 
 impl Log {
@@ -84,6 +85,7 @@ impl Log {
             active_size: active.size()?,
             epochs: self.epochs.clone(),
             verification: Verification::None,
+            skips_missing: false,
         }))
     }
 
@@ -155,6 +157,28 @@ impl ReadPlan {
         ReadPlan { verification, ..self }
     }
 
+    /// The same read, which continues after missing batches if `skips_missing`, instead of failing.
+    #[must_use]
+    pub fn skipping_missing(self, skips_missing: bool) -> ReadPlan {
+        ReadPlan { skips_missing, ..self }
+    }
+
+    /// Fails if one of these transactions ends in an incomplete segment: it may count as aborted only because its marker is missing.
+    ///
+    /// # Errors
+    /// [`LogError::Damaged`], unless the read skips missing batches.
+    pub fn check_markers(&self, aborted: &[AbortedTransaction]) -> Result<(), LogError> {
+        for marker in aborted.iter().map(|entry| entry.last_offset).filter(|_| !self.skips_missing) {
+            let index = self.segments.partition_point(|segment| segment.base() <= marker).saturating_sub(1);
+            if let Some(damage) = self.segments[index].damage().pop()
+                && damage.is_missing()
+            {
+                return Err(LogError::Damaged(Box::new(damage)));
+            }
+        }
+        Ok(())
+    }
+
     /// Bytes of one segment that belong to the log.
     fn size_of(&self, index: usize) -> Result<u64, LogError> {
         let size = self.segments[index].size()?;
@@ -201,6 +225,7 @@ impl ReadPlan {
             let segment = &self.segments[index];
             let size = self.size_of(index)?;
             let Integrity { damage, fresh_from } = segment.integrity(self.from);
+            let damage = damage.filter(|damage| !(self.skips_missing && damage.is_missing()));
             let next_base = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
             let verify = |first_offset: Offset, start: u64, end: u64| {
                 let is_fresh = fresh_from.is_some_and(|fresh_from| start >= fresh_from);

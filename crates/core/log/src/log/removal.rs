@@ -12,13 +12,16 @@ use headwater_base::Offset;
 use super::Log;
 use crate::disk::{Disk, OpenMode};
 use crate::error::LogError;
+use crate::manifest::Manifest;
 use crate::names::{FileKind, Stage, parse_file_name};
 use crate::segment::Segment;
 
 /// Files of segments that are no longer part of the log.
 #[must_use = "the files stay until somebody removes them"]
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default)]
 pub struct Removal {
+    /// `None` if no segment was removed.
+    manifest: Option<Arc<Manifest>>,
     dir: String,
     /// A snapshot of producers that stands for the segments from now on.
     keep: Option<String>,
@@ -38,15 +41,14 @@ impl Removal {
     /// # Errors
     /// The disk's first one. Segments that kept their names come back at the next start.
     pub fn rename(&self, disk: &dyn Disk) -> io::Result<()> {
-        if self.files.is_empty() {
-            return Ok(());
-        }
+        let Some(manifest) = &self.manifest else { return Ok(()) };
         if let Some(path) = &self.keep {
             match disk.open(path, OpenMode::Existing).and_then(|file| file.sync_data()) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
         }
+        manifest.remove(..self.first_left).map_err(LogError::into_io)?;
         for files in &self.files {
             // Before the first one: the name of the segment that begins now where all were to go.
             disk.sync_dir(&self.dir)?;
@@ -129,6 +131,7 @@ impl Log {
         for segment in &self.segments[..count] {
             removal.bytes += segment.size()?;
         }
+        removal.manifest = Some(self.manifest());
         removal.keep = self.keep_producers(start)?;
         (removal.segments, removal.first_left) = (count, start);
         let gone: Vec<Arc<Segment>> = Arc::make_mut(&mut self.segments).drain(..count).collect();

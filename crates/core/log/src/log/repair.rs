@@ -4,6 +4,7 @@
 //! |---|---|---|
 //! | fill the range exactly, or start it and leave bytes over | written in place | the range is damaged, partly repaired or repaired |
 //! | have another size, because the replicas were compacted differently | the segment is copied with them, then renamed | the old or the new file |
+//! | are missing at the end of the segment | appended | the segment is still listed as incomplete |
 
 use std::io;
 use std::ops::Range;
@@ -12,12 +13,13 @@ use std::sync::Arc;
 use headwater_base::Offset;
 use headwater_records::{BatchError, batches};
 
-use super::Log;
 use super::compacted::note_compacted;
+use super::{Log, SyncKind};
 use crate::compact::WithLog;
 use crate::damage::Damage;
 use crate::disk::{Disk, DiskFile, OpenMode};
 use crate::error::LogError;
+use crate::manifest::{Entry, Manifest, Size};
 use crate::names::FileKind;
 use crate::segment::Segment;
 
@@ -29,6 +31,7 @@ pub struct Repair {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
     segment: Arc<Segment>,
+    manifest: Arc<Manifest>,
     damage: Damage,
     /// The offset after the segment, if the segment is closed and before the recovery point. Only then can it be replaced.
     replaceable_to: Option<Offset>,
@@ -93,6 +96,7 @@ impl Log {
             disk: self.disk.clone(),
             dir: self.dir.clone(),
             segment,
+            manifest: self.manifest(),
             damage,
             replaceable_to: next_base.filter(|end| *end <= self.recovery_point()),
             compacted_to: self.compacted_to,
@@ -136,6 +140,9 @@ impl Repair {
             Ok(patch) => patch,
             Err(why) => return Ok(Repaired::Not(why)),
         };
+        if self.damage.is_missing() {
+            return self.append(&patch, with_log);
+        }
         let Range { start, end } = self.damage.bytes;
         let patch_end = start + patch.bytes.len() as u64;
         let fits = if patch.continues_at.is_some() { patch_end < end } else { patch_end == end };
@@ -150,6 +157,33 @@ impl Repair {
             return Ok(Repaired::Not("the segment must be closed and checkpointed first".to_owned()));
         }
         Ok(if patch.continues_at.is_some() { Repaired::Partly } else { Repaired::Completely })
+    }
+
+    fn append(&self, patch: &Patch<'_>, with_log: WithLog<'_>) -> Result<Repaired, LogError> {
+        let Repair { segment, manifest, damage: Damage { bytes, offsets, .. }, .. } = self;
+        // A partly repaired file could have the listed size by chance.
+        manifest.update(|entries| entries.extend([(segment.base(), Entry::new(Size::Incomplete))]))?;
+        segment.replace_tail(bytes.start, patch.bytes)?;
+        if let Some(offset) = patch.continues_at {
+            return segment.set_missing(offset..offsets.end).map(|()| Repaired::Partly);
+        }
+        let mut completed = Ok(());
+        with_log(&mut |log| {
+            completed = segment
+                .set_missing(offsets.end..offsets.end)
+                .and_then(|()| log.replay_completed(log.segment_for(segment.base())))
+                .or_else(|error| {
+                    segment.replace_tail(bytes.start, &[])?;
+                    segment.set_missing(offsets.clone()).and(Err(error))
+                });
+        });
+        if let Err(LogError::Damaged(other)) = completed {
+            return Ok(Repaired::Not(format!("another range must be repaired first: {other}")));
+        }
+        completed?;
+        segment.seal()?;
+        segment.sync(SyncKind::Checkpoint).map_err(LogError::io(&self.damage.file))?;
+        manifest.insert(segment).map(|()| Repaired::Completely)
     }
 
     /// The damage of the segment after the patch, when the bytes that followed the range start at `new_end`.
@@ -190,6 +224,9 @@ impl Repair {
             // The next start removes it if this fails.
             let _ = self.disk.remove_file(&path);
             return Err(LogError::Io { path, source });
+        }
+        if self.segment.missing().is_none() {
+            self.manifest.remove(self.segment.base()..end_offset)?;
         }
         let mut installed = Ok(());
         with_log(&mut |log| {

@@ -86,6 +86,7 @@ impl Log {
             }
             let largest_timestamp = segment.largest_timestamp()?;
             let goes = match reason {
+                Reason::Time if bytes == 0 && segment.missing().is_some() => true,
                 // One that compaction has emptied is as old as its file. Where no disk tells, it holds up nothing.
                 Reason::Time => largest_timestamp
                     .map_or(bytes == 0, |largest| now_ms.saturating_sub(largest) > self.config.retention_ms),
@@ -98,6 +99,12 @@ impl Log {
             over = over.saturating_sub(bytes);
             let largest_timestamp = largest_timestamp.unwrap_or(-1);
             deletable.push(DeletableSegment { base_offset: segment.base(), bytes, largest_timestamp });
+        }
+        // The age and size of missing batches are unknown, so their segment is deleted only together with a later one.
+        if reason != Reason::Start {
+            let last_complete =
+                self.segments[..deletable.len()].iter().rposition(|it| it.missing().is_none());
+            deletable.truncate(last_complete.map_or(0, |index| index + 1));
         }
         Ok(deletable)
     }

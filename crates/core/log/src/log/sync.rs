@@ -15,6 +15,7 @@ use super::Log;
 use crate::checkpoint::format_epochs;
 use crate::disk::{Disk, OpenMode, replace_whole};
 use crate::error::{LogError, lacks_descriptor};
+use crate::manifest::Listing;
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_name};
 use crate::segment::Segment;
 use crate::segment::sync::for_good;
@@ -36,6 +37,8 @@ pub struct SyncPlan {
     files: Vec<String>,
     replace: Vec<(String, Vec<u8>)>,
     dirs: Vec<String>,
+    /// Stored last, when its segments and their names are durable.
+    listing: Option<Listing>,
     end_offset: Offset,
     bytes: u64,
     /// Counts of the changes that the plan covers.
@@ -96,7 +99,8 @@ impl SyncPlan {
         }
         // A folder is opened to be synced, and for that alone a descriptor is wanted.
         let failed = |error| if lacks_descriptor(&error) { error } else { for_good(error) };
-        self.dirs.iter().try_for_each(|dir| disk.sync_dir(dir).map_err(failed))
+        self.dirs.iter().try_for_each(|dir| disk.sync_dir(dir).map_err(failed))?;
+        self.listing.as_ref().map_or(Ok(()), Listing::store).map_err(LogError::into_io)
     }
 }
 
@@ -273,6 +277,7 @@ impl Log {
             SyncKind::Checkpoint => {
                 data || sync.recovery_point < self.log_end_offset
                     || self.lacks_topic_id()
+                    || self.manifest.is_outdated()
                     || sync.epochs != sync.epochs_synced
                     || !sync.sealed_since_checkpoint.is_empty()
             }
@@ -298,6 +303,11 @@ impl Log {
             files: Vec::new(),
             replace: Vec::new(),
             dirs: Vec::new(),
+            listing: if kind == SyncKind::Checkpoint || self.manifest.is_outdated() {
+                self.listing()
+            } else {
+                None
+            },
             end_offset: self.log_end_offset,
             bytes,
             names: sync.names,

@@ -113,6 +113,7 @@ impl Log {
         aside: Option<AsideKind>,
         now_ms: i64,
     ) -> Result<(), LogError> {
+        self.manifest.remove(self.segments[keep - 1].base()..)?;
         // From the end on, so that a crash in between leaves no hole.
         let cut: Vec<Arc<Segment>> = self.segments[keep..].iter().rev().cloned().collect();
         for segment in &cut {
@@ -184,6 +185,7 @@ impl Log {
     }
 
     fn drop_all(&mut self, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {
+        self.manifest.remove(..)?;
         let segments = std::mem::take(&mut self.segments);
         self.sync.replaced(&segments);
         for segment in segments.iter().rev() {

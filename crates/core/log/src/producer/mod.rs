@@ -5,6 +5,7 @@ pub mod entry;
 pub mod snapshot;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use headwater_base::{Offset, ProducerId};
 use headwater_records::BatchHeader;
@@ -172,6 +173,39 @@ impl ProducerState {
         // A follower appends many batches at once: transactions that begin behind the marker are among the open ones then.
         let mut before = self.ongoing.range(..completed.last_offset).map(|(first, _)| *first);
         before.find(|first| *first != completed.first_offset).unwrap_or(completed.last_offset + 1)
+    }
+
+    /// Continues after missing batches, with the snapshot from their end if there is one. A transaction whose marker may be missing
+    /// is returned as aborted, at one of the missing offsets.
+    pub(crate) fn skip_missing(
+        &mut self,
+        missing: Range<Offset>,
+        snapshot: Option<ProducerState>,
+    ) -> Vec<AbortedTransaction> {
+        let open = std::mem::take(&mut self.ongoing);
+        let last_stable_offset = open.keys().next().copied().unwrap_or_default();
+        self.producers.values_mut().for_each(|entry| entry.transaction_first_offset = None);
+        if let Some(snapshot) = snapshot {
+            *self = snapshot;
+        }
+        let ended = open.into_iter().filter(|(first_offset, _)| !self.ongoing.contains_key(first_offset));
+        ended
+            .zip(missing.start.0..)
+            .map(|((first_offset, producer_id), offset)| AbortedTransaction {
+                producer_id,
+                first_offset,
+                last_offset: Offset(offset.min(missing.end.0 - 1)),
+                last_stable_offset,
+            })
+            .collect()
+    }
+
+    /// Whether this state has the open transactions of `other`, and its last batches from offset `from` on.
+    pub(crate) fn includes(&self, other: &ProducerState, from: Offset) -> bool {
+        let last_offset = |entry: &ProducerEntry| entry.last_batch().map(|batch| batch.last_offset);
+        let mut recent = other.iter().filter(|(_, entry)| last_offset(entry) >= Some(from));
+        self.ongoing == other.ongoing
+            && recent.all(|(id, entry)| self.get(id).and_then(last_offset) == last_offset(entry))
     }
 
     /// Adds batches that were looked up in the log, oldest first, to what is remembered of a producer.

@@ -61,6 +61,9 @@ impl Segment {
     /// Adds damage, merged with known damage that it overlaps. False if all of it was known.
     pub(crate) fn add_damage(&self, mut new: Damage) -> bool {
         let mut state = self.lock();
+        if let Some(missing) = state.damage.last().filter(|known| known.is_missing()) {
+            new.offsets.end = new.offsets.end.min(missing.offsets.start);
+        }
         let overlaps =
             |known: &Damage| known.bytes.start < new.bytes.end && new.bytes.start < known.bytes.end;
         let (merged, mut kept): (Vec<_>, Vec<_>) = state.damage.iter().cloned().partition(overlaps);
@@ -139,7 +142,7 @@ impl State {
         self.distrust_indexes();
     }
 
-    fn distrust_indexes(&mut self) {
+    pub(super) fn distrust_indexes(&mut self) {
         self.forget_indexes();
         self.indexes_outdated = true;
     }

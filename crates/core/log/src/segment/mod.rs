@@ -5,6 +5,7 @@
 
 mod ahead;
 mod append;
+mod expected;
 pub(crate) mod integrity;
 mod lookup;
 mod rebuild;
@@ -19,7 +20,7 @@ pub(crate) mod verify;
 use std::collections::VecDeque;
 use std::io;
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use headwater_base::Offset;
 
@@ -84,6 +85,8 @@ pub(crate) struct State {
     recent: VecDeque<Located>,
     /// Batches that lie one behind the other where a reader last looked: he will want the next.
     seen: Vec<Located>,
+    /// What the index files must contain when they are read.
+    expected: expected::Expected,
     /// Ranges that failed verification, in file order.
     damage: Vec<Damage>,
     /// The index files do not match what is known about damage.
@@ -151,17 +154,7 @@ impl Segment {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        let mut again = false;
-        loop {
-            match self.state.try_lock() {
-                Ok(state) => return state,
-                Err(TryLockError::Poisoned(state)) => return state.into_inner(),
-                Err(TryLockError::WouldBlock) if self.disk.give_way(again) => again = true,
-                Err(TryLockError::WouldBlock) => {
-                    return self.state.lock().unwrap_or_else(PoisonError::into_inner);
-                }
-            }
-        }
+        crate::lock::lock(&self.state, self.disk.as_ref())
     }
 
     fn failed(&self, kind: FileKind) -> impl FnOnce(io::Error) -> LogError + '_ {
@@ -223,6 +216,7 @@ impl Segment {
         let offsets = state.offsets.as_mut().map_or(Ok(()), IndexFile::finish);
         self.flush_aborted(&mut state)?;
         if state.aborted.as_ref().is_some_and(|aborted| !aborted.is_empty()) {
+            state.update_checksum();
             state.aborted = None;
         }
         times.map_err(self.failed(FileKind::TimeIndex))?;

@@ -40,6 +40,7 @@ impl Segment {
         Ok(!state.indexes_outdated
             && self.load_indexes(state, mode)?
             && self.walk_tail(state, mode)?
+            && state.max_timestamp.map(|max| max.timestamp) >= state.expected.max_timestamp
             && self.last_time_fits(state, mode)?)
     }
 
@@ -156,6 +157,7 @@ impl Segment {
             let bytes = read_whole_in(self.disk.as_ref(), &path, MAX_TRANSACTION_INDEX, mode);
             let bytes = bytes.map_err(LogError::io(&path))?.unwrap_or_default();
             let aborted = transaction::decode(&bytes, self.base)
+                .filter(|entries| state.expected.accepts_transactions(&bytes, entries))
                 .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "not a transaction index"))
                 .map_err(failed)?;
             state.aborted_stored = aborted.len();
@@ -227,6 +229,7 @@ impl Segment {
         let file = self.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))?;
         file.truncate(bytes.len() as u64).map_err(LogError::io(&path))?;
         file.write_at(&bytes, 0).and_then(|()| file.sync_data()).map_err(LogError::io(&path))?;
+        state.expected.transaction_index = Some(transaction::Checksum::of(&bytes));
         state.aborted_stored = entries.len();
         state.aborted = Some(entries);
         Ok(())

@@ -55,8 +55,8 @@ pub struct Cut {
 pub(crate) struct Task {
     /// Everything before was synced, indexes included.
     pub(crate) recovery_point: Offset,
-    /// All records before were synced, and compaction may have taken some of them out.
-    pub(crate) compacted_to: Offset,
+    /// All records before this offset were synced, so a gap there is not a lost write.
+    pub(crate) synced_to: Offset,
     /// Whether unsynced writes may be missing.
     pub(crate) power_lost: bool,
     /// Whether compaction never took anything out; see [`crate::OpenContext::gapless`].
@@ -70,7 +70,7 @@ pub(crate) struct Task {
 impl Task {
     /// Whether all records of the segment were synced: none of them can be missing for lack of a sync.
     fn is_settled(&self) -> bool {
-        self.next_base.is_some_and(|base| base <= self.recovery_point.max(self.compacted_to))
+        self.next_base.is_some_and(|base| base <= self.recovery_point.max(self.synced_to))
     }
 
     /// Whether a segment that ends at `end_offset` has lost records before the next one.
@@ -370,6 +370,7 @@ impl Segment {
         state.damage.retain(|damage| damage.bytes.start < position);
         state.fresh_from = state.fresh_from.filter(|from| *from < position);
         state.max_timestamp = None;
+        state.expected.max_timestamp = None;
         let relative = self.relative(first_cut);
         if let Some(offsets) = &mut state.offsets {
             let kept =

@@ -30,8 +30,7 @@ impl Segment {
         let files = match files {
             Ok(files) => files,
             Err(LogError::Replaced(_)) => return Ok(()),
-            Err(LogError::Io { source, .. }) => return Err(source),
-            Err(error) => return Err(io::Error::other(error.to_string())),
+            Err(error) => return Err(error.into_io()),
         };
         files.iter().try_for_each(|file| file.sync_data().map_err(for_good))?;
         files.first().map_or(Ok(()), |file| self.check_name(&**file))

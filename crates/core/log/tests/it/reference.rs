@@ -79,7 +79,7 @@ impl Drop for Folder {
 }
 
 fn config() -> LogConfig {
-    LogConfig { segment_bytes: 64 * 1024, segment_ms: i64::MAX, ..LogConfig::default() }
+    LogConfig { segment_bytes: 64 * 1024, segment_ms: i64::MAX, has_manifest: true, ..LogConfig::default() }
 }
 
 /// Appends batches of every kind; gives how many records that a consumer sees there are.
@@ -346,6 +346,8 @@ fn folders_go_to_apache_kafka_and_back() {
             .collect();
     close_in_order(log, &data);
     let ours = replace_folder(&data);
+    let manifest = data.join("theirs-0").join(headwater_log::names::MANIFEST);
+    assert!(manifest.exists());
 
     let broker = Broker::start(&folder.0);
     assert_eq!(texts(&broker.client(&jars, "read", "theirs", &["read_uncommitted"])), all);
@@ -362,6 +364,7 @@ fn folders_go_to_apache_kafka_and_back() {
     let committed = texts(&broker.client(&jars, "read", "ours", &["read_committed"]));
     broker.stop();
 
+    assert!(!manifest.exists(), "Apache Kafka must not leave an outdated manifest");
     assert_eq!(lines(&open_stopped(&data, "theirs-0"), false), all);
     assert_eq!(lines(&open_stopped(&data, "ours-0"), true), committed);
 }

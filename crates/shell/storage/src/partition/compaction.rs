@@ -47,7 +47,10 @@ impl Partition {
         let extent = {
             let state = self.state();
             // Compaction would turn a damaged range into a gap that looks legal.
-            if state.check_open(self).is_err() || !state.log.damage().is_empty() {
+            if state.check_open(self).is_err()
+                || !state.log.damage().is_empty()
+                || state.log.has_missing_batches()
+            {
                 return Ok(None);
             }
             state.log.extent(state.high_watermark)
@@ -217,7 +220,12 @@ mod tests {
             }
             assert_eq!(bases(&partition), before, "{changed:?}");
             partition.give_up(&mut compaction);
-            assert!(!files(&directory).iter().any(|name| name.ends_with(".cleaned")), "{changed:?}");
+            assert!(
+                !files(&directory)
+                    .iter()
+                    .any(|name| name.ends_with(".cleaned") && name != headwater_log::names::MANIFEST),
+                "{changed:?}"
+            );
         }
         let sim = Sim::new(1);
         let (_, partition, terms, mut compaction) = half_compacted(&sim);

@@ -2,10 +2,12 @@
 //!
 //! Known damage is never served. A leader then hands the partition over (`handover.rs`), and a follower repairs it (`refetch.rs`).
 
+use std::io::ErrorKind;
+
 use headwater_base::{NodeId, Offset};
 use headwater_log::{AsideKind, Damage, Inspection, LogError, SetAside, Verification};
 
-use super::Partition;
+use super::{Partition, State};
 
 /// Bytes that an inspection verifies between two looks at the partition, when a reader waits for it.
 const STEP_BYTES: u64 = 16 << 20;
@@ -15,6 +17,8 @@ pub struct SegmentScrub {
     inspection: Inspection,
     /// The partition's count of truncations when it was planned.
     cuts: u64,
+    /// False for the inspection after a failed operation, whose caller may hold locks.
+    is_background: bool,
 }
 
 impl SegmentScrub {
@@ -80,7 +84,11 @@ impl Partition {
         if state.check_open(self).is_err() {
             return Ok(None);
         }
-        Ok(state.log.plan_scrub(from)?.map(|inspection| SegmentScrub { inspection, cuts: state.cuts }))
+        Ok(state.log.plan_scrub(from)?.map(|inspection| SegmentScrub {
+            inspection,
+            cuts: state.cuts,
+            is_background: true,
+        }))
     }
 
     /// Verifies about `max_bytes` more of a segment, and returns how many: 0 when it is done or no longer part of the log. Runs on an
@@ -89,7 +97,12 @@ impl Partition {
     /// # Errors
     /// The disk's.
     pub fn scrub(&self, scrub: &mut SegmentScrub, max_bytes: u64) -> Result<u64, LogError> {
-        let stepped = scrub.inspection.step(max_bytes);
+        let mut stepped = scrub.inspection.step(max_bytes);
+        if matches!(&stepped, Err(LogError::Io { source, .. }) if source.kind() == ErrorKind::NotFound)
+            && scrub.is_background
+        {
+            stepped = self.recreate_file(scrub).and_then(|()| scrub.inspection.step(max_bytes));
+        }
         let found = {
             let mut state = self.state();
             let is_outdated = state.cuts != scrub.cuts || matches!(stepped, Err(LogError::Replaced(_)));
@@ -98,14 +111,36 @@ impl Partition {
             }
             state.log.record_damage(&mut scrub.inspection)
         };
+        self.report_damage(&found);
+        stepped
+    }
+
+    fn recreate_file(&self, scrub: &SegmentScrub) -> Result<(), LogError> {
+        let _reshaping = self.reshaping();
+        let state = self.state();
+        state.check_open(self).map_err(|_| LogError::Replaced(self.name.to_string()))?;
+        state.log.recreate_file(&scrub.inspection)
+    }
+
+    /// Fails if batches before `offset` are missing and another replica may have them. A search by timestamp could not see them.
+    pub(super) fn check_complete_before(&self, offset: Offset) -> Result<(), LogError> {
+        let missing = self.damage().into_iter().find(|it| it.is_missing() && it.offsets.start < offset);
+        missing.filter(|_| !self.is_alone()).map_or(Ok(()), |damage| Err(LogError::Damaged(Box::new(damage))))
+    }
+
+    /// Counts and logs new damage, and starts the handover.
+    pub(crate) fn report_damage(&self, found: &[Damage]) {
         let directory = self.directory();
         for damage in found.iter().filter(|damage| !damage.offsets.is_empty()) {
             directory.counters.damaged_ranges.add_shared(1);
-            tracing::error!(partition = %self.name, dir = %directory.path, %damage,
-                "the log is damaged; the range is not served until it is repaired from another replica");
+            let consequence = if damage.is_missing() && self.is_alone() {
+                "the partition has no other replica, so consumers skip the range"
+            } else {
+                "the range is not served until it is repaired from another replica"
+            };
+            tracing::error!(partition = %self.name, dir = %directory.path, %damage, "the log is damaged; {consequence}");
             directory.impaired.notify_one();
         }
-        stepped
     }
 
     /// If `error` reports new damage, inspects that segment so that later reads work around the damage. Returns whether it did; then
@@ -114,10 +149,9 @@ impl Partition {
         let LogError::Corrupt { file, .. } = error else { return false };
         let planned = {
             let state = self.state();
-            state
-                .log
-                .plan_inspection(file)
-                .map(|plan| plan.map(|inspection| SegmentScrub { inspection, cuts: state.cuts }))
+            state.log.plan_inspection(file).map(|plan| {
+                plan.map(|inspection| SegmentScrub { inspection, cuts: state.cuts, is_background: false })
+            })
         };
         let Ok(Some(mut scrub)) = planned else { return false };
         loop {
@@ -130,5 +164,16 @@ impl Partition {
         // If the batches are valid, an index has pointed between them.
         scrub.inspection.distrust_indexes();
         true
+    }
+}
+
+impl State {
+    /// Fails if a leader epoch that ended at `end` may be unknown only because its batches are missing. Reporting a divergence would
+    /// make a follower truncate its copy of them.
+    pub(super) fn check_epochs_known(&self, end: Offset) -> Result<(), LogError> {
+        let missing = self.log.damage().into_iter().find(|it| it.is_missing() && it.offsets.end == end);
+        missing
+            .filter(|_| !self.decides_alone())
+            .map_or(Ok(()), |damage| Err(LogError::Damaged(Box::new(damage))))
     }
 }

@@ -198,6 +198,7 @@ impl Partition {
         let found = plan.resolve(request.max_bytes, request.min_one_batch, mode).and_then(|found| {
             if let (Some(slice), FetchBound::LastStable) = (&found.slice, request.bound) {
                 read.aborted = self.aborted_in(&plan, slice, mode)?;
+                plan.check_markers(&read.aborted)?;
             }
             Ok(found)
         });
@@ -327,6 +328,7 @@ impl Partition {
 
     /// The CRC does not cover the base offset of the batch that a search found, so the offset is read as a fetch would read it.
     fn verify_timed(&self, found: Timed) -> Result<Timed, LogError> {
+        self.check_complete_before(found.map_or(Offset(i64::MAX), |(found, _)| found.offset))?;
         let Some((TimestampOffset { offset, .. }, _)) = found else { return Ok(None) };
         let planned = {
             let log = &self.state().log;
@@ -436,6 +438,9 @@ impl State {
                     return Ok((PartitionRead::error(ErrorCode::OffsetOutOfRange), None));
                 }
                 Some((epoch, end)) if epoch < request.last_fetched_epoch || end < request.from => {
+                    if epoch < request.last_fetched_epoch {
+                        self.check_epochs_known(end)?;
+                    }
                     read.diverging = Some((epoch, end));
                     return Ok((read, None));
                 }
@@ -443,8 +448,8 @@ impl State {
             }
         }
         let verification = self.stalls.verification(request.from);
-        self.log
-            .plan_read(request.from, upper)
-            .map(|plan| (read, plan.map(|plan| plan.verifying(verification))))
+        let plan = self.log.plan_read(request.from, upper)?;
+        // The only replica cannot get missing batches back, so it serves the rest.
+        Ok((read, plan.map(|plan| plan.verifying(verification).skipping_missing(self.decides_alone()))))
     }
 }

@@ -46,6 +46,8 @@ pub(super) struct Reconciliation {
     proof: Option<(LeaderEpoch, Proof)>,
     /// No repair or log start fetch is due before this monotonic time.
     not_before_ms: u64,
+    /// Refetches that achieved nothing. After each, the next damaged range is tried: the leader may lack only some of them.
+    failures: usize,
 }
 
 impl Reconciliation {
@@ -74,7 +76,8 @@ impl Partition {
             Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
             // Only a log that is a prefix of the leader's can take batches from it.
             Proof::Proven => {
-                let first = state.log.damage().first()?.offsets.start;
+                let damage = state.log.damage();
+                let first = damage[state.reconciliation.failures.checked_rem(damage.len())?].offsets.start;
                 is_due().then(|| below(Purpose::Repair, first.max(log_start_offset)))
             }
             Proof::Refetch => None,
@@ -149,7 +152,9 @@ impl Partition {
 
     /// Delays the next repair or log start fetch.
     pub fn postpone_refetch(&self) {
-        self.state().reconciliation.not_before_ms = self.now_ms() + RETRY_MS;
+        let reconciliation = &mut self.state().reconciliation;
+        reconciliation.not_before_ms = self.now_ms() + RETRY_MS;
+        reconciliation.failures += 1;
     }
 
     /// Repairs the damage at `from` with what the leader returned for that offset. Runs on an I/O thread.
@@ -176,7 +181,10 @@ impl Partition {
                 self.state().handover.reset_backoff();
             }
         }
-        self.state().reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;
+        // This undoes `postpone_refetch`, which precedes every repair.
+        let reconciliation = &mut self.state().reconciliation;
+        reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;
+        reconciliation.failures = reconciliation.failures.saturating_sub(1);
         Ok(())
     }
 }

@@ -111,8 +111,16 @@ impl PartitionSettings {
             preallocate_bytes: if topic.preallocate { segment_bytes } else { 0 },
             headroom_bytes: HEADROOM_BYTES,
             reserve_bytes: RESERVE_BYTES,
+            has_manifest: self.has_manifest(),
             planted: self.planted,
         }
+    }
+
+    fn has_manifest(&self) -> bool {
+        if self.planted == PlantedBug::NoManifest {
+            return false;
+        }
+        true
     }
 }
 

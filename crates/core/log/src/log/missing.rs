@@ -1,0 +1,185 @@
+//! Segments that differ from the manifest.
+//!
+//! A deleted file is created again, empty, and a file of another size is truncated after its last valid batch. The offsets up to the
+//! next segment are then [missing](crate::Damage::is_missing), and a repair appends their batches. At every step the directory has only
+//! valid segments, so Apache Kafka can open it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use headwater_base::Offset;
+
+use super::Log;
+use super::open::{OpenContext, RecoveryReport};
+use crate::checkpoint::format_epochs;
+use crate::disk::{OpenMode, replace_whole};
+use crate::error::LogError;
+use crate::manifest::{Entries, Entry, Listing, Manifest, Size};
+use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT};
+use crate::producer::ProducerState;
+use crate::segment::Segment;
+
+/// The result of comparing a directory with its manifest.
+pub(super) struct Inventory {
+    listed: Entries,
+    /// The closed segments that differ, by base offset, with the offset after their last valid batch.
+    changed: BTreeMap<Offset, Offset>,
+}
+
+impl Inventory {
+    /// All segments before this offset were synced.
+    pub(super) fn synced_to(&self) -> Offset {
+        self.listed.keys().next_back().copied().unwrap_or_default()
+    }
+}
+
+impl Log {
+    /// Whether a segment lacks batches, even if they are below the log start offset.
+    #[must_use]
+    pub fn has_missing_batches(&self) -> bool {
+        self.may_be_damaged && self.segments.iter().any(|segment| segment.missing().is_some())
+    }
+
+    pub(crate) fn manifest(&self) -> Arc<Manifest> {
+        Arc::clone(&self.manifest)
+    }
+
+    /// The current segments, unless compaction is replacing some.
+    pub(super) fn listing(&self) -> Option<Listing> {
+        self.manifest.listing(self.shared_segments()).filter(|_| !self.claimed)
+    }
+
+    /// Loads the segments that were `found` in the directory, and those that the manifest lists.
+    pub(super) fn load_segments(
+        &mut self,
+        found: &[Offset],
+        context: &OpenContext,
+        report: &mut RecoveryReport,
+    ) -> Result<Inventory, LogError> {
+        let listed = self.manifest.load()?;
+        report.lost_manifest = listed.is_none();
+        let mut inventory = Inventory { listed: listed.unwrap_or_default(), changed: BTreeMap::new() };
+        let bases: BTreeSet<Offset> = found.iter().chain(inventory.listed.keys()).copied().collect();
+        for base in &bases {
+            let segment =
+                Segment::new(self.disk.clone(), self.dir.clone(), *base, self.config.index_interval_bytes);
+            let is_deleted = found.binary_search(base).is_err();
+            let is_last = bases.last() == Some(base);
+            let has_changed = match inventory.listed.get(base).map(|entry| entry.size) {
+                _ if is_deleted => true,
+                Some(Size::Closed(bytes)) => segment.size()? != bytes,
+                Some(Size::Incomplete) => true,
+                Some(Size::Active) | None => false,
+            };
+            if is_deleted {
+                self.create_empty_file(&segment)?;
+            }
+            // Compaction can leave a segment empty, and then nothing was lost with it.
+            let was_empty = inventory.listed.get(base).is_some_and(|entry| entry.size == Size::Closed(0));
+            if is_last {
+                report.lost_active_segment = is_deleted;
+            } else if has_changed && !was_empty {
+                let (end, aside) = segment.keep_valid_prefix(context.now_ms)?;
+                self.set_aside.extend(aside);
+                inventory.changed.insert(*base, end);
+            }
+            Arc::make_mut(&mut self.segments).push(Arc::new(segment));
+        }
+        if bases.len() > inventory.listed.len().max(1) || !inventory.changed.is_empty() {
+            self.manifest.segments_changed();
+        }
+        Ok(inventory)
+    }
+
+    pub(super) fn create_empty_file(&self, segment: &Segment) -> Result<(), LogError> {
+        let path = segment.path(FileKind::Log);
+        self.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))?;
+        self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
+    }
+
+    /// Records the missing offsets, and what the indexes must contain. Recovery resets the segments, so this runs after it.
+    pub(super) fn apply_inventory(
+        &mut self,
+        inventory: &Inventory,
+        context: &OpenContext,
+    ) -> Result<(), LogError> {
+        if !self.config.has_manifest {
+            return Ok(());
+        }
+        let recovered_from = (!context.clean_shutdown).then_some(context.recovery_point);
+        for (index, segment) in self.segments.iter().enumerate() {
+            let valid_end = inventory.changed.get(&segment.base());
+            let entry = inventory.listed.get(&segment.base()).filter(|_| valid_end.is_none());
+            segment.expect(entry.unwrap_or(&Entry::new(Size::Active)), recovered_from);
+            if let Some((end, next)) = valid_end.zip(self.segments.get(index + 1)) {
+                segment.set_missing(*end..next.base())?;
+                self.may_be_damaged = true;
+            }
+        }
+        Ok(())
+    }
+
+    /// Derives the transactions of the changed segments again. A segment may be complete because a repair was interrupted at its
+    /// end, or because an operator has restored the file.
+    pub(super) fn replay_changed_segments(&mut self, inventory: &Inventory) -> Result<(), LogError> {
+        for index in 0..self.segments.len().saturating_sub(1) {
+            if self.segments[index].missing().is_some() {
+                self.rebuild_aborted(index)?;
+            } else if inventory.changed.contains_key(&self.segments[index].base()) {
+                self.replay_completed(index)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Corrects what was derived while a closed segment lacked batches: leader epochs, transaction indexes and producer state.
+    /// Usually the snapshot after the segment is older than the loss, and no later segment has to be read.
+    pub(super) fn replay_completed(&mut self, index: usize) -> Result<(), LogError> {
+        let segment = self.segments[index].clone();
+        self.restore_epochs(&segment)?;
+        let mut state = self.replay_segment(self.load_producers(segment.base(), i64::MIN)?, index)?;
+        let stored = self.snapshot_at(state.map_end_offset())?;
+        if stored.is_some_and(|stored| stored.includes(&state, segment.base())) {
+            return Ok(());
+        }
+        // Without snapshots and with the segment still listed as incomplete, a start after a crash repeats all of this.
+        self.remove_snapshots(|offset| offset > segment.base())?;
+        self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
+        for later in index + 1..self.segments.len() {
+            if later > index + 1 {
+                self.write_snapshot_of(&mut state)?;
+            }
+            state = self.replay_segment(state, later)?;
+        }
+        self.producers = state;
+        Ok(())
+    }
+
+    /// Applies one segment to the state at its base offset, and corrects its transaction index.
+    fn replay_segment(&self, state: ProducerState, index: usize) -> Result<ProducerState, LogError> {
+        let segment = &self.segments[index];
+        if let Some(corrupt) =
+            segment.damage().into_iter().find(|it| !it.is_missing() && !it.offsets.is_empty())
+        {
+            return Err(LogError::Damaged(Box::new(corrupt)));
+        }
+        let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+        let (state, aborted) = self.replay(state, end)?;
+        if segment.aborted()?.as_ref() != Some(&aborted) {
+            segment.set_aborted(aborted)?;
+        }
+        Ok(state)
+    }
+
+    fn restore_epochs(&mut self, segment: &Segment) -> Result<(), LogError> {
+        let start = self.log_start_offset;
+        segment.walk(start, &mut |header, _| {
+            self.epochs.insert(header.leader_epoch, header.base_offset.max(start));
+            Ok(())
+        })?;
+        // Recovery trusts the file below the recovery point, so this cannot wait for a checkpoint.
+        let path = self.path(LEADER_EPOCH_CHECKPOINT);
+        replace_whole(self.disk.as_ref(), &path, &format_epochs(self.epochs.entries()))
+            .map_err(LogError::io(&path))
+    }
+}

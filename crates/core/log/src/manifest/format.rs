@@ -1,0 +1,108 @@
+//! The text of a manifest: a header, one line per segment, and a CRC-32C of all that.
+//!
+//! A segment's line has its base offset, its size, its largest timestamp, and the length and CRC-32C of its transaction index.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use headwater_base::Offset;
+use headwater_records::crc32c;
+
+use crate::index::transaction::Checksum;
+
+const HEADER: &str = "headwater segment manifest 1\n";
+
+/// Segments by base offset.
+pub(crate) type Entries = BTreeMap<Offset, Entry>;
+
+/// What a segment's files must contain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) size: Size,
+    /// −1 if it is unknown.
+    pub(crate) max_timestamp: i64,
+    pub(crate) transaction_index: Checksum,
+}
+
+/// The size of a `.log` file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Size {
+    /// The file exists and may grow.
+    Active,
+    /// The file has exactly this many bytes.
+    Closed(u64),
+    /// Batches are missing at the end of the file.
+    Incomplete,
+}
+
+impl Entry {
+    /// An entry that says nothing about the indexes.
+    pub(crate) fn new(size: Size) -> Entry {
+        Entry { size, max_timestamp: -1, transaction_index: Checksum::of(&[]) }
+    }
+}
+
+pub(super) fn encode(entries: &Entries) -> String {
+    let mut text = HEADER.to_owned();
+    for (base, Entry { size, max_timestamp, transaction_index: Checksum { len, crc } }) in entries {
+        let size = match size {
+            Size::Active => "active".to_owned(),
+            Size::Closed(bytes) => bytes.to_string(),
+            Size::Incomplete => "incomplete".to_owned(),
+        };
+        writeln!(text, "{base} {size} {max_timestamp} {len} {crc}").expect("writing to a string cannot fail");
+    }
+    format!("{text}crc {}\n", crc32c(text.as_bytes()))
+}
+
+/// `None` if the bytes are damaged or have another version.
+pub(super) fn decode(bytes: &[u8]) -> Option<Entries> {
+    let (text, crc) = std::str::from_utf8(bytes).ok()?.strip_suffix('\n')?.rsplit_once("crc ")?;
+    if crc.parse() != Ok(crc32c(text.as_bytes())) {
+        return None;
+    }
+    text.strip_prefix(HEADER)?.lines().map(decode_line).collect()
+}
+
+fn decode_line(line: &str) -> Option<(Offset, Entry)> {
+    let [base, size, max_timestamp, len, crc] = line.split(' ').collect::<Vec<_>>()[..] else { return None };
+    let size = match size {
+        "active" => Size::Active,
+        "incomplete" => Size::Incomplete,
+        bytes => Size::Closed(bytes.parse().ok()?),
+    };
+    let transaction_index = Checksum { len: len.parse().ok()?, crc: crc.parse().ok()? };
+    Some((
+        Offset(base.parse().ok()?),
+        Entry { size, max_timestamp: max_timestamp.parse().ok()?, transaction_index },
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VERSION_1: &str = "headwater segment manifest 1\n0 1500 1000 34 7\n20 incomplete -1 0 0\n40 active -1 0 0\ncrc 1224998926\n";
+
+    #[test]
+    fn the_format_is_stable() {
+        let transaction_index = Checksum { len: 34, crc: 7 };
+        let entries = Entries::from([
+            (Offset(0), Entry { size: Size::Closed(1500), max_timestamp: 1000, transaction_index }),
+            (Offset(20), Entry::new(Size::Incomplete)),
+            (Offset(40), Entry::new(Size::Active)),
+        ]);
+        assert_eq!(encode(&entries), VERSION_1);
+        assert_eq!(decode(VERSION_1.as_bytes()), Some(entries));
+    }
+
+    #[test]
+    fn every_truncation_and_every_flipped_bit_is_rejected() {
+        for bit in 0..8 * VERSION_1.len() {
+            let mut bytes = VERSION_1.as_bytes().to_vec();
+            assert_eq!(decode(&bytes[..bit / 8]), None);
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            assert_eq!(decode(&bytes), None, "bit {bit}");
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! What the manifest says about one segment, and a segment that lacks its last batches.
+
+use std::ops::Range;
+
+use headwater_base::Offset;
+
+use super::scan::BatchScan;
+use super::{Segment, State};
+use crate::aside::{AsideKind, SetAside, keep_bytes};
+use crate::damage::Damage;
+use crate::error::LogError;
+use crate::index::transaction::{self, Checksum, ENTRY_SIZE};
+use crate::manifest::{Entry, Size};
+use crate::names::FileKind;
+use crate::producer::AbortedTransaction;
+
+/// An index that contradicts these values is rebuilt from the batches.
+#[derive(Default)]
+pub(super) struct Expected {
+    pub(super) max_timestamp: Option<i64>,
+    pub(super) transaction_index: Option<Checksum>,
+    /// Recovery replaces the entries for markers from this offset on, so they need no checksum.
+    recovered_from: Option<Offset>,
+}
+
+impl Expected {
+    pub(super) fn accepts_transactions(&self, bytes: &[u8], entries: &[AbortedTransaction]) -> bool {
+        let Some(checksum) = self.transaction_index else { return true };
+        let is_recovered =
+            |entry: &AbortedTransaction| self.recovered_from.is_some_and(|from| entry.last_offset >= from);
+        bytes.get(..checksum.len).map(Checksum::of) == Some(checksum)
+            && entries.get(checksum.len / ENTRY_SIZE).is_none_or(is_recovered)
+    }
+}
+
+impl State {
+    /// Extends the checksum to the aborted transactions that were appended since it was computed.
+    pub(super) fn update_checksum(&mut self) {
+        let Some(aborted) = &self.aborted else { return };
+        if self.expected.transaction_index.is_none_or(|known| known.len != aborted.len() * ENTRY_SIZE) {
+            let mut bytes = Vec::new();
+            aborted.iter().for_each(|entry| transaction::encode(entry, &mut bytes));
+            self.expected.transaction_index = Some(Checksum::of(&bytes));
+        }
+    }
+}
+
+impl Segment {
+    /// Has the indexes compared with `entry` when they are read.
+    pub(crate) fn expect(&self, entry: &Entry, recovered_from: Option<Offset>) {
+        let mut state = self.lock();
+        let max_timestamp = Some(entry.max_timestamp);
+        state.expected =
+            Expected { max_timestamp, transaction_index: Some(entry.transaction_index), recovered_from };
+        if state.max_timestamp.is_some_and(|max| max.timestamp < entry.max_timestamp) {
+            state.forget_indexes();
+        }
+    }
+
+    pub(crate) fn manifest_entry(&self, is_active: bool) -> Result<Entry, LogError> {
+        let size = match self.missing() {
+            Some(_) => Size::Incomplete,
+            None if is_active => Size::Active,
+            None => Size::Closed(self.size()?),
+        };
+        let mut entry = Entry::new(size);
+        let mut state = self.lock();
+        self.check_retired(&state)?;
+        state.update_checksum();
+        entry.transaction_index = state.expected.transaction_index.unwrap_or(entry.transaction_index);
+        if matches!(size, Size::Closed(_)) {
+            let loaded = state.max_timestamp.map(|max| max.timestamp);
+            entry.max_timestamp = loaded.or(state.expected.max_timestamp).unwrap_or(-1);
+        }
+        Ok(entry)
+    }
+
+    /// The offsets between the last batch and the next segment, if their batches are known to be missing.
+    pub(crate) fn missing(&self) -> Option<Range<Offset>> {
+        self.lock().damage.last().filter(|damage| damage.is_missing()).map(|damage| damage.offsets.clone())
+    }
+
+    /// Replaces [`Segment::missing`]. An empty range means that the segment is complete.
+    pub(crate) fn set_missing(&self, offsets: Range<Offset>) -> Result<(), LogError> {
+        let size = self.size()?;
+        let mut damage = self.damage();
+        damage.retain(|damage| !damage.is_missing());
+        if !offsets.is_empty() {
+            let cause = "the file was deleted, truncated or replaced".to_owned();
+            damage.push(Damage { file: self.path(FileKind::Log), bytes: size..size, offsets, cause });
+        }
+        self.set_damage(damage);
+        Ok(())
+    }
+
+    /// Truncates the file after its last valid batch, and returns the offset after that batch and the copy of what followed.
+    pub(crate) fn keep_valid_prefix(&self, now_ms: i64) -> Result<(Offset, Option<SetAside>), LogError> {
+        let file = self.batches_file()?;
+        let size = self.size()?;
+        let mut scan = BatchScan::new(file.clone(), 0, size, self.base);
+        while let Some(Ok(_)) = scan.next().map_err(self.failed(FileKind::Log))? {}
+        let label = (AsideKind::Uncommitted, scan.expected(), now_ms);
+        let aside = keep_bytes(self.disk.as_ref(), &self.dir, &file, scan.position()..size, label)?;
+        self.replace_tail(scan.position(), &[])?;
+        Ok((scan.expected(), aside))
+    }
+
+    /// Makes the file of a closed segment end with `batches` at `position`, durably.
+    pub(crate) fn replace_tail(&self, position: u64, batches: &[u8]) -> Result<(), LogError> {
+        let file = self.batches_file()?;
+        let written = file.truncate(position).and_then(|()| file.write_at(batches, position));
+        written.and_then(|()| file.sync_data()).map_err(self.failed(FileKind::Log))?;
+        let mut state = self.lock();
+        state.allocated = position + batches.len() as u64;
+        state.size = Some(state.allocated);
+        state.first_timestamp = None;
+        state.distrust_indexes();
+        Ok(())
+    }
+}

@@ -1,0 +1,254 @@
+//! Segments and indexes that differ from the manifest.
+
+use std::ops::Range;
+
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_log::names::MANIFEST;
+use headwater_log::{
+    AppendContext, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, Origin, ReadError,
+    ReadMode, Repaired, SyncKind,
+};
+use headwater_records::batches;
+
+use crate::support::*;
+
+fn config() -> LogConfig {
+    LogConfig { has_manifest: true, ..small() }
+}
+
+/// Several segments and epochs. Two producers have overlapping transactions, so one is open at every offset.
+fn filled(disk: &MemDisk) -> Log {
+    let mut log = create(disk, config());
+    append(&mut log, records(2).of(1, 0, 0).transactional());
+    for round in 1..30 {
+        let client = AppendContext::client(LeaderEpoch(round / 4), NOW);
+        let (starts, ends) = if round % 2 == 0 { (1, 2) } else { (2, 1) };
+        let timestamp = NOW + i64::from(round % 4) * 10;
+        let batch = records(2).of(starts, 0, round / 2 * 2).at(timestamp).transactional();
+        log.append_as_leader(&mut batch.bytes(), &client).unwrap();
+        let coordinator = AppendContext { origin: Origin::Coordinator, transaction_version: 0, ..client };
+        log.append_as_leader(&mut marker(ends, 0, round % 3 != 0, 0), &coordinator).unwrap();
+    }
+    sync(&mut log, disk, SyncKind::Data);
+    assert!(log.segment_count() > 3);
+    log
+}
+
+/// A stopped log, a healthy replica of it, and how to open the first.
+fn stopped(is_clean: bool) -> (MemDisk, Log, OpenContext) {
+    let disk = MemDisk::new();
+    let mut log = filled(&disk);
+    if is_clean {
+        log.close().unwrap();
+    }
+    let crashed = OpenContext { gapless: true, ..OpenContext::unclean(Offset(0), true, NOW) };
+    (disk.fork(), log, if is_clean { OpenContext::clean(NOW) } else { crashed })
+}
+
+fn offsets_of(log: &Log, index: usize) -> Range<Offset> {
+    let bounds: Vec<Offset> = log.segment_bases().chain([log.log_end_offset()]).collect();
+    bounds[index]..bounds[index + 1]
+}
+
+/// Deletes a segment's file, or truncates it to `keep` bytes.
+fn lose(disk: &MemDisk, base: Offset, keep: Option<u64>) {
+    let path = format!("{DIR}/{:020}.log", base.0);
+    match keep {
+        Some(bytes) => {
+            let file = disk.open(&path, OpenMode::Existing).unwrap();
+            file.truncate(bytes).and_then(|()| file.sync_data()).unwrap();
+        }
+        None => disk.remove_file(&path).and_then(|()| disk.sync_dir(DIR)).unwrap(),
+    }
+}
+
+fn repair(log: &mut Log, leader: &Log) -> Result<(), LogError> {
+    while let Some(damage) = log.damage().first() {
+        let from = damage.offsets.start;
+        let slice = leader.read(from, 600, true, leader.log_end_offset()).unwrap().unwrap();
+        let mut fetched = vec![0; slice.len as usize];
+        slice.file.read_at(&mut fetched, slice.position).unwrap();
+        let repaired = log.plan_repair(from).unwrap().run(&fetched, &mut |change| change(log))?;
+        assert!(!matches!(repaired, Repaired::Not(_)), "{repaired:?}");
+    }
+    Ok(())
+}
+
+#[track_caller]
+fn assert_same(log: &Log, healthy: &Log) {
+    let end = healthy.log_end_offset();
+    assert!(read_all(log) == read_all(healthy));
+    assert_eq!(log.epochs(), healthy.epochs());
+    assert_eq!(log.last_stable_offset(end), healthy.last_stable_offset(end));
+    let aborted = |log: &Log| log.aborted_transactions(Offset(0), end).unwrap();
+    assert_eq!(aborted(log), aborted(healthy));
+}
+
+#[test]
+fn a_deleted_or_truncated_segment_is_damage_until_it_is_repaired() {
+    for (is_clean, index) in [(true, 0), (true, 1), (false, 0), (false, 1), (false, 2)] {
+        for keep in [None, Some(0), Some(700)] {
+            let (disk, healthy, context) = stopped(is_clean);
+            let offsets = offsets_of(&healthy, index);
+            lose(&disk, offsets.start, keep);
+            open(&disk, config(), context).0.close().unwrap();
+            let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
+            assert_eq!((log.log_start_offset(), log.log_end_offset()), (Offset(0), healthy.log_end_offset()));
+            let missing = log.damage()[0].offsets.clone();
+            assert_eq!((missing.start > offsets.start, missing.end), (keep == Some(700), offsets.end));
+            let read = log.read(missing.start, 100, true, log.log_end_offset());
+            assert!(matches!(read, Err(ReadError::Log(LogError::Damaged(_)))));
+
+            repair(&mut log, &healthy).unwrap();
+            assert_same(&log, &healthy);
+            log.close().unwrap();
+            assert_same(&open(&disk, config(), OpenContext::clean(NOW)).0, &healthy);
+        }
+    }
+}
+
+#[test]
+fn a_repair_continues_after_every_crash_point() {
+    let (original, healthy, context) = stopped(false);
+    lose(&original, offsets_of(&healthy, 1).start, None);
+    for point in 0.. {
+        let disk = original.fork();
+        let (mut log, _) = open(&disk, config(), context);
+        sync(&mut log, &disk, SyncKind::Checkpoint);
+        let context = OpenContext { recovery_point: log.recovery_point(), ..context };
+        disk.fail_after_changes(point);
+        let is_done = repair(&mut log, &healthy).is_ok();
+        disk.power_loss(point);
+        let (mut log, _) = open(&disk, config(), context);
+        repair(&mut log, &healthy).unwrap();
+        assert_same(&log, &healthy);
+        if is_done {
+            return;
+        }
+    }
+}
+
+#[test]
+fn an_interrupted_deletion_or_truncation_is_no_damage() {
+    for point in 0.. {
+        let disk = MemDisk::new();
+        let mut log = filled(&disk);
+        let end = offsets_of(&log, 2).start + 3;
+        let delayed = log.dirty(SyncKind::Checkpoint).unwrap();
+        let removal = log.delete_segments(1, NOW).unwrap();
+        disk.fail_after_changes(point);
+        let is_done =
+            removal.run(&disk).is_ok() && log.truncate_to(end, NOW).is_ok() && delayed.run(&disk).is_ok();
+        disk.power_loss(point);
+        let (log, report) = open(&disk, config(), OpenContext::unclean(Offset(0), true, NOW));
+        assert!(log.damage().is_empty() && !report.lost_active_segment, "point {point}");
+        if is_done {
+            return;
+        }
+    }
+}
+
+#[test]
+fn retention_works_on_a_full_disk() {
+    let disk = MemDisk::new();
+    let mut log = filled(&disk);
+    log.close().unwrap();
+    disk.set_capacity(disk.used());
+    log.delete_segments(2, NOW).unwrap().run(&disk).unwrap();
+    assert_eq!(open(&disk.fork(), config(), OpenContext::clean(NOW)).0.damage(), []);
+    disk.set_capacity(u64::MAX);
+    sync(&mut log, &disk, SyncKind::Data);
+    assert!(files(&disk).contains(&MANIFEST.to_owned()));
+}
+
+#[test]
+fn retention_deletes_an_incomplete_segment_only_with_a_later_one() {
+    let (disk, _, context) = stopped(true);
+    lose(&disk, Offset(0), None);
+    let (log, _) =
+        open(&disk, LogConfig { retention_ms: 1_000, retention_bytes: 1 << 20, ..config() }, context);
+    let deletable = |now_ms| log.deletable_segments(log.log_end_offset(), now_ms).unwrap().map(|it| it.0);
+    assert_eq!(deletable(NOW), None);
+    assert_eq!(deletable(NOW + 2_000), Some(log.segment_count()));
+}
+
+#[test]
+fn a_changed_transaction_index_is_rebuilt() {
+    let (original, healthy, clean) = stopped(true);
+    let crashed = OpenContext::unclean(healthy.recovery_point(), false, NOW);
+    for name in files(&original).iter().filter(|name| name.ends_with(".txnindex")) {
+        let path = format!("{DIR}/{name}");
+        for position in 0..original.open(&path, OpenMode::Existing).unwrap().len().unwrap() {
+            let disk = original.fork();
+            if position % 34 == 0 {
+                disk.open(&path, OpenMode::Existing).unwrap().truncate(position).unwrap();
+            } else {
+                flip(&disk, &path, position);
+            }
+            assert_same(&open(&disk.fork(), config(), crashed).0, &healthy);
+            assert_same(&open(&disk.fork(), config(), clean).0, &healthy);
+            if position > 0 {
+                // As after an upgrade.
+                disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
+                assert_same(&open(&disk, config(), clean).0, &healthy);
+            }
+        }
+    }
+}
+
+/// The base offsets of the data batches that a `read_committed` consumer of the only replica gets, and its final position.
+fn read_committed(log: &Log) -> (Vec<Offset>, Offset) {
+    let mut delivered = Vec::new();
+    let mut position = Offset(0);
+    while let Some(plan) = log.plan_read(position, log.last_stable_offset(log.log_end_offset())).unwrap() {
+        let slice = plan.skipping_missing(true).resolve(1, true, ReadMode::MayWait).unwrap().slice.unwrap();
+        let mut bytes = vec![0; slice.len as usize];
+        slice.file.read_at(&mut bytes, slice.position).unwrap();
+        let header = *batches(&bytes).next().unwrap().unwrap().header();
+        position = header.next_offset();
+        let aborted = log.aborted_transactions(header.base_offset, position).unwrap();
+        if !header.is_control()
+            && header.record_count > 0
+            && aborted.iter().all(|it| it.producer_id != header.producer_id)
+        {
+            delivered.push(header.base_offset);
+        }
+    }
+    (delivered, position)
+}
+
+#[test]
+fn the_only_replica_serves_the_rest_and_a_lost_marker_is_no_commit() {
+    for (is_clean, keep) in
+        [true, false].into_iter().flat_map(|it| (0..1_200).step_by(100).map(move |keep| (it, keep)))
+    {
+        let (disk, healthy, context) = stopped(is_clean);
+        let (committed, _) = read_committed(&healthy);
+        let offsets = offsets_of(&healthy, 1);
+        lose(&disk, offsets.start, Some(keep));
+        let (mut log, _) = open(&disk, config(), context);
+        log.accept_losses(NOW).unwrap();
+        let (delivered, _) = read_committed(&log);
+        assert!(delivered.iter().all(|offset| committed.contains(offset)), "{is_clean} {keep}");
+        assert!(committed.iter().filter(|it| **it >= offsets.end).all(|it| delivered.contains(it)));
+
+        // An operator acknowledges the loss.
+        log.close().unwrap();
+        disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
+        let (log, _) = open(&disk, config(), OpenContext::unclean(Offset(0), false, NOW));
+        assert_eq!((log.damage(), read_committed(&log).0), (Vec::new(), delivered));
+    }
+}
+
+#[test]
+fn the_only_replica_does_not_reuse_lost_offsets() {
+    let (disk, healthy, context) = stopped(true);
+    let offsets = offsets_of(&healthy, healthy.segment_count() - 1);
+    lose(&disk, offsets.start, None);
+    let (log, report) = open(&disk, config(), context);
+    assert!(report.lost_active_segment);
+    let mut log = log.skip_lost_end(offsets.end, NOW).unwrap();
+    assert_eq!(log.damage()[0].offsets, offsets);
+    log.accept_losses(NOW).unwrap();
+    assert_eq!((read_committed(&log).1, log.log_end_offset()), (offsets.end + 1, offsets.end + 1));
+}
