@@ -86,7 +86,9 @@ impl Controller {
                     self.check_isr(sender, partition, wanted)?,
                 )
             };
-        let acceptable = |replica| self.can_lead(partition, replica);
+        let successor = self.successor(partition, &isr);
+        let acceptable =
+            |replica| self.can_lead(partition, replica) && successor.is_none_or(|it| it == replica);
         let rules = self.rules_of(topic);
         let change = PartitionChange::new(partition, rules, index, &acceptable)
             .election(rules.election)
@@ -101,6 +103,16 @@ impl Controller {
         } else {
             Err(ErrorCode::NewLeaderElected)
         }
+    }
+
+    /// The next replica in assignment order after a leader that has left `isr`. If the first one were elected instead, two replicas
+    /// with the same damage would alternate, and a third that can repair them would never lead.
+    fn successor(&self, partition: &Partition, isr: &[NodeId]) -> Option<NodeId> {
+        if isr.contains(&partition.leader) || partition.is_reassigning() {
+            return None;
+        }
+        let mut later = partition.replicas.iter().copied().skip_while(|replica| *replica != partition.leader);
+        later.find(|replica| isr.contains(replica) && self.can_lead(partition, *replica))
     }
 
     /// The ISR that remains when `sender` leaves it.
