@@ -267,6 +267,17 @@ impl DataDirectories {
         (self.unreadable.is_empty() && self.directories.iter().all(agrees)).then_some(epoch)
     }
 
+    /// The directories for partitions, each with the broker epoch in its clean shutdown marker.
+    pub(crate) fn with_clean_epochs(&self) -> impl Iterator<Item = (&Arc<LogDirectory>, Option<i64>)> {
+        self.directories.iter().map(|directory| (&directory.shared, directory.broker_epoch))
+    }
+
+    /// Whether a directory is on a file system that ignores the case of names.
+    #[must_use]
+    pub fn ignores_case(&self) -> bool {
+        self.all().any(|directory| dir::ignores_case(&*directory.disk))
+    }
+
     /// Ids of the directories that went offline since the start.
     #[must_use]
     pub fn offline(&self) -> Vec<Uuid> {

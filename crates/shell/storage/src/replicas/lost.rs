@@ -5,6 +5,9 @@
 //! | no directory, and the checkpoints of all log directories show that it never had one | no: it is new |
 //! | no directory otherwise | yes |
 //! | a log that ends before its recovery point or, in disk mode, before its high watermark | yes |
+//! | after a crash, no file of the active segment | yes |
+//! | a log directory that was rolled back (`rollback.rs`) | yes |
+//! | a closed segment that is missing or too short | no: that range is damaged, and is repaired in place |
 //! | a replicated log that cannot be opened because it is corrupt | yes; its files stay until another replica leads |
 //!
 //! The broker reports such a replica to the controller, as being in the directory `LOST`, before it is unfenced. A missing
@@ -19,6 +22,7 @@ use headwater_metadata::Image;
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::lock;
 
+use super::rollback::{Run, is_rolled_back};
 use crate::Storage;
 use crate::incarnation_mark::IncarnationMark;
 
@@ -31,11 +35,17 @@ pub(crate) struct Losses {
     found_any: bool,
     /// All replicas of the previous process have been checked. Those that come later are new.
     is_complete: bool,
+    /// The ids of the directories that were rolled back; `None` before the first metadata.
+    rolled_back: Option<BTreeSet<Uuid>>,
+    /// The number of this process.
+    run: Run,
 }
 
 /// What a broker tells the controller about its logs when it registers.
 #[derive(Debug)]
 pub struct LogEvidence {
+    /// The id with which the process must register.
+    pub incarnation: Uuid,
     /// The epoch of the previous process, if all records that it has acknowledged are here. Otherwise −1.
     pub previous_broker_epoch: i64,
     /// Replicas that must not be elected cleanly before they have caught up.
@@ -43,9 +53,10 @@ pub struct LogEvidence {
 }
 
 impl Storage {
-    /// Ends the checks of the start. `image` is the metadata by which the logs were opened, and `incarnation` the id with which this
-    /// process is going to register.
-    pub async fn prepare_registration(self: &Arc<Self>, image: &Image, incarnation: Uuid) -> LogEvidence {
+    /// Ends the checks of the start. `image` is the metadata by which the logs were opened, and `random` makes the incarnation id
+    /// unique.
+    pub async fn prepare_registration(self: &Arc<Self>, image: &Image, random: Uuid) -> LogEvidence {
+        let incarnation = self.begin_run(image).await.incarnation(random);
         let (lost, found_any) = {
             let mut losses = lock(&self.losses);
             losses.is_complete = true;
@@ -57,7 +68,57 @@ impl Storage {
         let previous = self.data.previous_broker_epoch().or_else(|| self.marked_epoch(image));
         let previous_epoch = previous.filter(|_| is_whole).unwrap_or(-1);
         self.begin_incarnation(IncarnationMark { incarnation, previous_epoch }).await;
-        LogEvidence { previous_broker_epoch: previous_epoch, lost }
+        LogEvidence { incarnation, previous_broker_epoch: previous_epoch, lost }
+    }
+
+    /// Compares the directories with the broker's registration, once, before any log is opened.
+    pub(super) fn detect_rollbacks(&self, image: &Image) {
+        if self.runtime.planted() == PlantedBug::RollbackIgnored {
+            return;
+        }
+        let config = self.config();
+        if lock(&self.losses).rolled_back.is_some() || !config.roles.broker {
+            return;
+        }
+        let registration = image.cluster.broker(config.node_id);
+        let mut rolled_back = BTreeSet::new();
+        for (directory, clean_epoch) in self.data.with_clean_epochs() {
+            if registration.is_some_and(|it| is_rolled_back(directory, clean_epoch, it)) {
+                tracing::error!(dir = %directory.path, "the log directory is older than the broker's last run; its replicas count as lost");
+                // The start removes the clean shutdown marker, which may be the only evidence.
+                Run::ROLLED_BACK.store(directory);
+                rolled_back.insert(directory.id);
+            }
+        }
+        lock(&self.losses).rolled_back = Some(rolled_back);
+    }
+
+    pub(super) fn is_rolled_back(&self, directory: Uuid) -> bool {
+        lock(&self.losses).rolled_back.as_ref().is_some_and(|ids| ids.contains(&directory))
+    }
+
+    /// Chooses the number of this process, and stores it in the directories that are up to date.
+    async fn begin_run(&self, image: &Image) -> Run {
+        let registration = image.cluster.broker(self.config().node_id);
+        let registered = registration.and_then(|it| Run::of_incarnation(it.incarnation_id));
+        let stored = self.data.all().filter_map(|directory| Run::read(&*directory.disk));
+        let run = stored.chain(registered).max().unwrap_or_default().next();
+        lock(&self.losses).run = run;
+        self.store_run(|directory| !self.is_rolled_back(directory)).await;
+        run
+    }
+
+    /// The controller has committed the losses, so the directories that were rolled back are up to date.
+    pub async fn rollbacks_reported(&self) {
+        self.store_run(|directory| self.is_rolled_back(directory)).await;
+    }
+
+    async fn store_run(&self, is_chosen: impl Fn(Uuid) -> bool) {
+        let run = lock(&self.losses).run;
+        for directory in self.data.all().filter(|it| it.failure().is_none() && is_chosen(it.id)) {
+            let shared = Arc::clone(directory);
+            directory.background.run(move || run.store(&shared)).await;
+        }
     }
 
     /// The metadata shows the losses of [`LogEvidence::lost`].
@@ -100,6 +161,7 @@ impl Storage {
         }
         let is_new = (is_reserved(assigned) || self.data.all().any(|directory| directory.id == assigned))
             && self.data.all().count() == self.config().log_dirs.len()
+            && !self.data.all().any(|directory| self.is_rolled_back(directory.id))
             && self.data.all().all(|directory| directory.checkpoints.rules_out(&*directory.disk, name));
         !is_new
     }
@@ -115,6 +177,8 @@ impl Storage {
         losses.found_any = true;
         let cause = match loss {
             Loss::Directory => "the partition's directory is missing".to_owned(),
+            Loss::Rollback => "the log directory was restored from an old copy".to_owned(),
+            Loss::ActiveSegment => "the file of the active segment is missing".to_owned(),
             Loss::Corrupt => "the log is corrupt".to_owned(),
             Loss::End { found, expected } => {
                 format!("the log ends at offset {found}, before its checkpoint {expected}")
@@ -136,6 +200,10 @@ pub(super) enum Loss {
     Directory,
     /// Records in the middle of its log.
     Corrupt,
+    /// Whatever was written after the copy from which its directory was restored.
+    Rollback,
+    /// The last segment, whose end offset is unknown.
+    ActiveSegment,
     /// The end of its log.
     End { found: Offset, expected: Offset },
 }

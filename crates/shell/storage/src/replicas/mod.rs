@@ -4,6 +4,7 @@
 //! remove.rs     topics that were deleted, and replicas that were taken away
 //! open.rs       logs of replicas that are new here
 //! lost.rs       which replicas have lost records since the previous process
+//! rollback.rs   which log directories were restored from an old copy
 //! roles.rs      who leads, and since when
 //! configure.rs  settings
 //! ```
@@ -16,6 +17,7 @@ mod lost;
 mod open;
 mod remove;
 mod roles;
+mod rollback;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,6 +46,7 @@ impl Replicas {
     /// with it.
     pub async fn changed(&mut self, loaded: &Loaded, configured: bool) {
         let Loaded { base, image, changes } = loaded;
+        self.storage.detect_rollbacks(image);
         let local = changes.local(self.node_id(), base, image);
         self.remove(image, &local.removed).await;
         let LocalChanges { removed, leaders, followers, .. } = &local;
@@ -67,6 +70,7 @@ impl Replicas {
                 self.follow(topic, &opened, is_registered);
             }
         }
+        opened.values().for_each(|partition| partition.report_damage(&partition.damage()));
         if !opened.is_empty() {
             self.storage.replicas_opened.notify_one();
         }

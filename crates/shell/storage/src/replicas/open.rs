@@ -89,6 +89,9 @@ impl Replicas {
                         continue;
                     }
                 }
+                if is_checked && known.has_folder && self.storage.is_rolled_back(directory.id) {
+                    self.storage.note_loss(&name, id, is_replicated, Loss::Rollback);
+                }
                 if directory.id != assigned && !is_reported_lost && !is_reserved(directory.id) {
                     self.storage.data.place_differs(Placed { partition: id, directory: directory.id });
                 }
@@ -192,6 +195,10 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
     let folder = name.to_string();
     // A log that could not be opened left its folder as it was; a later leader epoch tries again.
     let has_folder = known.has_folder || directory.disk.exists(&folder).unwrap_or(false);
+    if has_folder && !known.has_folder {
+        check_spelling(directory, &folder)?;
+    }
+    let has_folder = has_folder || recreate_lost_directory(opening)?;
     let create = || {
         directory.checkpoints.forget(&*directory.disk, &BTreeSet::from([name.clone()]))?;
         Log::create(Arc::clone(&directory.disk), &folder, settings.log_config(), Some(id.topic_id), now_ms)
@@ -205,7 +212,7 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
         create()
     };
     if has_folder {
-        match Log::open(Arc::clone(&directory.disk), &folder, settings.log_config(), &context) {
+        match open_existing(opening, &context) {
             // Of a topic of the same name whose deletion did not get as far as the disk.
             Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
             // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
@@ -228,18 +235,85 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
                 storage.note_loss(name, *id, is_replicated, Loss::Corrupt);
                 Err(error)
             }
-            Ok((log, report)) => {
-                let (found, expected) = (log.log_end_offset(), opening.checkpoint());
-                if opening.is_checked && found < expected {
-                    storage.note_loss(name, *id, is_replicated, Loss::End { found, expected });
-                }
-                Ok((log, report))
-            }
+            Ok((log, report)) => Ok((check_for_losses(storage, opening, log, &report, now_ms)?, report)),
             Err(error) => Err(error),
         }
     } else {
         create()
     }
+}
+
+fn open_existing(opening: &Opening, context: &OpenContext) -> Result<(Log, RecoveryReport), LogError> {
+    let Opening { name, directory, settings, .. } = opening;
+    let open = |context: &OpenContext| {
+        Log::open(Arc::clone(&directory.disk), &name.to_string(), settings.log_config(), context)
+    };
+    match open(context) {
+        // If the active segment was truncated inside a batch, a recovery keeps the batches before it.
+        Err(LogError::Corrupt { .. }) if context.clean_shutdown && !opening.is_replicated => {
+            open(&OpenContext { clean_shutdown: false, ..*context })
+        }
+        outcome => outcome,
+    }
+}
+
+/// Compares the end of a log with the checkpoints. The only replica of a partition continues after the offsets that it has lost.
+fn check_for_losses(
+    storage: &Storage,
+    opening: &Opening,
+    mut log: Log,
+    report: &RecoveryReport,
+    now_ms: i64,
+) -> Result<Log, LogError> {
+    let Opening { id, is_replicated, is_checked, known, .. } = *opening;
+    let found = log.log_end_offset();
+    let expected = opening.checkpoint();
+    if is_checked && found < expected {
+        storage.note_loss(&opening.name, id, is_replicated, Loss::End { found, expected });
+        if !is_replicated {
+            log = log.skip_lost_end(expected, now_ms)?;
+        }
+    } else if is_checked && report.lost_active_segment && !known.clean {
+        storage.note_loss(&opening.name, id, is_replicated, Loss::ActiveSegment);
+    }
+    if !is_replicated {
+        for damage in log.damage() {
+            tracing::error!(partition = %opening.name, cause = %damage, "the only replica has lost records and continues without them");
+        }
+        log.accept_losses(now_ms)?;
+    }
+    Ok(log)
+}
+
+/// Creates an empty directory for an only replica that the checkpoints know, so that it is opened as a log that has lost its end.
+/// Returns whether it did.
+fn recreate_lost_directory(opening: &Opening) -> Result<bool, LogError> {
+    if opening.is_replicated || !opening.is_checked || opening.checkpoint() == Offset::ZERO {
+        return Ok(false);
+    }
+    let disk = &*opening.directory.disk;
+    let path = opening.name.to_string();
+    // After a crash in a deletion, the checkpoints may be those of an earlier topic with this name.
+    let dir::Folders { deleting, stray, .. } = dir::scan(disk)?;
+    if !opening.known.clean && deleting.iter().chain(&stray).any(|name| name.starts_with(&format!("{path}.")))
+    {
+        return Ok(false);
+    }
+    disk.create_dir(&path).map(|()| true).map_err(|source| LogError::Io { path, source })
+}
+
+/// Fails if `folder` exists only because the file system ignores case: it then belongs to another topic.
+fn check_spelling(directory: &LogDirectory, folder: &str) -> Result<(), LogError> {
+    if !dir::ignores_case(&*directory.disk) {
+        return Ok(());
+    }
+    let mut stored = dir::scan(&*directory.disk)?.partitions.into_iter().map(|(name, _)| name);
+    let Some(other) = stored.find(|name| name != folder && name.eq_ignore_ascii_case(folder)) else {
+        return Ok(());
+    };
+    tracing::error!(partition = %folder, %other, dir = %directory.path,
+        "the replica is offline: the file system ignores case, and another topic has its directory; delete one of the topics");
+    Err(LogError::Io { path: folder.to_owned(), source: std::io::ErrorKind::AlreadyExists.into() })
 }
 
 /// Keeps a partition's folder under another name, which it gives.

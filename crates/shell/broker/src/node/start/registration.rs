@@ -58,14 +58,15 @@ pub(super) async fn register_broker(
 ) -> Result<TaskHandle<()>, NodeError> {
     let patience = Duration::from_millis(config.initial_broker_registration_timeout_ms());
     let deadline = broker.runtime.now() + patience;
-    let incarnation_id = Uuid::from_random(broker.runtime.random_u64(), broker.runtime.random_u64());
-    let evidence = broker.storage.prepare_registration(&broker.image(), incarnation_id).await;
+    let random = Uuid::from_random(broker.runtime.random_u64(), broker.runtime.random_u64());
+    let evidence = broker.storage.prepare_registration(&broker.image(), random).await;
     // The same each time: the controller may have carried out one whose answer was lost.
-    let request = request(broker, config, bound, incarnation_id, evidence.previous_broker_epoch);
+    let request = request(broker, config, bound, evidence.incarnation, evidence.previous_broker_epoch);
     loop {
         broker.storage.registered(register(broker, &request, deadline).await?);
         let joining = async {
             report_lost(broker, &evidence.lost, deadline).await?;
+            broker.storage.rollbacks_reported().await;
             unfence(broker).await
         };
         match select2(joining, replaced(broker, |_| true)).await {

@@ -1,0 +1,104 @@
+//! Detects a log directory that was restored from a copy that is older than the broker's last registration.
+//!
+//! Such a directory is consistent in itself, so the evidence has to come from the controller. Each process has a *run number*, one
+//! above the last. It stores the number in every log directory, and then registers with an incarnation id that contains it. A directory
+//! with a lower number than the registration has missed a run.
+//!
+//! Apache Kafka and earlier releases have no run numbers. After them, the evidence is a clean shutdown marker with an old broker epoch.
+
+use std::io;
+
+use headwater_base::Uuid;
+use headwater_log::LogError;
+use headwater_log::disk::{Disk, read_whole, replace_whole};
+use headwater_metadata::BrokerRegistration;
+
+use crate::log_directory::LogDirectory;
+
+const FILE: &str = ".headwater_run";
+const PREFIX: &str = "version=0\nrun=";
+const MAX_BYTES: u64 = 64;
+/// The first 32 bits of an incarnation id whose last 32 bits are a run number.
+const TAG: u128 = 0x4857_5255;
+
+/// The number of a broker's process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Run(u32);
+
+impl Run {
+    /// Below the number of any process. A directory has it until the controller knows of the rollback.
+    pub(super) const ROLLED_BACK: Run = Run(0);
+
+    pub(super) fn next(self) -> Run {
+        Run(self.0.saturating_add(1))
+    }
+
+    pub(super) fn of_incarnation(id: Uuid) -> Option<Run> {
+        (id.0 >> 96 == TAG).then_some(Run(id.0 as u32))
+    }
+
+    /// An incarnation id with this number and the middle 64 bits of `random`.
+    pub(super) fn incarnation(self, random: Uuid) -> Uuid {
+        Uuid((TAG << 96) | (random.0 & (u128::from(u64::MAX) << 32)) | u128::from(self.0))
+    }
+
+    /// `None` if the file is missing or unreadable.
+    pub(super) fn read(disk: &dyn Disk) -> Option<Run> {
+        let text = String::from_utf8(read_whole(disk, FILE, MAX_BYTES).ok()??).ok()?;
+        text.strip_prefix(PREFIX)?.strip_suffix('\n')?.parse().ok().map(Run)
+    }
+
+    /// Stores the number durably. If that fails, as on a full disk, the old one is deleted, because it would indicate a rollback.
+    pub(super) fn store(self, directory: &LogDirectory) {
+        let disk = &*directory.disk;
+        let stored =
+            replace_whole(disk, FILE, format!("{PREFIX}{}\n", self.0).as_bytes()).or_else(|source| {
+                directory.checkpoint_failed(
+                    &LogError::Io { path: FILE.to_owned(), source },
+                    "a checkpoint of the run number",
+                );
+                match disk.remove_file(FILE) {
+                    Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+                    _ => disk.sync_dir(""),
+                }
+            });
+        if let Err(error) = stored {
+            directory.fail(&format!("{FILE} could not be replaced: {error}"));
+        }
+    }
+}
+
+/// Whether the broker used `directory` under `registration`, and the directory has no trace of that. `clean_epoch` is the broker
+/// epoch in its clean shutdown marker.
+pub(super) fn is_rolled_back(
+    directory: &LogDirectory,
+    clean_epoch: Option<i64>,
+    registration: &BrokerRegistration,
+) -> bool {
+    let was_used = registration.directories.contains(&directory.id);
+    match (Run::read(&*directory.disk), Run::of_incarnation(registration.incarnation_id)) {
+        (Some(Run::ROLLED_BACK), _) => true,
+        (Some(stored), Some(registered)) => was_used && stored < registered,
+        _ => was_used && clean_epoch.is_some_and(|epoch| (0..registration.epoch).contains(&epoch)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_log::MemDisk;
+
+    use super::*;
+
+    #[test]
+    fn the_formats_are_stable_and_a_truncated_file_has_no_number() {
+        const VERSION_0: &[u8] = b"version=0\nrun=12\n";
+        let disk = MemDisk::new();
+        for length in 0..=VERSION_0.len() {
+            replace_whole(&disk, FILE, &VERSION_0[..length]).expect("written");
+            assert_eq!(Run::read(&disk), (length == VERSION_0.len()).then_some(Run(12)));
+        }
+        let id = Run(12).incarnation(Uuid(u128::MAX));
+        assert_eq!(id, Uuid(0x4857_5255_ffff_ffff_ffff_ffff_0000_000c));
+        assert_eq!([id, Uuid(12)].map(Run::of_incarnation), [Some(Run(12)), None]);
+    }
+}
