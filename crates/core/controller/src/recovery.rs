@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::{NodeId, TopicPartition};
-use headwater_metadata::{Changes, Image};
+use headwater_metadata::{Changes, Image, Partition};
 
 const EPOCH_MARGIN: i32 = 1_000_000;
 /// A million blocks.
@@ -37,10 +37,7 @@ pub fn partitions_elsewhere(image: &Image, node: NodeId) -> BTreeMap<Vec<NodeId>
     let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
-            let mut complete = [&*partition.isr, &*partition.eligible_leader_replicas].concat();
-            if complete.is_empty() {
-                complete = partition.last_known_elr.to_vec();
-            }
+            let mut complete = complete_replicas(partition);
             if !complete.contains(&node) {
                 complete.sort_unstable();
                 let name = TopicPartition { topic: topic.name.to_string(), partition: index };
@@ -50,6 +47,50 @@ pub fn partitions_elsewhere(image: &Image, node: NodeId) -> BTreeMap<Vec<NodeId>
     }
     found.values_mut().for_each(|names| names.sort());
     found
+}
+
+/// The replicas that can lead without an unclean election.
+fn complete_replicas(partition: &Partition) -> Vec<NodeId> {
+    let complete = [&*partition.isr, &*partition.eligible_leader_replicas].concat();
+    if complete.is_empty() { partition.last_known_elr.to_vec() } else { complete }
+}
+
+/// What a node loses when it replaces its own metadata with those of a recovered quorum.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct RejoinLosses {
+    /// Partitions that a stale replica may lead, by those replicas. The node then truncates the records that they lack.
+    pub truncated: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
+    /// Partitions that the recovered metadata do not assign to the node. It sets their directories aside.
+    pub unassigned: Vec<TopicPartition>,
+}
+
+/// Compares the `own` metadata of `node` with the `recovered` ones. Only if those are from the moment of the recovery
+/// (`is_recovery_point`) do the epochs show which of the two is newer.
+#[must_use]
+pub fn rejoin_losses(own: &Image, recovered: &Image, is_recovery_point: bool, node: NodeId) -> RejoinLosses {
+    let mut losses = RejoinLosses::default();
+    for topic in own.topics.iter() {
+        for (index, partition) in topic.partitions().filter(|(_, it)| it.replicas.contains(&node)) {
+            let name = TopicPartition { topic: topic.name.to_string(), partition: index };
+            let Some(other) =
+                recovered.topics.partition(topic.id, index).filter(|it| it.replicas.contains(&node))
+            else {
+                losses.unassigned.push(name);
+                continue;
+            };
+            let may_be_newer =
+                !is_recovery_point || partition.partition_epoch > other.partition_epoch - EPOCH_MARGIN;
+            let complete = complete_replicas(partition);
+            let mut stale = complete_replicas(other);
+            stale.retain(|replica| *replica != node && !complete.contains(replica));
+            stale.sort_unstable();
+            if may_be_newer && !stale.is_empty() {
+                losses.truncated.entry(stale).or_default().push(name);
+            }
+        }
+    }
+    losses.truncated.values_mut().chain([&mut losses.unassigned]).for_each(|names| names.sort());
+    losses
 }
 
 #[cfg(test)]
@@ -94,6 +135,14 @@ mod tests {
         );
         assert_eq!(after.next_producer_id, Some(1_000_000_000));
         assert_eq!(advanced(&image(i32::MAX - 1, &[(&[1], &[])])), None);
+    }
+
+    #[test]
+    fn a_node_whose_metadata_are_not_newer_truncates_nothing() {
+        let own = image(0, &[(&[2, 3], &[])]);
+        let recovered = advanced(&image(0, &[(&[1, 2, 3], &[])])).expect("no overflow");
+        assert_eq!(rejoin_losses(&own, &recovered, true, NodeId(2)), RejoinLosses::default());
+        assert!(rejoin_losses(&own, &recovered, false, NodeId(2)).truncated.contains_key(&vec![NodeId(1)]));
     }
 
     #[test]

@@ -32,5 +32,11 @@ pub fn snapshot_id(end_offset: Offset, epoch: LeaderEpoch) -> Option<SnapshotId>
 #[must_use]
 pub fn is_just_recovered(log: &impl RaftLog) -> bool {
     let end = log.end().offset;
-    end > Offset::ZERO && end.0 % OFFSET_STEP == 0 && log.start_offset() == end
+    is_recovery_point(end) && log.start_offset() == end
+}
+
+/// Whether a recovered log may begin at `offset`.
+#[must_use]
+pub fn is_recovery_point(offset: Offset) -> bool {
+    offset > Offset::ZERO && offset.0 % OFFSET_STEP == 0
 }

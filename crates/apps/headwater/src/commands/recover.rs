@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use headwater_base::TopicPartition;
 use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::NodeConfig;
 use headwater_broker::node::{RecoveryError, RecoveryPlan, StoppedNode};
@@ -155,6 +156,7 @@ impl Command<'_> {
 
     async fn rejoin(&mut self, node: &StoppedNode, controller: &HostPort) -> Result<Value, RecoveryError> {
         let (id, predates) = (self.config.node_id.0, node.predates(controller).await?);
+        let losses = if predates { self.explain_losses(node, controller).await } else { Value::Null };
         let mut copy = None;
         if !predates {
             self.reporter
@@ -167,10 +169,41 @@ impl Command<'_> {
             ));
         } else {
             self.reporter.say(&format!(
-                "The metadata log of node {id} is from before the recovery, and will be set aside. Its partitions stay. {PLAN_ONLY}"
+                "The metadata log of node {id} is from before the recovery, and will be set aside. Its partitions stay on disk. {PLAN_ONLY}"
             ));
         }
-        Ok(json!({"node": id, "predates_recovery": predates, "copy": copy}))
+        Ok(json!({"node": id, "predates_recovery": predates, "copy": copy, "losses": losses}))
+    }
+
+    /// Names the partitions that lose records when the node rejoins. An unreadable metadata log does not prevent the rejoin.
+    async fn explain_losses(&mut self, node: &StoppedNode, controller: &HostPort) -> Value {
+        let losses = match node.rejoin_losses(controller).await {
+            Ok(losses) => losses,
+            Err(error) => {
+                self.reporter
+                    .say(&format!("It is unknown which partitions this node will truncate: {error}."));
+                return json!({"unknown": error.0});
+            }
+        };
+        let names =
+            |partitions: &[TopicPartition]| partitions.iter().map(ToString::to_string).collect::<Vec<_>>();
+        for (stale, partitions) in &losses.truncated {
+            let stale = nodes(&stale.iter().map(|id| id.0).collect::<Vec<_>>());
+            self.reporter.say(&format!(
+                "The recovered quorum may elect {stale}, out of sync in this node's metadata, for: {}\n  \
+                 This node will then truncate the newer records, even acknowledged ones. Copy these directories before you start it.",
+                names(partitions).join(", ")
+            ));
+        }
+        let unassigned = names(&losses.unassigned);
+        if !unassigned.is_empty() {
+            self.reporter.say(&format!(
+                "The recovered metadata does not assign these partitions to this node, so their directories get the suffix -stray: {}",
+                unassigned.join(", ")
+            ));
+        }
+        let truncated: Vec<_> = losses.truncated.values().flat_map(|partitions| names(partitions)).collect();
+        json!({"truncated": truncated, "unassigned": unassigned})
     }
 
     fn path_of(&self, name: &str) -> String {

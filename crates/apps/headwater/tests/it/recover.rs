@@ -110,6 +110,28 @@ fn a_secured_cluster_whose_addresses_all_changed_keeps_the_partitions_of_all_nod
     says(&user.ok(&format!("{} --execute", rejoin(2))), &["Nothing was changed"]);
 }
 
+#[test]
+fn a_node_with_newer_metadata_names_what_it_loses_by_rejoining() {
+    let user = User::with_own_address();
+    let start = format!("start --background {SESSION}");
+    let create = "kafka-topics --bootstrap-server HOST:21002 --create --topic";
+    user.ok(&format!("{start} --cluster 3 --data c --listen HOST:21001"));
+    user.ok(&format!("{create} safe --replica-assignment 2:3"));
+    user.ok(&format!("{create} t --replica-assignment 1:2:3"));
+    user.produce("t", &lines(0..10));
+    user.kill("c/node-1");
+    user.produce("t -s HOST:21002", &lines(10..100));
+    user.ok(&format!("{create} late --replica-assignment 2"));
+    user.produce("late -s HOST:21002", "kept");
+    user.kill("");
+
+    user.ok("cluster recover --data c/node-1 --execute");
+    user.ok(&format!("{start} --data c/node-1 --listen HOST:21001 --controller-port 21011"));
+    let plan = user.ok("cluster recover --data c/node-2 --rejoin HOST:21011");
+    says(&plan, &["may elect node 1", "t-0\n", "will then truncate", "-stray: late-0"]);
+    assert!(!plan.contains("safe-0"), "{plan}");
+}
+
 /// Three controllers with static voters, and broker 4.
 fn format_from_files(user: &User) {
     for id in 1..=4 {

@@ -6,13 +6,13 @@ use std::fmt;
 use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::NodeConfig;
 use headwater_base::{LeaderEpoch, NodeId, TopicPartition};
-use headwater_controller::recovery::partitions_elsewhere;
+use headwater_controller::recovery::{RejoinLosses, partitions_elsewhere, rejoin_losses};
 use headwater_raft::{LogEnd, recovery};
 use headwater_runtime::Runtime;
 use headwater_storage::data::{DataDirectories, DataError};
 
 use super::start::quorum;
-use crate::quorum::recovery::{Reply, StoredReplica, probe, set_aside, stored_epoch};
+use crate::quorum::recovery::{Reply, StoredReplica, latest_snapshot, probe, set_aside, stored_epoch};
 use crate::quorum::{QuorumConfig, QuorumError};
 use crate::tls::links::Links;
 
@@ -160,6 +160,28 @@ impl StoppedNode {
             )),
             Reply::Unclear(why) => refused(format!("{address} does not respond as a controller: {why}")),
         }
+    }
+
+    /// What this node loses by joining the recovered quorum whose active controller is at `address`.
+    ///
+    /// # Errors
+    /// When this node's metadata or the controller's cannot be read.
+    pub async fn rejoin_losses(&self, address: &HostPort) -> Result<RejoinLosses, RecoveryError> {
+        let Self { runtime, config, data } = self;
+        let own = StoredReplica::read(runtime, &data.metadata.disk, config)?.image;
+        let Reply::Present { epoch, .. } =
+            probe(runtime, config, LeaderEpoch(0), None, address.clone()).await
+        else {
+            return Err(RecoveryError(format!("no controller responds at {address}")));
+        };
+        let snapshot = latest_snapshot(runtime, config, epoch, address.clone()).await;
+        let (offset, recovered) = snapshot.map_err(|error| RecoveryError(error.to_string()))?;
+        Ok(rejoin_losses(
+            &own,
+            &recovered,
+            recovery::is_recovery_point(offset),
+            config.raft.local.key.node_id,
+        ))
     }
 
     /// Lets the node start without its metadata log, and returns the name under which the log is kept.

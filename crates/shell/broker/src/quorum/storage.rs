@@ -93,14 +93,19 @@ pub(crate) fn read_checkpoint(disk: &dyn Disk, path: &str) -> Result<Option<Stor
     let Some(bytes) = read_whole(disk, path, u64::MAX).map_err(|error| error.to_string())? else {
         return Ok(None);
     };
-    let mut reader = SnapshotReader::new(&bytes).map_err(|error| error.to_string())?;
+    decode_snapshot(&bytes).map(Some)
+}
+
+/// As [`read_checkpoint`], for the bytes of the file.
+pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, String> {
+    let mut reader = SnapshotReader::new(bytes).map_err(|error| error.to_string())?;
     let mut records = Vec::new();
     while let Some(values) = reader.next_batch().map_err(|error| error.to_string())? {
         for value in values {
             records.push(MetadataRecord::decode_value(&value).map_err(|error| error.to_string())?);
         }
     }
-    Ok(Some(StoredSnapshot { header: reader.header().clone(), records }))
+    Ok(StoredSnapshot { header: reader.header().clone(), records })
 }
 
 /// Size and time of a checkpoint. One whose header cannot be read counts as endlessly old.

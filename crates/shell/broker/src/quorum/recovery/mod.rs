@@ -3,6 +3,7 @@
 //! One rename commits a recovery: that of a snapshot that lies beyond the log and names this node as the only voter. Whatever opens the
 //! log next drops the old segments, as after a snapshot fetch. Before the rename, only a copy of the log has been written.
 
+mod download;
 mod probe;
 
 use std::sync::Arc;
@@ -19,6 +20,7 @@ use super::error::QuorumError;
 use super::load::{self, Machines};
 use super::{replica, storage};
 
+pub(crate) use download::latest_snapshot;
 pub(crate) use probe::{Reply, probe};
 
 /// What the log of a stopped node says, including records that were not known to be committed.

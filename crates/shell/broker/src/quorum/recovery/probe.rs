@@ -16,7 +16,7 @@ use headwater_runtime::Runtime;
 use crate::quorum::QuorumConfig;
 use crate::quorum::quorum_links::send;
 
-const TIMEOUT_MS: u64 = 10_000;
+pub(super) const TIMEOUT_MS: u64 = 10_000;
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
 
 /// What is at an address.
@@ -52,18 +52,8 @@ pub(crate) async fn probe(
         voter_id: voter.node_id.0,
         topics: vec![TopicData { topic_name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
     };
-    let link_config = Rc::new(LinkConfig {
-        client_id: format!("recover-{}", local.node_id),
-        asks_versions: true,
-        max_in_flight: 1,
-        request_timeout_ms: TIMEOUT_MS,
-        setup_timeout: Backoff::new(TIMEOUT_MS, TIMEOUT_MS),
-        max_idle_ms: None,
-        max_response_bytes: MAX_RESPONSE_BYTES,
-        security: config.link.security(),
-    });
-    let (link, timeout) =
-        (Link::open_quietly(runtime, &link_config, address), Duration::from_millis(TIMEOUT_MS));
+    let link = connect(runtime, config, address);
+    let timeout = Duration::from_millis(TIMEOUT_MS);
     let response = match runtime.timeout(timeout, send(&link, &request, runtime.now() + timeout)).await {
         Ok(Ok(response)) => response,
         Ok(Err(error)) if !matches!(error.kind, LinkErrorKind::Disconnected | LinkErrorKind::Timeout) => {
@@ -80,4 +70,18 @@ pub(crate) async fn probe(
         }
         (error, _) => Reply::Unclear(error.name().to_owned()),
     }
+}
+
+pub(super) fn connect(runtime: &Runtime, config: &QuorumConfig, address: HostPort) -> Link {
+    let link_config = Rc::new(LinkConfig {
+        client_id: format!("recover-{}", config.raft.local.key.node_id),
+        asks_versions: true,
+        max_in_flight: 1,
+        request_timeout_ms: TIMEOUT_MS,
+        setup_timeout: Backoff::new(TIMEOUT_MS, TIMEOUT_MS),
+        max_idle_ms: None,
+        max_response_bytes: MAX_RESPONSE_BYTES,
+        security: config.link.security(),
+    });
+    Link::open_quietly(runtime, &link_config, address)
 }

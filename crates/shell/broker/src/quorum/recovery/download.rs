@@ -1,0 +1,145 @@
+//! Reads the latest metadata snapshot of a recovered quorum, with the credentials of a stopped node and without joining it.
+
+use std::fmt;
+use std::time::Duration;
+
+use headwater_base::config::host_port::HostPort;
+use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset, Uuid};
+use headwater_link::{Link, LinkError};
+use headwater_metadata::{Changes, Image};
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use headwater_protocol::messages::fetch_snapshot_request::{
+    FetchSnapshotRequest, PartitionSnapshot, SnapshotId, TopicSnapshot,
+};
+use headwater_protocol::{Records, Request};
+use headwater_runtime::Runtime;
+
+use super::probe::{TIMEOUT_MS, connect};
+use crate::quorum::quorum_links::send;
+use crate::quorum::{QuorumConfig, storage};
+
+/// Well below the link's limit for a response.
+const CHUNK_BYTES: i32 = 512 << 10;
+
+#[derive(Debug)]
+pub(crate) enum DownloadError {
+    Link(LinkError),
+    Rejected(ErrorCode),
+    Malformed(String),
+}
+
+impl fmt::Display for DownloadError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Link(error) => error.fmt(f),
+            Self::Rejected(ErrorCode::NotLeaderOrFollower) => {
+                f.write_str("that node is not the active controller")
+            }
+            Self::Rejected(code) => write!(f, "the controller responds with {}", code.name()),
+            Self::Malformed(why) => write!(f, "the controller's snapshot is unreadable: {why}"),
+        }
+    }
+}
+
+/// The end offset and the image of the latest snapshot of the controller that leads `epoch` at `address`.
+pub(crate) async fn latest_snapshot(
+    runtime: &Runtime,
+    config: &QuorumConfig,
+    epoch: LeaderEpoch,
+    address: HostPort,
+) -> Result<(Offset, Image), DownloadError> {
+    let download = Download {
+        runtime,
+        link: connect(runtime, config, address),
+        cluster_id: &config.raft.cluster_id,
+        epoch,
+    };
+    let id = download.snapshot_id().await?;
+    let snapshot = storage::decode_snapshot(&download.bytes(&id).await?).map_err(DownloadError::Malformed)?;
+    let mut image = Image::default();
+    let mut changes = Changes::default();
+    for record in &snapshot.records {
+        image.replay(record, &mut changes).map_err(|error| DownloadError::Malformed(error.to_string()))?;
+    }
+    Ok((Offset(id.end_offset), image))
+}
+
+struct Download<'a> {
+    runtime: &'a Runtime,
+    link: Link,
+    cluster_id: &'a str,
+    epoch: LeaderEpoch,
+}
+
+impl Download<'_> {
+    /// A recovered log starts after offset 0, so the response to a fetch from there names a snapshot.
+    async fn snapshot_id(&self) -> Result<SnapshotId, DownloadError> {
+        let partition = FetchPartition {
+            current_leader_epoch: self.epoch.0,
+            last_fetched_epoch: 0,
+            ..FetchPartition::default()
+        };
+        let topic = FetchTopic {
+            topic: METADATA_TOPIC.to_owned(),
+            topic_id: Uuid::METADATA_TOPIC,
+            partitions: vec![partition],
+        };
+        let request = FetchRequest {
+            cluster_id: Some(self.cluster_id.to_owned()),
+            topics: vec![topic],
+            ..FetchRequest::default()
+        };
+        let mut response = self.send(&request).await?;
+        check(response.error_code)?;
+        let partition =
+            response.responses.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(empty)?;
+        check(partition.error_code)?;
+        Ok(SnapshotId { end_offset: partition.snapshot_id.end_offset, epoch: partition.snapshot_id.epoch })
+    }
+
+    async fn bytes(&self, id: &SnapshotId) -> Result<Vec<u8>, DownloadError> {
+        let mut bytes = Vec::new();
+        loop {
+            let partition = PartitionSnapshot {
+                current_leader_epoch: self.epoch.0,
+                snapshot_id: SnapshotId { end_offset: id.end_offset, epoch: id.epoch },
+                position: bytes.len() as i64,
+                ..PartitionSnapshot::default()
+            };
+            let request = FetchSnapshotRequest {
+                cluster_id: Some(self.cluster_id.to_owned()),
+                replica_id: NodeId::NONE.0,
+                max_bytes: CHUNK_BYTES,
+                topics: vec![TopicSnapshot { name: METADATA_TOPIC.to_owned(), partitions: vec![partition] }],
+            };
+            let mut response = self.send(&request).await?;
+            check(response.error_code)?;
+            let chunk =
+                response.topics.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(empty)?;
+            check(chunk.error_code)?;
+            match chunk.unaligned_records {
+                Records::Bytes(more) if !more.is_empty() => bytes.extend_from_slice(&more),
+                _ => return Err(empty()),
+            }
+            if bytes.len() as i64 >= chunk.size {
+                return Ok(bytes);
+            }
+        }
+    }
+
+    async fn send<R: Request>(&self, request: &R) -> Result<R::Response, DownloadError> {
+        let deadline = self.runtime.now() + Duration::from_millis(TIMEOUT_MS);
+        send(&self.link, request, deadline).await.map_err(DownloadError::Link)
+    }
+}
+
+fn check(code: i16) -> Result<(), DownloadError> {
+    match ErrorCode::from_code(code) {
+        ErrorCode::None => Ok(()),
+        code => Err(DownloadError::Rejected(code)),
+    }
+}
+
+fn empty() -> DownloadError {
+    DownloadError::Malformed("a response is empty".to_owned())
+}
