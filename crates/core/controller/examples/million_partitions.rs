@@ -82,6 +82,7 @@ impl Measured {
             is_broker: false,
             static_config: BTreeMap::from([("min.insync.replicas".to_owned(), "2".to_owned())]),
             kraft_version: 1,
+            ignores_case: false,
         });
         let mut it = Self { controller, records: 0, bytes: 0, largest_batch_bytes: 0 };
         let levels = BTreeMap::from([(features::ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);

@@ -23,6 +23,8 @@ pub struct ControllerConfig {
     pub static_config: BTreeMap<String, String>,
     /// The finalized level of `kraft.version`.
     pub kraft_version: i16,
+    /// This node stores partitions on a file system that ignores case, so topic names must differ in more than that.
+    pub ignores_case: bool,
 }
 
 impl ControllerConfig {

@@ -25,6 +25,7 @@ use crate::error::ApiError;
 use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;
 use crate::random::Random;
+use crate::spellings::Spellings;
 use crate::state::Controller;
 use crate::topic_name;
 
@@ -109,10 +110,15 @@ impl Controller {
         }
         let mut records = Vec::new();
         let (mut results, mut other_records) = (Vec::with_capacity(topics.len()), 0);
+        let mut spellings = Spellings::new(self.config.ignores_case, &self.state.image);
         for topic in topics {
             let before = records.len();
-            match self.create(topic, random, quota, &mut records) {
-                Ok(result) => results.push(result),
+            match spellings.check(&topic.name).and_then(|()| self.create(topic, random, quota, &mut records))
+            {
+                Ok(result) => {
+                    spellings.insert(&topic.name);
+                    results.push(result);
+                }
                 Err(error) => results.push(failed(&topic.name, &error)),
             }
             other_records +=

@@ -150,6 +150,7 @@ mod tests {
             is_broker: true,
             static_config: BTreeMap::new(),
             kraft_version: 0,
+            ignores_case: false,
         };
         let mut controller = Controller::from_image(config, Image::default());
         let level = |feature_level| {

@@ -60,6 +60,7 @@ pub mod recovery;
 mod register_broker;
 mod register_controller;
 mod sessions;
+mod spellings;
 mod state;
 pub mod topic_name;
 mod unregister_broker;

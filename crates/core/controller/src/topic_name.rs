@@ -4,7 +4,7 @@
 pub const CLUSTER_METADATA: &str = "__cluster_metadata";
 
 /// Topics that coordinators write (`org.apache.kafka.common.internals.Topic`).
-const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+pub(crate) const INTERNAL: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// True for a topic that coordinators write and clients only read.
 #[must_use]

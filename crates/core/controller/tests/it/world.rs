@@ -27,6 +27,7 @@ pub fn config(node_id: i32, is_broker: bool, pairs: &[(&str, &str)]) -> Controll
         is_broker,
         static_config: pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),
         kraft_version: 1,
+        ignores_case: false,
     }
 }
 

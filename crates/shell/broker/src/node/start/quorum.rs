@@ -60,6 +60,7 @@ fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> Quoru
         is_broker: config.roles.broker,
         static_config: config.texts(),
         kraft_version: 0,
+        ignores_case: config.roles.broker && data.ignores_case(),
     };
     let local = voter(config.node_id, data.metadata.id, endpoints.collect());
     let static_voters = config.quorum.voters.iter().map(|(id, address)| {

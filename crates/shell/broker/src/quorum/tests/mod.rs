@@ -49,6 +49,7 @@ fn config() -> QuorumConfig {
         is_broker: true,
         static_config: BTreeMap::new(),
         kraft_version: 1,
+        ignores_case: false,
     };
     QuorumConfig::new(local(), controller)
 }
