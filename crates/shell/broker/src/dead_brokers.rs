@@ -2,7 +2,7 @@
 //!
 //! The system closes the connections of a killed process and refuses new ones. So the active controller fences a broker at once if
 //! it has no connection here and its listener refuses one. Silence proves nothing: power loss, frozen processes and cuts are left
-//! to `broker.session.timeout.ms`.
+//! to `silent_brokers.rs` and `broker.session.timeout.ms`.
 //!
 //! A wrong verdict loses no record, but it moves leaders. Two rules keep it rare. A refusal counts only at an address that this node
 //! has reached in the life of that process, which standbys find out ahead of their time. And it counts once: a process that is heard

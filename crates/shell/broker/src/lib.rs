@@ -43,6 +43,7 @@ pub mod schema_validation;
 mod schemas_follower;
 mod share;
 pub mod shared_server;
+mod silent_brokers;
 mod storage_follower;
 mod tls;
 mod transaction_end;

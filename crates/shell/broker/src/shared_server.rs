@@ -25,7 +25,7 @@ use crate::loggers::Loggers;
 use crate::logins::Logins;
 use crate::metrics::Metrics;
 use crate::quorum::QuorumHandle;
-use crate::request::BrokerConnections;
+use crate::request::{BrokerConnections, Silences};
 use crate::tls::links::Links;
 
 /// Upper bounds and switches that handlers obey.
@@ -85,6 +85,7 @@ pub struct SharedServer {
     pub links: Links,
     /// Which brokers are connected to the controller of this node.
     pub broker_connections: BrokerConnections,
+    pub(crate) silences: Silences,
     /// What is counted.
     pub metrics: Metrics,
     /// What users that do not exist are told at a login comes from this secret.
@@ -126,6 +127,7 @@ impl SharedServer {
             quorum,
             links,
             broker_connections: BrokerConnections::default(),
+            silences: Silences::default(),
             decoy_key,
             takes_operations: AtomicBool::new(false),
             memory: MemoryPool::new(limits.request_memory_bytes),

@@ -38,6 +38,7 @@ headwater.metrics.token: $(HEADWATER_METRICS_TOKEN)
 {{ . }}: {{ min 2 $factor }}
 {{- end }}
 leader.imbalance.check.interval.seconds: 5
+headwater.failover.timeout.ms: 2000
 {{- if .Values.tls.secretName }}
 # A scale-up can add names to the certificate.
 ssl.allow.san.changes: true

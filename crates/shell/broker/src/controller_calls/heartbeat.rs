@@ -12,6 +12,7 @@ use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResp
 use headwater_runtime::sync::{Either3, select3};
 
 use crate::broker::Broker;
+use crate::silent_brokers;
 
 /// How long a stopping broker waits for the controller's permission.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(30);
@@ -48,7 +49,11 @@ pub(crate) async fn heartbeat(
 pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     let (mut statuses, mut images) = (broker.quorum.statuses(), broker.quorum.images());
     let (mut told_epoch, mut told_offset) = (statuses.get().epoch, Offset::NONE);
+    let short_interval =
+        silent_brokers::heartbeat_interval(broker.config.file()).map_or(interval, |it| it.min(interval));
     loop {
+        // The failover timeout does not apply to the active controller's own broker.
+        let interval = if statuses.get().is_active { interval } else { short_interval };
         let elected = statuses.wait_for(|status| status.leader_id.is_some() && status.epoch != told_epoch);
         let awaited = images
             .wait_for(|image| image.provenance.offset > told_offset && is_awaited(image, broker.node_id));

@@ -7,6 +7,7 @@ mod ordered_appends;
 mod peer;
 mod response;
 mod session;
+mod silences;
 
 pub use broker_connections::{BrokerConnections, HeardBrokers, Incarnation};
 pub use close_hook::CloseHook;
@@ -15,6 +16,7 @@ pub use ordered_appends::OrderedAppends;
 pub use peer::Peer;
 pub use response::{Piece, Response};
 pub use session::Session;
+pub(crate) use silences::Silences;
 
 /// What is reached through a listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -73,6 +73,7 @@ impl Member {
         set("node.id", self.node_id.to_string());
         // Leadership returns to a restarted node within seconds; Kafka's default is five minutes.
         set("leader.imbalance.check.interval.seconds", "5".to_owned());
+        set("headwater.failover.timeout.ms", "2000".to_owned());
         if let Some(port) = self.controller_port {
             let listeners = |host: &str| {
                 let at = |port| HostPort { host: host.to_owned(), port };

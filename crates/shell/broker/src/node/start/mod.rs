@@ -27,6 +27,7 @@ use crate::quorum::Subscriber;
 use crate::schema_validation::RecordValidator;
 use crate::schemas_follower;
 use crate::shared_server::SharedServer;
+use crate::silent_brokers;
 use crate::storage_follower::StorageFollower;
 use crate::tls::links::Links;
 use crate::tls::renewal::{self, Shown};
@@ -102,6 +103,7 @@ pub async fn start_with(
     let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
     if config.roles.controller {
         tasks.0.push(runtime.spawn_local("dead brokers", dead_brokers::run(Arc::clone(&shared))));
+        tasks.0.push(runtime.spawn_local("silent brokers", silent_brokers::run(Arc::clone(&shared))));
     }
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;

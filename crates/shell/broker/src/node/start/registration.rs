@@ -22,6 +22,7 @@ use crate::controller_calls::assign_replicas_to_dirs::assign_replicas_to_dirs;
 use crate::controller_calls::heartbeat::heartbeat;
 use crate::node::{Bound, NodeError};
 use crate::quorum::{RunningQuorum, SubmitError};
+use crate::silent_brokers;
 
 /// Pause before the controller is asked again.
 const ASK_AGAIN: Duration = Duration::from_millis(50);
@@ -271,7 +272,7 @@ fn request(
         cluster_id: broker.cluster_id.clone(),
         incarnation_id,
         listeners: listeners.collect(),
-        features: features.collect(),
+        features: features.chain(silent_brokers::feature(config)).collect(),
         rack: config.rack.clone(),
         is_migrating_zk_broker: false,
         log_dirs: online_directories(broker),
