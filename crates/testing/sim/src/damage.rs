@@ -1,6 +1,6 @@
 //! Damage to files that only help: everything in them can be found again in the logs (case D11).
 
-use headwater_log::disk::{Disk, MemDisk, OpenMode};
+use headwater_log::disk::{Disk, MemDisk, OpenMode, read_whole};
 use headwater_runtime::Random;
 
 /// Files in a partition's folder, by the ends of their names.
@@ -12,6 +12,7 @@ const IN_ROOT: &[&str] = &[
     "replication-offset-checkpoint",
     ".headwater_boot",
     ".headwater_incarnation",
+    ".headwater_run",
     ".headwater_controller_port",
 ];
 /// The metadata log keeps its own counsel.
@@ -63,4 +64,20 @@ fn fill(disk: &MemDisk, path: &str, random: &mut Random) -> std::io::Result<()> 
         }
     }
     file.sync_data()
+}
+
+/// Copies the directory `dir` with all its contents, durably.
+pub(crate) fn copy_tree(from: &MemDisk, to: &MemDisk, dir: &str) -> std::io::Result<()> {
+    for entry in from.list(dir)? {
+        let path = if dir.is_empty() { entry.name } else { format!("{dir}/{}", entry.name) };
+        if entry.is_dir {
+            to.create_dir(&path)?;
+            copy_tree(from, to, &path)?;
+        } else {
+            let file = to.open(&path, OpenMode::Create)?;
+            file.write_at(&read_whole(from, &path, u64::MAX)?.unwrap_or_default(), 0)?;
+            file.sync_data()?;
+        }
+    }
+    to.sync_dir(dir)
 }

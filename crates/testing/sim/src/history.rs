@@ -126,8 +126,8 @@ pub struct PartitionHistory {
     pub repeated: BTreeSet<RecordId>,
     /// The offset after the last record that a producer was told is on disk.
     pub acknowledged_end: i64,
-    /// A bit was flipped in a replica: until the repair a consumer may get an error, or a batch with a wrong CRC.
-    pub has_flipped_bit: bool,
+    /// A replica was damaged: until the repair a consumer may get an error, or a batch with a wrong CRC.
+    pub has_damaged_replica: bool,
     /// What consumers got, in the order of their answers.
     pub seen: Vec<Seen>,
     /// High watermarks that answers told, with the life.
@@ -250,6 +250,10 @@ pub struct Counts {
     pub full_disks: u64,
     /// Bits that were flipped in closed segments.
     pub flipped_bits: u64,
+    /// Segments that were deleted or truncated.
+    pub lost_segments: u64,
+    /// Log directories that were restored from an old copy.
+    pub rollbacks: u64,
     /// Unclean elections of an intact copy that the operator requested.
     pub unclean_elections: u64,
     /// Seeds that ended early, because the faults together exceeded what replication protects against.
@@ -282,6 +286,8 @@ impl Counts {
         self.failed_directories += other.failed_directories;
         self.full_disks += other.full_disks;
         self.flipped_bits += other.flipped_bits;
+        self.lost_segments += other.lost_segments;
+        self.rollbacks += other.rollbacks;
         self.unclean_elections += other.unclean_elections;
         self.unprotected += other.unprotected;
         self.meetings.jobs_met += other.meetings.jobs_met;

@@ -39,12 +39,14 @@ impl Sums {
         let of_clusters = match counts.faults {
             0 => String::new(),
             all => format!(
-                ", {all} faults in all, {} replaced disks, {} failed directories, {} full disks, {} flipped bits, {} failovers, \
-                 {} unclean elections, {} reassignments, {} seeds ended early",
+                ", {all} faults in all, {} replaced disks, {} failed directories, {} full disks, {} flipped bits, {} lost segments, \
+                 {} rollbacks, {} failovers, {} unclean elections, {} reassignments, {} seeds ended early",
                 counts.replaced_disks,
                 counts.failed_directories,
                 counts.full_disks,
                 counts.flipped_bits,
+                counts.lost_segments,
+                counts.rollbacks,
                 counts.failovers,
                 counts.unclean_elections,
                 counts.reassignments,

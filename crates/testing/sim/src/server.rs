@@ -136,6 +136,13 @@ impl Server {
         format_disk(&self.sim.disk(self.node, root), roles, self.id().0, (number + 1) << 8 | index as u64, 0);
     }
 
+    /// Replaces a log directory of a node that is off with the files of `backup`.
+    pub fn restore_disk(&self, index: usize, backup: &MemDisk) {
+        let root = &self.roots[index];
+        self.sim.replace_disk(self.node, root);
+        crate::damage::copy_tree(backup, &self.sim.disk(self.node, root), "").expect("disks without faults");
+    }
+
     /// `node.id`.
     #[must_use]
     pub fn id(&self) -> NodeId {

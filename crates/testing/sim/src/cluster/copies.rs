@@ -3,11 +3,13 @@
 use std::sync::Arc;
 
 use headwater_base::{NodeId, TopicIdPartition};
+use headwater_log::disk::Disk;
 use headwater_metadata::Partition as Registration;
 use headwater_records::batches;
 
 use super::ledger::segments;
 use super::world::World;
+use crate::history::Place;
 use crate::server::Server;
 
 /// A partition in the newest metadata.
@@ -20,18 +22,24 @@ pub(super) struct Assigned {
     pub registration: Arc<Registration>,
 }
 
-/// A batch with a flipped bit.
+/// A batch with a flipped bit, or a segment that has lost batches.
 pub(super) struct Damage {
     pub node: NodeId,
     pub folder: String,
-    /// As it is after the flip.
-    pub batch: Vec<u8>,
+    /// As it is after the flip; `None` if batches are missing.
+    pub batch: Option<Vec<u8>>,
 }
 
 impl Damage {
     /// Whether the batch has left the replica's segments: repaired, compacted away or deleted.
     pub(super) fn is_gone(&self, server: &Server) -> bool {
-        let has_it = |segment: &Vec<u8>| segment.windows(self.batch.len()).any(|bytes| bytes == self.batch);
+        let Some(batch) = &self.batch else {
+            // The replica's claim is enough, because its whole log is then compared with the ledger.
+            let replicas = server.broker().map(|broker| broker.partitions.all()).unwrap_or_default();
+            return replicas.iter().any(|it| it.name.to_string() == self.folder && it.damage().is_empty())
+                || server.disks().iter().all(|disk| matches!(disk.exists(&self.folder), Ok(false)));
+        };
+        let has_it = |segment: &Vec<u8>| segment.windows(batch.len()).any(|bytes| bytes == batch);
         server.disks().iter().all(|disk| match segments(disk, &self.folder) {
             Ok(segments) => !segments.iter().any(has_it),
             Err(error) => error.kind() == std::io::ErrorKind::NotFound,
@@ -52,6 +60,25 @@ impl World {
                 registration: registration.clone(),
             })
             .collect()
+    }
+
+    /// An undamaged partition of a steady topic, of which a node other than `node` has an intact copy.
+    pub(super) fn pick_repairable(&mut self, node: NodeId) -> Option<Assigned> {
+        let mut partitions = self.assigned();
+        partitions.retain(|it| {
+            self.plan.topics.iter().any(|topic| topic.name == it.topic)
+                && !self.damaged.contains_key(&it.id)
+                && self.has_copy_elsewhere(it, node)
+        });
+        (!partitions.is_empty()).then(|| self.random.pick(&partitions))
+    }
+
+    /// Notes that the replica on `node` is damaged; see [`Damage::batch`].
+    pub(super) fn note_damage(&mut self, partition: Assigned, node: NodeId, batch: Option<Vec<u8>>) {
+        let place = Place { topic: partition.id.topic_id, partition: partition.id.partition.0 };
+        self.client.history.borrow_mut().partition(place).has_damaged_replica = true;
+        self.damaged.insert(partition.id, Damage { node, folder: partition.folder, batch });
+        self.has_lost_copies = true;
     }
 
     /// Whether a node has every committed record of a partition, undamaged and on a disk that can be read.

@@ -7,7 +7,7 @@ use headwater_base::Offset;
 use headwater_log::disk::{Disk, Fault as DiskError, FaultKind, MemDisk, Space, read_whole};
 use headwater_records::batches;
 
-use super::copies::{Assigned, Damage};
+use super::copies::Assigned;
 use super::fault::Fault;
 use super::world::World;
 use crate::history::Place;
@@ -99,6 +99,7 @@ pub(super) fn replace(world: &mut World, server: &Server, indexes: Range<usize>)
     if world.plan.faults.contains(&Fault::FullDisk) {
         clear(server);
     }
+    world.backups.remove(&id);
     world.has_lost_copies = true;
     world.rejoining = world.rejoining.or(loses_vote.then_some(id));
     true
@@ -115,16 +116,7 @@ struct Target {
 
 /// Flips a bit in a closed segment of a steady topic, if the node has one of which there is an intact copy elsewhere.
 pub(super) fn flip_bit(world: &mut World, server: &Server) {
-    let mut partitions = world.assigned();
-    partitions.retain(|it| {
-        world.plan.topics.iter().any(|topic| topic.name == it.topic)
-            && !world.damaged.contains_key(&it.id)
-            && world.has_copy_elsewhere(it, server.id())
-    });
-    if partitions.is_empty() {
-        return;
-    }
-    let partition = world.random.pick(&partitions);
+    let Some(partition) = world.pick_repairable(server.id()) else { return };
     let committed = world.replicas.last_committed(partition.id).map_or(Offset::ZERO, |batch| batch.end);
     let targets: Vec<Target> = server
         .disks()
@@ -145,10 +137,8 @@ pub(super) fn flip_bit(world: &mut World, server: &Server) {
         .tell(format_args!("node {}: bit {bit} of the batch at {position} of {path} flips", server.id()));
     disk.flip_bit(&path, 8 * position + bit).expect("the segment was just read");
     bytes[(bit / 8) as usize] ^= 1 << (bit % 8);
-    world.damaged.insert(partition.id, Damage { node: server.id(), folder: partition.folder, batch: bytes });
-    world.has_lost_copies = true;
+    world.note_damage(partition, server.id(), Some(bytes));
     world.count(|counts| counts.flipped_bits += 1);
-    world.client.history.borrow_mut().partition(place).has_flipped_bit = true;
 }
 
 fn closed_batches(disk: &MemDisk, folder: &str, committed: Offset) -> io::Result<Vec<Target>> {

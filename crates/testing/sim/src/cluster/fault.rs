@@ -39,6 +39,13 @@ pub enum Fault {
     /// It goes down and comes back with one or all disks empty, if other nodes have an intact copy of each partition. A voter then
     /// takes the place of its old self, where the quorum allows that.
     LostDisk,
+    /// It is killed, and a closed segment is deleted or truncated, of a partition of which another node has an intact copy.
+    LostSegment,
+    /// One bit flips in an offset index, a time index and a transaction index.
+    FlippedIndexBit,
+    /// It goes down, and a log directory is restored from a copy from before its last start, if other nodes have an intact copy of
+    /// each partition. A voter's metadata log is never rolled back.
+    RolledBackDirectory,
     /// Its wall clock jumps by up to half an hour.
     ClockJump,
     /// In a cluster that is whole the power of one node goes. Memory mode has to bear that.
@@ -48,7 +55,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub(super) const ALL: [Self; 20] = [
+    pub(super) const ALL: [Self; 23] = [
         Self::Kill,
         Self::Stop,
         Self::Freeze,
@@ -69,6 +76,9 @@ impl Fault {
         Self::ClockJump,
         Self::LonePowerLoss,
         Self::LyingDisk,
+        Self::LostSegment,
+        Self::FlippedIndexBit,
+        Self::RolledBackDirectory,
     ];
 
     /// What happens to each node, if the fault falls on all of them.

@@ -11,7 +11,7 @@
 //! |---|---|
 //! | `plan.rs` | what a seed draws: nodes, roles, configuration, kinds of faults, clients |
 //! | `fault.rs`, `nemesis.rs` | the kinds of faults, and when they begin and end |
-//! | `outage.rs`, `disks.rs` | what they do to a node |
+//! | `outage.rs`, `disks.rs`, `files.rs` | what they do to a node |
 //! | `copies.rs` | which disks have an intact copy of a partition; no fault destroys the last one |
 //! | `operator.rs` | elects an intact copy where the controller has no evidence of one |
 //! | `clients.rs` | starts the workloads, and keeps their routes up to date |
@@ -25,6 +25,7 @@ mod clients;
 mod copies;
 mod disks;
 mod fault;
+mod files;
 mod isr;
 mod ledger;
 mod markers;

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use headwater_base::NodeId;
+use headwater_metadata::directory;
 use headwater_protocol::messages::alter_partition_reassignments_request::{
     AlterPartitionReassignmentsRequest, ReassignablePartition, ReassignableTopic,
 };
@@ -44,7 +45,12 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
 
 fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     let open = replicas(&world.servers).remove(&partition.id)?;
-    let intact = open.into_iter().filter(|(node, _)| world.has_copy(partition, *node));
+    // A rolled-back replica may be intact, but it is elected only if all replicas are lost.
+    let is_lost = |node: &NodeId| partition.registration.directory(*node) == Some(directory::LOST);
+    let are_all_lost = partition.registration.replicas.iter().all(is_lost);
+    let intact = open
+        .into_iter()
+        .filter(|(node, _)| (are_all_lost || !is_lost(node)) && world.has_copy(partition, *node));
     let is_first = |node| partition.registration.preferred_replica() == node;
     let best = intact.max_by_key(|(node, replica)| {
         let last_epoch = replica.end_of_known_epoch(partition.registration.leader_epoch);

@@ -6,9 +6,9 @@ use headwater_base::NodeId;
 use headwater_log::disk::FaultKind;
 use headwater_runtime::sim::Node;
 
-use super::disks;
 use super::fault::Fault;
 use super::world::{Abort, World};
+use super::{disks, files};
 use crate::faults::disk_error;
 use crate::server::{Phase, Server};
 
@@ -64,6 +64,9 @@ impl Outage {
             Fault::FullDisk => disks::fill(world, &server),
             Fault::FlippedBit => disks::flip_bit(world, &server),
             Fault::LostDisk => disks::lose(world, &server),
+            Fault::LostSegment => files::lose_segment(world, &server),
+            Fault::FlippedIndexBit => files::flip_index_bit(world, &server),
+            Fault::RolledBackDirectory => files::roll_back(world, &server),
             Fault::ClockJump => {
                 let offset_ms = world.random.below(3_600_000) as i64 - 1_800_000;
                 world.sim.set_wall_clock_offset(server.node(), offset_ms);
@@ -88,6 +91,8 @@ impl Outage {
             | Fault::Blackout
             | Fault::LonePowerLoss
             | Fault::LyingDisk
+            | Fault::LostSegment
+            | Fault::RolledBackDirectory
             | Fault::LostDisk => {
                 world.wanted.insert(id);
             }
@@ -109,7 +114,7 @@ impl Outage {
                 .into_iter()
                 .for_each(|peer| world.sim.set_link_delay(node, peer, Duration::ZERO)),
             Fault::SlowDisk => world.sim.set_disk_delay(node, Duration::ZERO),
-            Fault::Resets | Fault::ClockJump | Fault::FlippedBit => {}
+            Fault::Resets | Fault::ClockJump | Fault::FlippedBit | Fault::FlippedIndexBit => {}
         }
         Ok(())
     }

@@ -116,7 +116,10 @@ impl Plan {
             // One append must not be larger than the free space of a healthy disk.
             overrides.insert("replica.fetch.max.bytes".to_owned(), "8000".to_owned());
         }
-        if self.faults.contains(&Fault::FlippedBit) {
+        if [Fault::FlippedBit, Fault::LostSegment, Fault::FlippedIndexBit]
+            .iter()
+            .any(|it| self.faults.contains(it))
+        {
             overrides.insert("headwater.log.scrub.interval.ms".to_owned(), "1500".to_owned());
             overrides.entry("log.initial.task.delay.ms".to_owned()).or_insert_with(|| "500".to_owned());
             // The log that is lied about must stay in one segment.

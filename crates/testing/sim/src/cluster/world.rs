@@ -13,6 +13,7 @@ use headwater_runtime::sim::{Node, Sim};
 
 use super::copies::Damage;
 use super::fault::Fault;
+use super::files::Backup;
 use super::isr::IsrWatch;
 use super::nemesis::LIED_ABOUT;
 use super::plan::Plan;
@@ -64,7 +65,9 @@ pub(super) struct World {
     pub outages: Vec<(NodeId, Fault)>,
     /// Nodes with a disk that has no free space at all.
     pub out_of_space: BTreeSet<NodeId>,
-    /// Replicas with a flipped bit; one of a partition at most.
+    /// Copies of each node's disks from before its last start.
+    pub backups: BTreeMap<NodeId, Backup>,
+    /// Damaged replicas; one of a partition at most.
     pub damaged: BTreeMap<TopicIdPartition, Damage>,
     /// A disk was replaced or damaged since the cluster was whole.
     pub has_lost_copies: bool,
@@ -115,6 +118,7 @@ impl World {
             wanted: BTreeSet::new(),
             outages: Vec::new(),
             out_of_space: BTreeSet::new(),
+            backups: BTreeMap::new(),
             damaged: BTreeMap::new(),
             has_lost_copies: false,
             rejoining: None,
@@ -268,6 +272,9 @@ impl World {
                     self.count(|counts| counts.starts += 1);
                     if !self.out_of_space.contains(&id) {
                         self.ailing.remove(&id);
+                    }
+                    if self.plan.faults.contains(&Fault::RolledBackDirectory) {
+                        self.backups.insert(id, Backup::of(self, server));
                     }
                     if has_failed_directory {
                         disks::fail_directory(server);

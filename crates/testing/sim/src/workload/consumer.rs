@@ -249,10 +249,11 @@ pub async fn reset(
 
 /// Writes down what a partition's part of an answer shows.
 pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data: &PartitionData) -> Taken {
-    let has_flipped_bit = client.history.borrow().partitions.get(&place).is_some_and(|it| it.has_flipped_bit);
+    let has_damaged_replica =
+        client.history.borrow().partitions.get(&place).is_some_and(|it| it.has_damaged_replica);
     match ErrorCode::from_code(data.error_code) {
         ErrorCode::None => {}
-        ErrorCode::CorruptMessage if has_flipped_bit => return Taken::Later,
+        ErrorCode::CorruptMessage if has_damaged_replica => return Taken::Later,
         ErrorCode::OffsetOutOfRange => return Taken::OutOfRange,
         code if is_passing(code) => return Taken::Later,
         code => {
@@ -284,7 +285,7 @@ pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data
             partition.seen.append(&mut seen);
             Taken::Good
         }
-        Err(_) if has_flipped_bit => Taken::Later,
+        Err(_) if has_damaged_replica => Taken::Later,
         Err(why) => {
             history
                 .unexplained

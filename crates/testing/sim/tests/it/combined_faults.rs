@@ -102,3 +102,34 @@ fn leaders_with_a_full_disk_that_keep_leading() {
 fn followers_that_append_on_top_of_unproven_records() {
     finds_in(DIVERGED, PlantedBug::UnprovenRecordsKept, compacted_copy_leads);
 }
+
+fn lost_segments(plan: &mut Plan) {
+    rounds(&[Fault::FlippedIndexBit, Fault::LostSegment], plan);
+}
+
+/// With `min.insync.replicas=1`, only the broker that stopped last can be elected.
+fn all_stopped_and_one_rolled_back(plan: &mut Plan) {
+    rounds(&[Fault::StopAll, Fault::RolledBackDirectory], plan);
+    eligible_leader_replicas(1, plan);
+    (plan.gap, plan.shape.directories) = (Duration::from_secs(3), 1);
+    plan.topics[0].configs.insert("min.insync.replicas".to_owned(), "1".to_owned());
+}
+
+#[test]
+fn lost_files_are_repaired_under_all_workloads() {
+    let counts = hold(headwater_testkit::seed_count(3), |plan| {
+        plan.faults = vec![Fault::LostSegment, Fault::FlippedIndexBit, Fault::RolledBackDirectory];
+        (plan.in_rounds, plan.count, plan.roles.voters) = (false, 12, vec![1]);
+    });
+    assert!(counts.lost_segments > 0 && counts.flipped_bits > 0, "{counts:?}");
+}
+
+#[test]
+fn missing_segments_that_look_like_gaps() {
+    finds_in(DIVERGED, PlantedBug::NoManifest, lost_segments);
+}
+
+#[test]
+fn rolled_back_replicas_that_are_elected() {
+    finds_in(LOST, PlantedBug::RollbackIgnored, all_stopped_and_one_rolled_back);
+}

@@ -1,6 +1,7 @@
 //! A replica counts as having the records only on evidence, and one that has them counts.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{NodeId, Offset, PartitionIndex, PlantedBug, TopicPartition};
@@ -117,11 +118,44 @@ impl Cluster {
 
     /// Stops the nodes one after the other. Node 3 is the last member of the ISR then.
     fn stop_in_order(&self) {
-        for node in &self.three.nodes {
-            node.stop();
-            self.three.until(|_| node.phase() == Phase::Stopped);
-            node.kill();
-        }
+        (1..=3).for_each(|id| self.stop(id));
+    }
+
+    fn stop(&self, id: i32) {
+        let node = self.node(id);
+        node.stop();
+        self.three.until(|_| node.phase() == Phase::Stopped);
+        node.kill();
+    }
+
+    fn replica(&self, id: i32, topic: &str) -> Arc<headwater_storage::partition::Partition> {
+        let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) };
+        self.node(id).broker().unwrap().partitions.partition(&name).unwrap()
+    }
+
+    fn segments(&self, id: i32, topic: &str) -> Vec<String> {
+        let files = self.node(id).disks()[0].list(&format!("{topic}-0")).unwrap();
+        files
+            .iter()
+            .filter(|it| it.name.ends_with(".log"))
+            .map(|it| format!("{topic}-0/{}", it.name))
+            .collect()
+    }
+
+    fn delete_segment(&self, id: i32, topic: &str, index: usize) {
+        self.node(id).disks()[0].remove_file(&self.segments(id, topic)[index]).unwrap();
+    }
+
+    /// The number of records in a replica's files.
+    fn stored_records(&self, id: i32, topic: &str) -> i64 {
+        let count = |path: &String| {
+            let bytes = read_whole(&self.node(id).disks()[0], path, u64::MAX).unwrap().unwrap();
+            headwater_records::batches(&bytes)
+                .map_while(Result::ok)
+                .map(|it| i64::from(it.record_count))
+                .sum::<i64>()
+        };
+        self.segments(id, topic).iter().map(count).sum()
     }
 
     fn blackout(&self) {
@@ -364,4 +398,113 @@ fn no_unclean_election_is_held_before_the_session_has_expired() {
     let cluster = with_last_replica_killed(1, UNCLEAN);
     cluster.start(&[2]);
     assert_eq!(cluster.records_with("pair", &[2]), RECORDS, "afterwards it is");
+}
+
+/// Node 3 stops last, and its directory is replaced with a copy from its previous run.
+fn with_rolled_back_leader(is_copy_clean: bool, has_run_number: bool, planted: PlantedBug) -> Cluster {
+    let cluster = Cluster::new(Setup { min_isr: 1, voters: &[1], planted, ..USUAL });
+    cluster.create("pair", &[3, 2], &[]);
+    if is_copy_clean {
+        cluster.stop(3);
+    }
+    let copy = cluster.node(3).disks()[0].fork();
+    if !has_run_number {
+        copy.remove_file(".headwater_run").unwrap();
+    }
+    cluster.start(&[3]);
+    cluster.records_with("pair", &[2, 3]);
+    cluster.write("pair");
+    cluster.stop(2);
+    cluster.stop(3);
+    cluster.node(3).restore_disk(0, &copy);
+    cluster.start(&[2, 3]);
+    cluster
+}
+
+#[test]
+fn a_rolled_back_replica_truncates_no_other() {
+    for (is_copy_clean, has_run_number) in [(true, true), (false, true), (true, false)] {
+        let cluster = with_rolled_back_leader(is_copy_clean, has_run_number, PlantedBug::Nothing);
+        cluster.assert_stays_leaderless("pair");
+        cluster.elect_uncleanly();
+        assert_eq!(cluster.records_with("pair", &[2, 3]), 2 * RECORDS);
+        // Once it has caught up, it is trusted again.
+        cluster.stop(2);
+        cluster.start(&[3]);
+        assert_eq!(cluster.records_with("pair", &[3]), 2 * RECORDS);
+    }
+    let planted = with_rolled_back_leader(true, true, PlantedBug::RollbackIgnored);
+    assert_eq!(planted.records_with("pair", &[2, 3]), RECORDS);
+}
+
+/// A topic `many` with a segment for every few records.
+fn with_segments(replicas: &[i32], planted: PlantedBug) -> Cluster {
+    let cluster = Cluster::new(Setup { min_isr: 1, planted, ..USUAL });
+    cluster.create("many", replicas, &[("segment.ms", "20")]);
+    cluster
+}
+
+#[test]
+fn replicas_with_missing_segments_repair_each_other() {
+    // Pairs of a node and the index of the segment that it loses.
+    let cases: [&[(i32, usize)]; 3] = [&[(3, 0)], &[(3, 0), (2, 1), (1, 2)], &[(3, 1), (2, 1)]];
+    for losses in cases {
+        let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
+        cluster.stop_in_order();
+        losses.iter().for_each(|(id, index)| cluster.delete_segment(*id, "many", *index));
+        cluster.start(&[1, 2, 3]);
+        cluster.three.until(|_| (1..=3).all(|id| cluster.stored_records(id, "many") == RECORDS));
+        assert!((1..=3).all(|id| cluster.replica(id, "many").extent() == (Offset(0), Offset(RECORDS))));
+    }
+    let planted = with_segments(&[3, 2, 1], PlantedBug::NoManifest);
+    planted.stop_in_order();
+    planted.delete_segment(3, "many", 0);
+    planted.start(&[1, 2, 3]);
+    planted.three.until(|_| planted.replica(1, "many").extent().0 > Offset(0));
+}
+
+#[test]
+fn the_scrub_finds_a_segment_that_was_deleted_under_a_running_node() {
+    let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
+    cluster.delete_segment(2, "many", 1);
+    cluster.three.until(|_| cluster.stored_records(2, "many") == RECORDS);
+}
+
+#[test]
+fn the_only_replica_names_its_loss_and_continues_after_it() {
+    for loss in [Loss::Folder, Loss::Segment] {
+        let cluster = Cluster::new(USUAL);
+        cluster.create("only", &[3], &[]);
+        cluster.stop(3);
+        cluster.lose(3, "only", loss);
+        for _ in 0..2 {
+            cluster.start(&[3]);
+            assert_eq!(cluster.records_with("only", &[3]), RECORDS + 1, "{loss:?}");
+            assert_eq!(cluster.replica(3, "only").damage()[0].offsets, Offset(0)..Offset(RECORDS));
+            cluster.node(3).power_loss();
+        }
+    }
+}
+
+#[test]
+fn topics_that_differ_in_case_never_share_a_directory() {
+    let cluster = Cluster::new(Setup { voters: &[1], ..USUAL });
+    // The controller does not know this broker's file system.
+    cluster.node(3).disks()[0].ignore_case();
+    let mut topic = NewTopic::new("T");
+    topic.assignments = vec![(0, vec![2, 3])];
+    cluster.three.create(topic);
+    cluster.write(TOPIC);
+    assert_eq!(cluster.node(3).broker().unwrap().partitions.topic("T").unwrap().unopened(), 1);
+    assert_eq!(dir::scan(&cluster.node(3).disks()[0]).unwrap().stray, [""; 0]);
+    assert_eq!(cluster.stored_records(3, TOPIC), 2 * RECORDS);
+
+    cluster.node(1).disks()[0].ignore_case();
+    cluster.start(&[1]);
+    cluster.administer(async |admin| {
+        for (names, created) in [(["orders", "Orders"], 1), (["ORDERS", "__Cluster_Metadata"], 0)] {
+            let results = admin.create_topics(names.map(NewTopic::new).into(), false).await.unwrap();
+            assert_eq!(results.iter().filter(|(_, result)| result.is_ok()).count(), created);
+        }
+    });
 }

@@ -34,5 +34,6 @@ mod scrub;
 mod seeds;
 mod sequences;
 mod share_groups;
+mod silent_nodes;
 mod support;
 mod three;
