@@ -49,6 +49,16 @@ const ALLOWED: &[Allowed] = &[
         reason: "a segment opens its files when a shared reader first needs them",
     },
     Allowed {
+        path: "crates/core/log/src/manifest/",
+        rule: "interior-mutability",
+        reason: "syncs, retention and compaction write the manifest without the log's lock",
+    },
+    Allowed {
+        path: "crates/core/log/src/lock.rs",
+        rule: "interior-mutability",
+        reason: "it locks segments and manifests",
+    },
+    Allowed {
         path: "crates/core/subjects/src/lazy.rs",
         rule: "interior-mutability",
         reason: "texts and GUIDs follow from the records alone, and are computed when a shared reader first needs them",
