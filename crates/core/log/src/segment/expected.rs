@@ -34,6 +34,12 @@ impl Expected {
 }
 
 impl State {
+    /// Whether the transaction index is used although it has no checksum. A rebuild would skip the markers in a corrupt range.
+    pub(super) fn keeps_unverified_transactions(&self) -> bool {
+        self.expected.transaction_index.is_some_and(|checksum| checksum.len == 0)
+            && self.damage.iter().any(|damage| !damage.is_missing())
+    }
+
     /// Extends the checksum to the aborted transactions that were appended since it was computed.
     pub(super) fn update_checksum(&mut self) {
         let Some(aborted) = &self.aborted else { return };

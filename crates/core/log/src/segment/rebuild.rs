@@ -157,7 +157,10 @@ impl Segment {
             let bytes = read_whole_in(self.disk.as_ref(), &path, MAX_TRANSACTION_INDEX, mode);
             let bytes = bytes.map_err(LogError::io(&path))?.unwrap_or_default();
             let aborted = transaction::decode(&bytes, self.base)
-                .filter(|entries| state.expected.accepts_transactions(&bytes, entries))
+                .filter(|entries| {
+                    state.keeps_unverified_transactions()
+                        || state.expected.accepts_transactions(&bytes, entries)
+                })
                 .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "not a transaction index"))
                 .map_err(failed)?;
             state.aborted_stored = aborted.len();
