@@ -21,6 +21,8 @@ pub(crate) fn invalid_config(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidConfig, message)
 }
 
+const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+
 impl Controller {
     /// Checks everything that a resource would set: `all`, of which `set` are new values.
     pub(crate) fn check_resource<'a>(
@@ -57,13 +59,33 @@ impl Controller {
                     let message = "Default group resources are not allowed.";
                     return Err(ApiError::new(ErrorCode::InvalidRequest, message));
                 }
-                group::validate_all(all, &|key| self.effective_node_value(key)).map_err(invalid_config)
+                group::validate_all(all, &|key| self.effective_node_value(key)).map_err(invalid_config)?;
+                all.get(DEAD_LETTER_TOPIC)
+                    .map_or(Ok(()), |topic| self.check_dead_letter_topic(resource, topic))
             }
             ResourceType(other) => {
                 let message = format!("Unknown resource type {other}");
                 Err(ApiError::new(ErrorCode::InvalidRequest, message))
             }
         }
+    }
+
+    /// A dead-letter topic that refuses letters stalls its group. A topic that does not exist yet is accepted, and so is the
+    /// group's current one.
+    fn check_dead_letter_topic(&self, group: &ConfigResource, name: &str) -> Result<(), ApiError> {
+        const ENABLE: &str = "errors.deadletterqueue.group.enable";
+        let image = &self.state.image;
+        let topic = ConfigResource { kind: ResourceType::TOPIC, name: name.trim().into() };
+        let is_enabled =
+            image.configs.value(&topic, ENABLE).is_some_and(|it| it.trim().eq_ignore_ascii_case("true"));
+        let is_unchanged =
+            image.configs.value(group, DEAD_LETTER_TOPIC).is_some_and(|it| it.trim() == name.trim());
+        if is_enabled || is_unchanged || image.topics.id_of(&topic.name).is_none() {
+            return Ok(());
+        }
+        Err(invalid_config(format!(
+            "The topic {name} does not accept dead letters. Set {ENABLE}=true on it first."
+        )))
     }
 
     /// Checks the values that a request sets on a topic, and all of its values together.

@@ -168,7 +168,8 @@ impl SharePartition {
     /// Follows the log's start offset: retention does not wait for a queue. Later acknowledgements below it succeed.
     pub fn advance_log_start(&mut self, log_start_offset: Offset) {
         if log_start_offset.0 > self.ranges.start() {
-            let unfinished = self.ranges.unfinished();
+            let unread = (log_start_offset.0 - self.ranges.end()).max(0);
+            let unfinished = self.ranges.unfinished() + unread;
             self.ranges.remove_below(log_start_offset.0);
             self.removed_records += (unfinished - self.ranges.unfinished()).unsigned_abs();
             self.store_start_offset();

@@ -6,6 +6,7 @@
 mod maintenance;
 mod operations;
 mod record;
+mod truncation;
 
 use std::collections::BTreeMap;
 

@@ -200,7 +200,9 @@ fn admit<'b>(
     if terms.has_foreign_records {
         return Err(Refused::code(ErrorCode::TransactionalIdAuthorizationFailed));
     }
-    request.check_topic(AclOperation::Write, &topic.name, topic.topic_id).map_err(Refused::code)?;
+    if !request.is_dead_letter_write(&topic.name, topic.topic_id) {
+        request.check_topic(AclOperation::Write, &topic.name, topic.topic_id).map_err(Refused::code)?;
+    }
     let found = if request.version >= TOPIC_IDS_FROM {
         request.broker.partition_by_id(topic.topic_id, wanted.index)
     } else {

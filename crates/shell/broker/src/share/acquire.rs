@@ -61,11 +61,14 @@ impl LeaderSharePartition {
         self.log.offsets(self.leader_epoch).map_err(deposed)
     }
 
-    /// Parks the fetch. `None` while the partition loads or its window is full.
+    /// Parks the fetch. `None` while the partition loads, checks for an offset reset, or its window is full.
     fn next(&self, parked: &Arc<ParkedFetch>) -> Result<Option<Next>, ErrorCode> {
         self.park(parked);
         let log_start = self.offsets()?.log_start;
         let next = self.step(|active, _| {
+            if active.awaits_reset_check {
+                return (None, false);
+            }
             active.machine.advance_log_start(log_start);
             let (bound, may_be_sparse) =
                 (active.settings.bound, active.settings.partition.records_can_wait());
@@ -149,7 +152,7 @@ impl LeaderSharePartition {
     ) -> Result<Option<Delivery>, ErrorCode> {
         let Walked { batches, places } = walked;
         let acquired = self.step(|active, now| {
-            active.store_start();
+            active.store_count();
             (active.machine.acquire(now, &demand.request, next.position.offset, batches), false)
         })?;
         let acquired = acquired.unwrap_or_default();
@@ -164,7 +167,10 @@ impl LeaderSharePartition {
     fn extract_if_sparse(&self, delivery: &mut Delivery, next: Next, mode: ReadMode) {
         let offsets = delivery.slice.end_offset_bound.0 - delivery.slice.base_offset.0;
         if next.may_be_sparse && delivery.record_count() * SPARSE_DIVISOR <= offsets {
-            delivery.extract = self.walk(&delivery.slice, mode).extract(&delivery.acquired).ok();
+            delivery.extract = self
+                .walk(&delivery.slice, mode)
+                .extract(&delivery.acquired, &self.context.decoded, self.log.id)
+                .ok();
         }
     }
 

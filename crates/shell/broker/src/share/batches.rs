@@ -6,15 +6,17 @@
 use std::cell::RefCell;
 use std::io;
 
-use headwater_base::Offset;
+use headwater_base::{Offset, TopicIdPartition};
 use headwater_log::{AbortedTransaction, LogSlice};
 use headwater_protocol::messages::share_fetch_response::AcquiredRecords;
 use headwater_records::validate::decompressed_limit;
 use headwater_records::{
-    BatchBuilder, BatchHeader, BatchOptions, BatchView, Compression, HEADER_SIZE, Header, Record, Scratch,
+    BatchBuilder, BatchHeader, BatchOptions, BatchView, Compression, HEADER_SIZE, Record, Scratch,
 };
 use headwater_runtime::Runtime;
 use headwater_share::{DELIVER_AT_HEADER, FetchPosition, LogBatch, RecordInfo, key_hash, parse_deliver_at};
+
+use super::decoded::{BatchKey, DecodedBatch, DecodedBatches, DecodedRecord};
 
 /// After a batch of less than this size, the next ones are probably small too, and [`READ_AHEAD_BYTES`] are read at once.
 const SMALL_BATCH_BYTES: usize = 2 * 1024;
@@ -177,7 +179,12 @@ impl<'a> Walk<'a> {
     }
 
     /// The acquired records as uncompressed batches with their original offsets, as compaction would leave them.
-    pub(super) fn extract(mut self, acquired: &[AcquiredRecords]) -> Result<Vec<u8>, WalkError> {
+    pub(super) fn extract(
+        mut self,
+        acquired: &[AcquiredRecords],
+        cache: &DecodedBatches,
+        partition: TopicIdPartition,
+    ) -> Result<Vec<u8>, WalkError> {
         let overlaps = |first: Offset, last: Offset| {
             let next = acquired.get(acquired.partition_point(|range| range.last_offset < first.0));
             next.is_some_and(|range| range.first_offset <= last.0)
@@ -190,13 +197,25 @@ impl<'a> Walk<'a> {
                 let options =
                     BatchOptions { compression: Compression::default(), ..BatchOptions::of(&header) };
                 let mut builder = BatchBuilder::new(options);
-                self.records(|record| {
-                    if overlaps(record.offset, record.offset) {
-                        let headers: Vec<Header<'_>> = record.headers().collect();
-                        let delta = (record.offset.0 - header.base_offset.0) as i32;
-                        builder.append_at(delta, record.timestamp, record.key, record.value, &headers);
+                let key = BatchKey::of(partition, &header);
+                if let Some(records) = cache.get(key) {
+                    for range in acquired {
+                        let first = records.partition_point(|it| it.offset.0 < range.first_offset);
+                        let wanted =
+                            records[first..].iter().take_while(|it| it.offset.0 <= range.last_offset);
+                        wanted.for_each(|record| record.append_to(&mut builder, header.base_offset));
                     }
-                })?;
+                } else {
+                    let mut decoded = DecodedBatch::default();
+                    self.records(|record| {
+                        let record = DecodedRecord::from(record);
+                        if overlaps(record.offset, record.offset) {
+                            record.append_to(&mut builder, header.base_offset);
+                        }
+                        decoded.push(record);
+                    })?;
+                    cache.insert(key, decoded);
+                }
                 builder.end_at(header.last_offset_delta);
                 extract.append(&mut builder.build());
             }

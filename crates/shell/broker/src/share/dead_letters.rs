@@ -84,6 +84,23 @@ pub(super) async fn write(
     writer.send(&letters).await
 }
 
+fn is_allowed_name(name: &str, prefix: &str) -> bool {
+    name.starts_with(prefix) && !name.starts_with("__")
+}
+
+impl ShareContext {
+    /// Whether brokers may write dead letters to a topic.
+    pub(crate) fn accepts_dead_letters(&self, topic: &str) -> bool {
+        let image = self.server.image();
+        let resource = ConfigResource { kind: ResourceType::TOPIC, name: topic.into() };
+        is_allowed_name(topic, &self.server.config.groups().share.dead_letter_topic_prefix)
+            && image
+                .configs
+                .value(&resource, CONSENT)
+                .is_some_and(|it| it.trim().eq_ignore_ascii_case("true"))
+    }
+}
+
 /// The partition for the letters, if the topic may be used. Creates the topic if the broker's settings allow it.
 async fn destination(
     context: &ShareContext,
@@ -92,7 +109,7 @@ async fn destination(
 ) -> Result<TopicIdPartition, String> {
     let settings = context.server.config.groups();
     let prefix = &settings.share.dead_letter_topic_prefix;
-    if !name.starts_with(prefix) || name.starts_with("__") {
+    if !is_allowed_name(name, prefix) {
         return Err(format!("the name does not start with \"{prefix}\", or is that of an internal topic"));
     }
     if settings.share.create_dead_letter_topics && context.server.image().topics.by_name(name).is_none() {
@@ -100,9 +117,7 @@ async fn destination(
     }
     let image = context.server.image();
     let topic = image.topics.by_name(name).ok_or("the topic does not exist")?;
-    let resource = ConfigResource { kind: ResourceType::TOPIC, name: Arc::clone(&topic.name) };
-    if !image.configs.value(&resource, CONSENT).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
-    {
+    if !context.accepts_dead_letters(name) {
         return Err(format!("the topic does not have {CONSENT}=true"));
     }
     let count = i32::try_from(topic.partition_count()).unwrap_or(i32::MAX).max(1);

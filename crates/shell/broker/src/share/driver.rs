@@ -1,26 +1,26 @@
 //! The task of one share partition: loads its state, carries out the machine's writes and dead letters, and runs its timers.
 
-use std::sync::Arc;
+use std::cell::Cell;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, Offset, PlantedBug};
+use headwater_base::{ErrorCode, PlantedBug};
 use headwater_runtime::sync::{Either, Either3, select2, select3};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Tick};
-use headwater_share::state::{ReadState, StoredState, WriteState};
-use headwater_share::{DeadLetter, SharePartition, StateWrite, client_error};
+use headwater_share::state::{ReadStateSummary, WriteState};
+use headwater_share::{DeadLetter, StateWrite, client_error};
 
-use super::partition::Active;
-use super::settings::{DeadLetterTopic, OffsetReset};
-use super::{LeaderSharePartition, ShareSettings, dead_letters};
+use super::load::{Stored, load};
+use super::settings::DeadLetterTopic;
+use super::{LeaderSharePartition, dead_letters};
 
-/// How long fetches wait before they are told that loading has failed, so that clients do not retry in a tight loop.
-const LOAD_FAILURE_PAUSE: Duration = Duration::from_millis(500);
+/// How long deliveries wait for the check for an offset reset.
+const RESET_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long the back-offs of a group without consumers are kept. A group that was deleted never comes back for them.
 const BACKOFF_RETENTION: Duration = Duration::from_hours(7 * 24);
 
 struct Driver<'a> {
     partition: &'a LeaderSharePartition,
-    state_epoch: i32,
+    stored: &'a Cell<Stored>,
     write: Option<LocalBoxFuture<'a, Result<(), ErrorCode>>>,
     dead_letters: Option<LocalBoxFuture<'a, Result<(), String>>>,
     lines: LineLimit,
@@ -30,9 +30,18 @@ struct Driver<'a> {
 /// Serves a share partition until it is unused, fenced or no longer led. Returns the error for its remaining requests.
 pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
     let serve = async {
-        let state_epoch = load(partition).await?;
-        let (lines, was_full) = (LineLimit::new(), false);
-        Driver { partition, state_epoch, write: None, dead_letters: None, lines, was_full }.serve().await
+        let stored = Cell::new(load(partition).await?);
+        let driver = Driver {
+            partition,
+            stored: &stored,
+            write: None,
+            dead_letters: None,
+            lines: LineLimit::new(),
+            was_full: false,
+        };
+        let (Either::First(ended) | Either::Second(ended)) =
+            select2(driver.serve(), detect_reset(partition, &stored)).await;
+        ended
     };
     match select2(serve, follow_metadata(partition)).await {
         Either::First(Err(error)) | Either::Second(Err(error)) => error,
@@ -58,7 +67,7 @@ async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCo
     // The error means that the node stops.
     while images.changed().await.is_ok() {
         partition.offsets()?;
-        let settings = settings(partition);
+        let settings = partition.settings();
         partition.step(|active, _| {
             let changed = active.settings != settings;
             if changed {
@@ -71,77 +80,27 @@ async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCo
     Ok(())
 }
 
-fn settings(partition: &LeaderSharePartition) -> ShareSettings {
+/// Ends with an error if the group's offsets were reset or deleted after the load. The next fetch then loads the new state.
+///
+/// A reset needs a group without members, but the share session of an evicted member keeps the partition loaded.
+async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -> Result<(), ErrorCode> {
     let server = &partition.context.server;
-    ShareSettings::of(&server.image(), &server.config.groups().share, &partition.key.group)
-}
-
-/// Reads the stored state, which fences the previous leader, and activates the partition. Returns the state epoch.
-async fn load(partition: &LeaderSharePartition) -> Result<i32, ErrorCode> {
-    let StoredState { state_epoch, mut start_offset, batches } = read_state(partition).await?;
-    let (reset, is_new) = (settings(partition).reset, start_offset < Offset::ZERO);
-    if is_new {
-        start_offset = resolve_start(partition, reset).await?;
-    }
-    let (settings, planted) = (settings(partition), partition.context.server.runtime.planted());
-    if planted == PlantedBug::ShareHolesSkipped {
-        start_offset = batches.last().map_or(start_offset, |last| last.first_offset);
-    }
-    let mut config = settings.partition;
-    if planted == PlantedBug::ShareKeysForgotten && !is_new {
-        config.order_by_key = false;
-    }
-    if planted == PlantedBug::ShareDeliveryTimesForgotten && !is_new {
-        config.deliver_at = false;
-    }
-    let machine = SharePartition::load(partition.now(), config, start_offset, &batches);
-    let mut active = Active::new(machine, settings, state_epoch);
-    // The next leader would resolve `latest` again and skip the records in between. An empty partition has no start offset
-    // in Kafka's descriptions, so there it is stored with the first delivery, or when the last member leaves.
-    active.has_unstored_start = is_new && reset != OffsetReset::Earliest;
-    if partition.offsets()?.log_end > Offset::ZERO {
-        active.store_start();
-    }
-    partition.activate(active);
-    Ok(state_epoch)
-}
-
-/// Waits for a coordinator that is unavailable: the Java client fails if a fetch returns that error.
-async fn read_state(partition: &LeaderSharePartition) -> Result<StoredState, ErrorCode> {
-    static LINES: LineLimit = LineLimit::new();
-    let runtime = &partition.context.server.runtime;
     loop {
-        let read = ReadState { key: partition.key.clone(), leader_epoch: partition.leader_epoch };
-        let error = match partition.context.persist(read).await {
-            Ok(stored) => return Ok(stored),
-            Err(error) => error,
-        };
-        if let Some(unlogged) = LINES.admit(runtime.now()) {
-            let (group, code) = (&*partition.key.group, error.name());
-            tracing::warn!(group, partition = %partition.log.name, code, unlogged, "cannot read share state");
+        partition.check_due.notified().await;
+        let known = stored.get();
+        let read = partition.context.persist(ReadStateSummary { key: partition.key.clone() });
+        match server.runtime.timeout(RESET_CHECK_TIMEOUT, read).await {
+            _ if !server.config.groups().share.stores_state => {}
+            Ok(Ok(found))
+                if found.state_epoch != known.state_epoch || found.start_offset < known.start_offset =>
+            {
+                return Err(ErrorCode::NotLeaderOrFollower);
+            }
+            // After another error the next write fails too.
+            Ok(_) => {}
+            Err(_) => partition.check_due.notify_one(),
         }
-        if error != ErrorCode::CoordinatorNotAvailable {
-            runtime.sleep(LOAD_FAILURE_PAUSE).await;
-            return Err(client_error(error));
-        }
-        if partition.close_if_unused() {
-            return Err(ErrorCode::NotLeaderOrFollower);
-        }
-    }
-}
-
-/// Where a group begins that has no start offset. With no record as young as `by_duration` asks, that is the end.
-async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> Result<Offset, ErrorCode> {
-    let offsets = partition.offsets()?;
-    match reset {
-        OffsetReset::Earliest => Ok(offsets.log_start),
-        OffsetReset::Latest => Ok(offsets.high_watermark),
-        OffsetReset::ByDuration(ms) => {
-            let (log, since_ms) =
-                (Arc::clone(&partition.log), partition.now().wall_ms.saturating_sub(ms).max(0));
-            let found = partition.context.cold_reads.run(move || log.offset_for_timestamp(since_ms)).await?;
-            Ok(found.map_or(offsets.high_watermark, |(found, _)| found.offset.min(offsets.high_watermark)))
-        }
+        partition.step(|active, _| ((), std::mem::take(&mut active.awaits_reset_check)))?;
     }
 }
 
@@ -200,8 +159,15 @@ impl<'a> Driver<'a> {
         if context.server.runtime.planted() == PlantedBug::ShareStateNotWritten {
             return Box::pin(async { Ok(()) });
         }
-        let (key, state_epoch, leader_epoch) = (key.clone(), self.state_epoch, *leader_epoch);
-        Box::pin(context.persist(WriteState { key, state_epoch, leader_epoch, write }))
+        let stored = self.stored;
+        let written = Stored { start_offset: write.start_offset, ..stored.get() };
+        let write = WriteState {
+            key: key.clone(),
+            state_epoch: written.state_epoch,
+            leader_epoch: *leader_epoch,
+            write,
+        };
+        Box::pin(async move { context.persist(write).await.map(|()| stored.set(written)) })
     }
 
     /// After any error but an unavailable coordinator, the stored state is no longer the one that was loaded.

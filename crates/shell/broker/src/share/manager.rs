@@ -1,7 +1,8 @@
 //! The share sessions of a broker and the share partitions that they use (`SharePartitionManager`).
 //!
 //! A share partition is loaded by the first fetch and dropped when the sessions of all its members have ended. The next fetch
-//! loads it again, and so sees a start offset that an administrator has set in between. Only its back-offs are kept meanwhile.
+//! loads it again, and so sees a start offset that an administrator has set in between. Only its back-offs are kept meanwhile. If a
+//! session outlives its membership, the partition stays loaded and `driver.rs` detects the reset.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,7 +16,7 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
 use super::metrics::ShareMetrics;
-use super::{LeaderSharePartition, ShareContext, driver};
+use super::{DecodedBatches, LEADER_CLIENT, LeaderSharePartition, ShareContext, driver};
 use crate::coordinator::ShareCoordinators;
 use crate::inter_broker::InterBrokerSender;
 use crate::request::CloseHook;
@@ -49,10 +50,11 @@ impl SharePartitionManager {
             server: Arc::clone(server),
             partitions: Arc::clone(partitions),
             cold_reads,
+            decoded: DecodedBatches::default(),
             coordinators,
             metrics: ShareMetrics::default(),
             state_sender: sender("share-state"),
-            leader_sender: sender("share-partitions"),
+            leader_sender: sender(LEADER_CLIENT),
         });
         let (sessions, groups) = Default::default();
         Arc::new(Self { context, sessions, groups, next_connection: AtomicU64::new(0) })
@@ -131,6 +133,7 @@ impl SharePartitionManager {
         self.context.server.runtime.spawn_detached("share partition", async move {
             let error = driver::run(&partition).await;
             partition.close(error);
+            manager.context.decoded.remove_partition(partition.log.id);
             driver::keep_backoffs(&partition).await;
             manager.remove(&partition);
         });

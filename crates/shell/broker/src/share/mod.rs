@@ -3,9 +3,11 @@
 //! ```text
 //! manager.rs       the sessions, and the share partitions that they use
 //! partition.rs     one share partition: `headwater_share`'s machine under a short lock, and the fetches that wait for it
-//! driver.rs        its task: loads the state, carries out writes and dead letters, expires locks
+//! driver.rs        its task: carries out writes and dead letters, expires locks, detects offset resets
+//! load.rs          reads its stored state, checks that against the log, and resolves the start offset
 //! acquire.rs       reads the log for a fetch and acquires records
 //! batches.rs       walks the batches of a file range, for their offsets and, with the extensions, keys and headers
+//! decoded.rs       caches the records of batches that are delivered a few at a time
 //! dead_letters.rs  writes to a group's dead-letter topic
 //! persister.rs     calls the share coordinator, here or on another broker
 //! settings.rs      a group's settings
@@ -17,7 +19,9 @@
 mod acquire;
 mod batches;
 mod dead_letters;
+mod decoded;
 mod driver;
+mod load;
 mod manager;
 mod metrics;
 mod partition;
@@ -40,13 +44,18 @@ use headwater_storage::partition::table::PartitionTable;
 use crate::coordinator::ShareCoordinators;
 use crate::inter_broker::{InterBrokerSender, Neighbor};
 use crate::shared_server::SharedServer;
+use decoded::DecodedBatches;
 use metrics::ShareMetrics;
+
+/// The end of the client id with which a broker calls the leaders of other partitions.
+pub(crate) const LEADER_CLIENT: &str = "share-partitions";
 
 /// What all share partitions of a broker use.
 pub(crate) struct ShareContext {
     server: Arc<SharedServer>,
     partitions: Arc<PartitionTable>,
     cold_reads: IoPool,
+    decoded: DecodedBatches,
     pub(crate) coordinators: Arc<ShareCoordinators>,
     pub(crate) metrics: ShareMetrics,
     /// For share coordinators. Responses come in order, so a slow dead-letter topic must not share their connections.

@@ -18,6 +18,9 @@ use headwater_storage::partition::{ParkedFetch, Partition};
 
 use super::{ShareContext, ShareSettings};
 
+/// After this long without a fetch, all members may have been evicted and the offsets reset.
+const IDLE_MS: i64 = 3_000;
+
 pub(crate) struct LeaderSharePartition {
     pub(crate) key: SharePartitionKey,
     pub(crate) log: Arc<Partition>,
@@ -25,6 +28,8 @@ pub(crate) struct LeaderSharePartition {
     pub(super) context: Arc<ShareContext>,
     /// Wakes the partition's task.
     pub(super) work: Notify,
+    /// Makes the task check for an offset reset.
+    pub(super) check_due: Notify,
     state: Mutex<State>,
 }
 
@@ -57,8 +62,13 @@ pub(super) struct Active {
     pub(super) machine: SharePartition,
     pub(super) settings: ShareSettings,
     state_epoch: i32,
-    /// The start offset was resolved from the log and is not stored yet.
-    pub(super) has_unstored_start: bool,
+    /// The start offset of an empty log is stored without a count of finished records, so DescribeShareGroupOffsets omits it as
+    /// Kafka does. The count follows with the first delivery, or when the last member leaves.
+    pub(super) has_unstored_count: bool,
+    /// A member has joined, and nothing is acquired until the task has checked for an offset reset.
+    pub(super) awaits_reset_check: bool,
+    /// In monotonic milliseconds.
+    last_fetch_ms: Option<i64>,
     /// What the task has to start.
     pub(super) write: Option<StateWrite>,
     pub(super) dead_letters: Option<Vec<DeadLetter>>,
@@ -74,7 +84,9 @@ impl Active {
             machine,
             settings,
             state_epoch,
-            has_unstored_start: false,
+            has_unstored_count: false,
+            awaits_reset_check: false,
+            last_fetch_ms: None,
             write: None,
             dead_letters: None,
             timer_ms: None,
@@ -82,9 +94,8 @@ impl Active {
         }
     }
 
-    /// Makes the next leader start at the same offset.
-    pub(super) fn store_start(&mut self) {
-        if std::mem::take(&mut self.has_unstored_start) {
+    pub(super) fn store_count(&mut self) {
+        if std::mem::take(&mut self.has_unstored_count) {
             self.machine.store_start_offset();
         }
     }
@@ -159,12 +170,31 @@ impl LeaderSharePartition {
         };
         let members = BTreeSet::from([Arc::clone(&session.member)]);
         let state = Mutex::new(State { phase: Phase::Loading, members, fetches: VecDeque::new(), kept });
-        Self { key, leader_epoch: log.leader_epoch(), log, context, work: Notify::new(), state }
+        Self {
+            key,
+            leader_epoch: log.leader_epoch(),
+            log,
+            context,
+            work: Notify::new(),
+            check_due: Notify::new(),
+            state,
+        }
     }
 
     pub(super) fn now(&self) -> Now {
         let runtime = &self.context.server.runtime;
         Now { monotonic_ms: runtime.now().as_millis().cast_signed(), wall_ms: runtime.wall_clock_ms() }
+    }
+
+    /// The group's current settings for this partition.
+    pub(super) fn settings(&self) -> ShareSettings {
+        let server = &self.context.server;
+        let mut settings = ShareSettings::of(&server.image(), &server.config.groups().share, &self.key.group);
+        // A record that is already in the dead-letter topic gets no letter: the group would reject that one too, without end.
+        if settings.dead_letters.take_if(|topic| topic.name == self.log.name.topic).is_some() {
+            settings.partition.dead_letters = false;
+        }
+        settings
     }
 
     /// Whether it belongs to this replica and its current leader epoch.
@@ -223,7 +253,7 @@ impl LeaderSharePartition {
             _ if !members.is_empty() => return false,
             Phase::Loading => {}
             Phase::Active(active) => {
-                active.store_start();
+                active.store_count();
                 active.drain(self.now());
                 if active.write.is_some() || active.dead_letters.is_some() {
                     self.work.notify_one();
@@ -248,11 +278,19 @@ impl LeaderSharePartition {
         kept
     }
 
-    /// Adds a member, unless the partition is closed.
+    /// Notes a fetch of a member. Returns false if the partition is closed.
     pub(super) fn join(&self, member: &Arc<str>) -> bool {
         let mut state = lock(&self.state);
-        if !state.members.contains(member) {
-            state.members.insert(Arc::clone(member));
+        let is_new = !state.members.contains(member) && state.members.insert(Arc::clone(member));
+        if let Phase::Active(active) = &mut state.phase {
+            let now_ms = self.now().monotonic_ms;
+            let was_idle =
+                active.last_fetch_ms.replace(now_ms).is_none_or(|last_ms| now_ms - last_ms >= IDLE_MS);
+            // A known member does not wait: a slow one with `fetch.max.wait.ms=0` would never get records.
+            active.awaits_reset_check |= is_new;
+            if is_new || was_idle {
+                self.check_due.notify_one();
+            }
         }
         !matches!(state.phase, Phase::Closed(_))
     }

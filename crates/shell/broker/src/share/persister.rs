@@ -11,6 +11,9 @@ use headwater_protocol::Request;
 use headwater_protocol::messages::list_offsets_request::{
     ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
 };
+use headwater_protocol::messages::offset_for_leader_epoch_request::{
+    OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
+};
 use headwater_protocol::messages::{
     delete_share_group_state_request as delete, initialize_share_group_state_request as initialize,
     read_share_group_state_request as read, read_share_group_state_summary_request as summary,
@@ -23,6 +26,7 @@ use headwater_share::{ShareError, SharePartitionKey, StateBatch};
 
 use super::{Leader, ShareContext};
 use crate::coordinator::SHARE_STATE_TOPIC;
+use crate::inter_broker::Neighbor;
 
 /// How long an operation is retried: half of the 30 s for which a client waits for its acknowledgement.
 const RETRY_FOR: Duration = Duration::from_secs(15);
@@ -183,11 +187,38 @@ impl ShareContext {
         let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![partition] }];
         let request =
             ListOffsetsRequest { replica_id: NodeId::NONE.0, topics, ..ListOffsetsRequest::default() };
-        let response = self.leader_sender.send(broker, request, RETRY_FOR).await?;
+        let response = self.leader_sender.send(broker.clone(), request, RETRY_FOR).await?;
         let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
         let found = found.ok_or(ErrorCode::UnknownServerError)?;
         match ErrorCode::from_code(found.error_code) {
             ErrorCode::None => Ok(Offset(found.offset)),
+            ErrorCode::TopicAuthorizationFailed => self.log_end_offset(broker, topic, id).await,
+            error => Err(error),
+        }
+    }
+
+    /// For a broker whose user has only CLUSTER_ACTION, which ListOffsets does not accept: the end of the current leader epoch.
+    async fn log_end_offset(
+        &self,
+        leader: Neighbor,
+        topic: &str,
+        id: TopicIdPartition,
+    ) -> Result<Offset, ErrorCode> {
+        let epoch =
+            self.server.image().topics.partition(id.topic_id, id.partition).map(|it| it.leader_epoch.0);
+        let leader_epoch = epoch.ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        let partition = OffsetForLeaderPartition {
+            partition: id.partition.0,
+            current_leader_epoch: leader_epoch,
+            leader_epoch,
+        };
+        let topics = vec![OffsetForLeaderTopic { topic: topic.to_owned(), partitions: vec![partition] }];
+        let request = OffsetForLeaderEpochRequest { replica_id: NodeId::NONE.0, topics };
+        let response = self.leader_sender.send(leader, request, RETRY_FOR).await?;
+        let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
+        let found = found.ok_or(ErrorCode::UnknownServerError)?;
+        match ErrorCode::from_code(found.error_code) {
+            ErrorCode::None => Ok(Offset(found.end_offset)),
             error => Err(error),
         }
     }

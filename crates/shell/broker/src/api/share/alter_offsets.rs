@@ -14,7 +14,7 @@ use headwater_protocol::messages::alter_share_group_offsets_response::{
     AlterShareGroupOffsetsResponseTopic as Topic,
 };
 
-use super::group_state::initialize_state;
+use super::group_state::reset_state;
 use super::{RequestError, with_message};
 use crate::api::{Close, Decides, Reply, Request, Row};
 
@@ -42,7 +42,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             Err(error) => return failed(with_message(error)),
         };
         let errors =
-            initialize_state(&broker, &group, initialization, |topic, index| offsets[&(topic, index)]).await;
+            reset_state(&broker, &group, initialization, |topic, index| offsets[&(topic, index)]).await;
         for Topic { topic_id, partitions, .. } in &mut responses {
             for partition in partitions {
                 if let Some(error) = errors.get(&(*topic_id, partition.partition_index)) {

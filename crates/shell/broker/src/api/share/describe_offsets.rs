@@ -112,6 +112,12 @@ async fn describe_partition(
     };
     if start_offset >= Offset::ZERO && finished >= 0 {
         described.lag = (shares.end_offset(topic, id).await?.0 - start_offset.0 - finished).max(0);
+    } else if start_offset == Offset::ZERO {
+        // The first fetch found the partition empty. Kafka describes no start offset until there is a record.
+        match shares.end_offset(topic, id).await? {
+            Offset::ZERO => described.start_offset = Offset::NONE.0,
+            end => described.lag = end.0,
+        }
     }
     Ok(described)
 }

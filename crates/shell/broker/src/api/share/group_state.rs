@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use headwater_base::{ErrorCode, Offset, PartitionIndex, Uuid};
 use headwater_group::assignor::TopicPartitions;
-use headwater_group::share::{Initialization, StateDeleted, StateInitialized};
+use headwater_group::share::{Initialization, InitializedPartitions, StateDeleted, StateInitialized};
 use headwater_share::SharePartitionKey;
-use headwater_share::state::{DeleteState, InitializeState};
+use headwater_share::state::{DeleteState, InitializeState, ReadState};
 
 use crate::broker::Broker;
 use crate::concurrent::join_all;
@@ -20,29 +20,91 @@ fn each(partitions: &TopicPartitions) -> impl Iterator<Item = (Uuid, i32)> {
     partitions.iter().flat_map(|(topic, indexes)| indexes.iter().map(|index| (*topic, *index)))
 }
 
-/// Initializes partitions and records the outcome in the group. Returns the partitions that failed.
-pub(super) async fn initialize_state(
+/// The partitions that failed.
+type Errors = BTreeMap<(Uuid, i32), ErrorCode>;
+
+/// Initializes the partitions that a heartbeat found without state.
+///
+/// In a topic that is new to the group, the first fetch resolves `share.auto.offset.reset`. Further partitions of a known topic
+/// start at 0, because producers write to them before the first fetch (KAFKA-20742).
+pub(super) async fn initialize_subscribed(
+    broker: &Broker,
+    group: &str,
+    Initialization { state_epoch, partitions }: Initialization,
+) -> Errors {
+    let known = match broker.groups.ask(InitializedPartitions { group: group.to_owned() }).await {
+        Ok(known) => known,
+        Err(error) => return each(&partitions).map(|partition| (partition, error)).collect(),
+    };
+    let calls = each(&partitions).map(|(topic, index)| {
+        let start_offset = if known.contains_key(&topic) { Offset::ZERO } else { Offset::NONE };
+        broker.shares.context.persist(InitializeState {
+            key: key(group, topic, index),
+            state_epoch,
+            start_offset,
+        })
+    });
+    let mut errors = errors_of(&partitions, join_all(calls).await);
+    // A new topic fails as a whole. Otherwise the retry would take its remaining partitions for added ones.
+    for (&topic, indexes) in partitions.iter().filter(|(topic, _)| !known.contains_key(*topic)) {
+        if let Some(error) = indexes.iter().find_map(|index| errors.get(&(topic, *index)).copied()) {
+            errors.extend(indexes.iter().map(|index| ((topic, *index), error)));
+        }
+    }
+    record_initialization(broker, group, &partitions, errors).await
+}
+
+/// Gives partitions new start offsets, stored with their current leader epochs so that a later truncation is detected.
+pub(super) async fn reset_state(
     broker: &Broker,
     group: &str,
     Initialization { state_epoch, partitions }: Initialization,
     start_offset: impl Fn(Uuid, i32) -> Offset,
-) -> BTreeMap<(Uuid, i32), ErrorCode> {
+) -> Errors {
+    let shares = &broker.shares.context;
     let calls = each(&partitions).map(|(topic, index)| {
-        let (key, start_offset) = (key(group, topic, index), start_offset(topic, index));
-        broker.shares.context.persist(InitializeState { key, state_epoch, start_offset })
+        let key = key(group, topic, index);
+        let start_offset = start_offset(topic, index);
+        async move {
+            shares.persist(InitializeState { key: key.clone(), state_epoch, start_offset }).await?;
+            let leader_epoch =
+                broker.image().topics.partition(topic, key.partition).map(|it| it.leader_epoch);
+            if let Some(leader_epoch) = leader_epoch.filter(|epoch| epoch.0 > 0) {
+                // The reset has succeeded either way. After a failure the first fetch stores the epoch.
+                let _ = shares.persist(ReadState { key, leader_epoch }).await;
+            }
+            Ok(())
+        }
     });
-    let (mut succeeded, mut failed, mut errors) =
-        (TopicPartitions::new(), TopicPartitions::new(), BTreeMap::new());
-    for ((topic, index), outcome) in each(&partitions).zip(join_all(calls).await) {
-        errors.extend(outcome.err().map(|error| ((topic, index), error)));
-        let list = if outcome.is_ok() { &mut succeeded } else { &mut failed };
+    let errors = errors_of(&partitions, join_all(calls).await);
+    record_initialization(broker, group, &partitions, errors).await
+}
+
+fn errors_of(partitions: &TopicPartitions, outcomes: Vec<Result<(), ErrorCode>>) -> Errors {
+    each(partitions)
+        .zip(outcomes)
+        .filter_map(|(partition, outcome)| Some((partition, outcome.err()?)))
+        .collect()
+}
+
+/// Records in the group which partitions have state now.
+async fn record_initialization(
+    broker: &Broker,
+    group: &str,
+    partitions: &TopicPartitions,
+    mut errors: Errors,
+) -> Errors {
+    let mut succeeded = TopicPartitions::new();
+    let mut failed = TopicPartitions::new();
+    for (topic, index) in each(partitions) {
+        let list = if errors.contains_key(&(topic, index)) { &mut failed } else { &mut succeeded };
         list.entry(topic).or_default().push(index);
     }
     if let Err(error) =
         broker.groups.ask(StateInitialized { group: group.to_owned(), succeeded, failed }).await
     {
         // The group still lists them as initializing, so a heartbeat will initialize them again.
-        errors.extend(each(&partitions).map(|partition| (partition, error)));
+        errors.extend(each(partitions).map(|partition| (partition, error)));
     }
     errors
 }

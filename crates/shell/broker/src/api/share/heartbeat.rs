@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_base::{AclOperation, ErrorCode, Offset};
+use headwater_base::{AclOperation, ErrorCode};
 use headwater_group::Caller;
 use headwater_group::share::{HeartbeatOutcome, Initialization, ShareGroupHeartbeat, check_heartbeat};
 use headwater_protocol::api::ApiKey;
@@ -10,7 +10,7 @@ use headwater_protocol::messages::share_group_heartbeat_request::ShareGroupHeart
 use headwater_protocol::messages::share_group_heartbeat_response::ShareGroupHeartbeatResponse;
 use headwater_runtime::sync::oneshot;
 
-use super::group_state::initialize_state;
+use super::group_state::initialize_subscribed;
 use super::{RequestError, check_member_id};
 use crate::api::{Close, Decides, Reply, Request, Row};
 use crate::broker::Broker;
@@ -57,9 +57,8 @@ fn check(request: &Request<'_>, message: &ShareGroupHeartbeatRequest) -> Result<
     check_heartbeat(message).map_err(|why| (ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
-/// The start offset stays unset: the first fetch resolves `share.auto.offset.reset`.
 async fn initialize(broker: &Broker, group: &str, initialization: Initialization) {
-    let errors = initialize_state(broker, group, initialization, |_, _| Offset::NONE).await;
+    let errors = initialize_subscribed(broker, group, initialization).await;
     if let Some(error) = errors.values().next() {
         tracing::warn!(
             group,

@@ -11,10 +11,11 @@ pub(super) mod heartbeat;
 mod partitions;
 pub(super) mod state;
 
-use headwater_base::{AclOperation, ErrorCode, Resource};
+use headwater_base::{AclOperation, ErrorCode, Resource, Uuid};
 use headwater_runtime::LineLimit;
 
 use super::Request;
+use crate::share::LEADER_CLIENT;
 
 /// Kafka's limit on a member id, in UTF-16 units.
 const MAX_MEMBER_ID_LENGTH: usize = 36;
@@ -31,6 +32,18 @@ fn with_message(error: ErrorCode) -> RequestError {
 }
 
 impl Request<'_> {
+    /// Whether a Produce request carries another broker's dead letters, for which CLUSTER_ACTION replaces WRITE. The client id
+    /// grants nothing; it only spares other producers the lookups.
+    pub(super) fn is_dead_letter_write(&self, name: &str, id: Uuid) -> bool {
+        if !self.client_id.as_deref().is_some_and(|client| client.ends_with(LEADER_CLIENT)) {
+            return false;
+        }
+        let image = self.broker.image();
+        let name = if id == Uuid::ZERO { Some(name) } else { image.topics.by_id(id).map(|it| &*it.name) };
+        self.allows_silently(AclOperation::ClusterAction, Resource::Cluster)
+            && name.is_some_and(|name| self.broker.shares.context.accepts_dead_letters(name))
+    }
+
     /// Checks that share groups are on and that the client may do an operation with a group.
     fn check_share_group(&self, operation: AclOperation, group: &str) -> Result<(), RequestError> {
         /// The Java client replaces the message with its own, so the log has it too.

@@ -1,5 +1,6 @@
 //! Share partitions on a whole node: what wakes a fetch, sessions and connections, and the extensions.
 
+mod positions;
 mod queue;
 
 use headwater_base::{AclOperation, ErrorCode, Principal, Resource};
@@ -17,7 +18,7 @@ use crate::api::Scope;
 use crate::authorizer::Authorizer;
 use crate::coordinator::SHARE_STATE_TOPIC;
 use crate::request::Piece;
-use queue::{GROUP, Queue, records};
+use queue::{GROUP, Queue, TOPIC, records};
 
 const LETTERS: &str = "dlq.jobs";
 const DEAD_LETTERS: [(&str, &str); 2] =
@@ -167,6 +168,30 @@ fn with_order_by_key_a_response_has_only_the_acquired_records_of_a_batch() {
 }
 
 #[test]
+fn with_order_by_key_each_record_of_a_large_batch_is_delivered_unchanged() {
+    with_node(|broker| async move {
+        let queue = Queue::new(broker, &[("headwater.share.ordering", "key")]).await;
+        let headers = [Header { key: b"trace", value: Some(b"7") }, Header { key: b"null", value: None }];
+        queue.produce(&["a"; 40], b"first", &headers).await;
+        queue.produce(&["a"; 40], b"second", &[]).await;
+        let shown = |record: Record<'_>| (record.offset.0, record.timestamp, letter(record));
+        let mut consumer = queue.consumer("first");
+        let mut sent_alone = 0;
+        for (offset, written) in (0..).zip(queue.log(TOPIC, shown)) {
+            let Records::Bytes(bytes) = consumer.fetch_data(1_000).await.records else {
+                panic!("no records")
+            };
+            // A read that misses the page cache sends the whole batch.
+            let sent = records(&bytes, shown);
+            assert!(sent.contains(&written) && (sent.len() == 1 || sent.len() == 40), "{sent:?}");
+            sent_alone += usize::from(sent.len() == 1);
+            assert_eq!(consumer.acknowledge(offset, offset, Accept).await, ErrorCode::None);
+        }
+        assert!(sent_alone > 40, "{sent_alone}");
+    });
+}
+
+#[test]
 fn delayed_and_released_records_wake_a_fetch_at_their_time_and_do_not_stall_others() {
     with_node(|broker| async move {
         let settings =
@@ -249,6 +274,37 @@ fn a_rejected_record_waits_until_its_dead_letter_topic_allows_letters() {
         queue.sleep(2_000).await;
         assert_eq!(queue.log(LETTERS, letter), ["a 5 jobs|0|0|workers|1|Offset rejected by client."]);
         assert_eq!(queue.progress().await.1, 0, "no lag");
+    });
+}
+
+#[test]
+fn a_group_cannot_be_given_an_existing_topic_that_does_not_allow_letters() {
+    with_node(|broker| async move {
+        let queue = Queue::new(broker, &[]).await;
+        queue.admin.ask(7, &creation(LETTERS)).await;
+        assert_eq!(
+            queue.try_configure(ResourceType::GROUP, GROUP, &DEAD_LETTERS).await,
+            ErrorCode::InvalidConfig
+        );
+        queue.configure(ResourceType::TOPIC, LETTERS, &[CONSENT]).await;
+        queue.configure(ResourceType::GROUP, GROUP, &DEAD_LETTERS).await;
+        // Other settings of a group that already has the topic can still be changed.
+        queue.configure(ResourceType::TOPIC, LETTERS, &[(CONSENT.0, "false")]).await;
+        queue.configure(ResourceType::GROUP, GROUP, &[("share.delivery.count.limit", "3")]).await;
+    });
+}
+
+#[test]
+fn a_record_of_the_dead_letter_topic_itself_gets_no_letter() {
+    with_node_of(config_with(&[("errors.deadletterqueue.topic.name.prefix", TOPIC)]), |broker| async move {
+        let queue = Queue::new(broker, &[]).await;
+        queue.configure(ResourceType::TOPIC, TOPIC, &[CONSENT]).await;
+        queue.configure(ResourceType::GROUP, GROUP, &[(DEAD_LETTERS[0].0, TOPIC)]).await;
+        queue.produce(&["a"], b"v", &[]).await;
+        let mut consumer = queue.consumer("first");
+        assert_eq!(consumer.fetch(1_000).await, [(0, 1)]);
+        assert_eq!(consumer.acknowledge(0, 0, Reject).await, ErrorCode::None);
+        assert_eq!((consumer.fetch(1_000).await, queue.progress().await.1), (vec![], 0));
     });
 }
 

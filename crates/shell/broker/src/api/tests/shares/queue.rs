@@ -50,6 +50,15 @@ impl Queue {
     }
 
     pub(super) async fn configure(&self, kind: ResourceType, name: &str, settings: &[(&str, &str)]) {
+        assert_eq!(self.try_configure(kind, name, settings).await, ErrorCode::None, "{settings:?}");
+    }
+
+    pub(super) async fn try_configure(
+        &self,
+        kind: ResourceType,
+        name: &str,
+        settings: &[(&str, &str)],
+    ) -> ErrorCode {
         let set = |(name, value): &(&str, &str)| {
             message!(configs::AlterableConfig { name: (*name).to_owned(), value: Some((*value).to_owned()) })
         };
@@ -61,7 +70,7 @@ impl Queue {
         }];
         let response =
             self.admin.ask(1, &message!(configs::IncrementalAlterConfigsRequest { resources })).await;
-        assert_eq!(response.responses[0].error_code, 0, "{response:?}");
+        ErrorCode::from_code(response.responses[0].error_code)
     }
 
     pub(super) async fn reset(&self, start_offset: i64) {

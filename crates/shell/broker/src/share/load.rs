@@ -1,0 +1,147 @@
+//! Loads a share partition. Its start offset is stored, and valid in this leader's log, before the first delivery.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_base::{ErrorCode, LeaderEpoch, Offset, PlantedBug};
+use headwater_runtime::LineLimit;
+use headwater_share::state::{InitializeState, ReadState, ReadStateSummary, StoredState, WriteState};
+use headwater_share::{SharePartition, StateWrite, client_error};
+
+use super::partition::Active;
+use super::settings::OffsetReset;
+use super::{LeaderSharePartition, StateOperation};
+
+/// How long fetches wait before they are told that loading has failed, so that clients do not retry in a tight loop.
+const LOAD_FAILURE_PAUSE: Duration = Duration::from_millis(500);
+
+/// What the share coordinator is known to have stored.
+#[derive(Clone, Copy)]
+pub(super) struct Stored {
+    pub(super) state_epoch: i32,
+    pub(super) start_offset: Offset,
+}
+
+/// Reads the stored state and activates the partition.
+pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, ErrorCode> {
+    let StoredState { state_epoch, mut start_offset, batches } = read_valid_state(partition).await?;
+    let mut stored = Stored { state_epoch, start_offset };
+    let is_new = start_offset < Offset::ZERO;
+    let mut has_unstored_count = false;
+    if is_new {
+        let reset = partition.settings().reset;
+        start_offset = resolve_start(partition, reset).await?;
+        // The next leader would resolve `latest` again and skip the records in between.
+        if reset != OffsetReset::Earliest {
+            has_unstored_count = partition.offsets()?.log_end == Offset::ZERO;
+            let delivery_complete_count = if has_unstored_count { -1 } else { 0 };
+            let write = StateWrite { start_offset, delivery_complete_count, batches: Vec::new() };
+            write_state(partition, state_epoch, write).await?;
+            stored.start_offset = start_offset;
+        }
+    }
+    let settings = partition.settings();
+    let planted = partition.context.server.runtime.planted();
+    if planted == PlantedBug::ShareHolesSkipped {
+        start_offset = batches.last().map_or(start_offset, |last| last.first_offset);
+    }
+    let mut config = settings.partition;
+    if planted == PlantedBug::ShareKeysForgotten && !is_new {
+        config.order_by_key = false;
+    }
+    if planted == PlantedBug::ShareDeliveryTimesForgotten && !is_new {
+        config.deliver_at = false;
+    }
+    let machine = SharePartition::load(partition.now(), config, start_offset, &batches);
+    let mut active = Active::new(machine, settings, state_epoch);
+    active.has_unstored_count = has_unstored_count;
+    partition.activate(active);
+    Ok(stored)
+}
+
+/// Reads the state, which fences the previous leader, and discards what it says about offsets that the log has lost.
+async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredState, ErrorCode> {
+    let current = partition.leader_epoch;
+    let read = ReadState { key: partition.key.clone(), leader_epoch: current };
+    // First, because the read replaces the stored epoch.
+    let previous = if current.0 > 0 { stored_leader_epoch(partition).await? } else { current };
+    let state = persist(partition, read.clone()).await?;
+    let Some(epoch) = state.written_in(previous, current, partition.offsets()?.log_end) else {
+        return Ok(state);
+    };
+    let (_, end) =
+        partition.log.end_offset_for_epoch(current, epoch).map_err(|_| ErrorCode::NotLeaderOrFollower)?;
+    let Some(valid) = state.truncated_to(end).filter(|_| end >= Offset::ZERO) else { return Ok(state) };
+    // If the read has not stored the current epoch, the coordinator knew it already, and the state can be this leader's own.
+    if stored_leader_epoch(partition).await? != current {
+        return Ok(state);
+    }
+    tracing::warn!(
+        group = &*partition.key.group,
+        partition = %partition.log.name,
+        truncated_to = end.0,
+        state_end_offset = state.end_offset().0,
+        "the log was truncated below the share group's position; delivery resumes at the truncation point"
+    );
+    // Only an initialization moves the start offset back. It clears the leader epoch, which the read stores again.
+    let state_epoch = state.state_epoch;
+    let start_offset = valid.start_offset;
+    persist(partition, InitializeState { key: partition.key.clone(), state_epoch, start_offset }).await?;
+    persist(partition, read).await?;
+    write_state(partition, state_epoch, valid.clone()).await?;
+    Ok(StoredState { state_epoch, start_offset, batches: valid.batches })
+}
+
+async fn stored_leader_epoch(partition: &LeaderSharePartition) -> Result<LeaderEpoch, ErrorCode> {
+    Ok(persist(partition, ReadStateSummary { key: partition.key.clone() }).await?.leader_epoch)
+}
+
+async fn write_state(
+    partition: &LeaderSharePartition,
+    state_epoch: i32,
+    write: StateWrite,
+) -> Result<(), ErrorCode> {
+    let key = partition.key.clone();
+    persist(partition, WriteState { key, state_epoch, leader_epoch: partition.leader_epoch, write }).await
+}
+
+/// Waits for a coordinator that is unavailable: the Java client fails if a fetch returns that error.
+async fn persist<O: StateOperation>(
+    partition: &LeaderSharePartition,
+    operation: O,
+) -> Result<O::Output, ErrorCode> {
+    static LINES: LineLimit = LineLimit::new();
+    let runtime = &partition.context.server.runtime;
+    loop {
+        let error = match partition.context.persist(operation.clone()).await {
+            Ok(output) => return Ok(output),
+            Err(error) => error,
+        };
+        if let Some(unlogged) = LINES.admit(runtime.now()) {
+            let (group, code) = (&*partition.key.group, error.name());
+            tracing::warn!(group, partition = %partition.log.name, code, unlogged, "cannot load share state");
+        }
+        if error != ErrorCode::CoordinatorNotAvailable {
+            runtime.sleep(LOAD_FAILURE_PAUSE).await;
+            return Err(client_error(error));
+        }
+        if partition.close_if_unused() {
+            return Err(ErrorCode::NotLeaderOrFollower);
+        }
+    }
+}
+
+/// Where a group begins that has no start offset. With no record as young as `by_duration` asks, that is the end.
+async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> Result<Offset, ErrorCode> {
+    let offsets = partition.offsets()?;
+    match reset {
+        OffsetReset::Earliest => Ok(offsets.log_start),
+        OffsetReset::Latest => Ok(offsets.high_watermark),
+        OffsetReset::ByDuration(ms) => {
+            let (log, since_ms) =
+                (Arc::clone(&partition.log), partition.now().wall_ms.saturating_sub(ms).max(0));
+            let found = partition.context.cold_reads.run(move || log.offset_for_timestamp(since_ms)).await?;
+            Ok(found.map_or(offsets.high_watermark, |(found, _)| found.offset.min(offsets.high_watermark)))
+        }
+    }
+}
