@@ -32,7 +32,7 @@ pub(super) fn check(plan: &SharePlan, history: &ShareHistory, has_true_clocks: b
         each_pair(&records, |first, second| backs_off(plan, first, second)),
         history.deliveries.iter().filter(|_| plan.deliver_at && has_true_clocks).try_for_each(is_due),
         if plan.order_by_key { keys_in_order(&records, end) } else { Ok(()) },
-        end.map_or(Ok(()), |end| all_finished(history, &records, end)),
+        end.map_or(Ok(()), |end| all_finished(plan, history, &records, end)),
     ];
     outcomes.into_iter().filter_map(Result::err).collect()
 }
@@ -120,9 +120,20 @@ fn keys_in_order(records: &ByRecord<'_>, end: Option<&End>) -> Result<(), Violat
 }
 
 /// With a dead-letter topic, each record was accepted, has a dead letter, or was deleted.
-fn all_finished(history: &ShareHistory, records: &ByRecord<'_>, end: &End) -> Result<(), Violation> {
-    let all =
-        end.end_offsets.iter().flat_map(|(partition, end)| (0..*end).map(|offset| (*partition, offset)));
+///
+/// With `latest`, that holds from the first delivered record of the topic's original partitions, and for all of an added partition.
+fn all_finished(
+    plan: &SharePlan,
+    history: &ShareHistory,
+    records: &ByRecord<'_>,
+    end: &End,
+) -> Result<(), Violation> {
+    let all = end.end_offsets.iter().flat_map(|(&partition, &end)| {
+        let delivered = history.deliveries.iter().filter(|it| it.record.0 == partition).map(|it| it.record.1);
+        let skips_backlog = plan.starts_at_latest && partition < plan.partitions;
+        let start = if skips_backlog { delivered.min().unwrap_or(end) } else { 0 };
+        (start..end).map(move |offset| (partition, offset))
+    });
     for record in all.filter(|record| !history.may_be_deleted(*record) && !end.dead_letters.contains(record))
     {
         let deliveries = records.get(&record).map_or(&[][..], Vec::as_slice);

@@ -47,6 +47,10 @@ pub struct SharePlan {
     pub dead_letters: bool,
     /// The start of each partition is deleted once, whether it is consumed or not.
     pub deletes_records: bool,
+    /// `share.auto.offset.reset` is `latest`, the default, and not `earliest`.
+    pub starts_at_latest: bool,
+    /// Partitions that are added while the group consumes.
+    pub added_partitions: i32,
 }
 
 impl SharePlan {
@@ -60,6 +64,8 @@ impl SharePlan {
             deliver_at: random.chance(3),
             dead_letters: !random.chance(4),
             deletes_records: random.chance(5),
+            starts_at_latest: random.chance(2),
+            added_partitions: random.pick(&[0, 1, 2]),
         }
     }
 
@@ -104,6 +110,10 @@ impl Workload {
     fn true_epoch(&self, broker: std::net::SocketAddr, partition: i32) -> Option<i32> {
         let broker = self.servers.iter().find(|server| server.address() == broker)?.broker()?;
         Some(broker.partition_by_id(self.topic_id, partition).ok()?.leader_epoch().0)
+    }
+
+    fn has_begun(&self) -> bool {
+        !self.history.borrow().deliveries.is_empty()
     }
 
     fn place(&self, partition: i32) -> Place {

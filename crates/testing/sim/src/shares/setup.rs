@@ -26,8 +26,8 @@ use super::history::{End, RecordId};
 use super::{DEAD_LETTER_TOPIC, GROUP, TOPIC, Workload};
 use crate::client::{Client, Lost};
 use crate::routes::Destination;
-use crate::workload::Stage;
-use crate::workload::topics::{NewTopic, create};
+use crate::workload::topics::{NewTopic, create, grow};
+use crate::workload::{Stage, Topic};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// Acknowledged batches of each partition at most, so that the consumers catch up in the end.
@@ -38,8 +38,9 @@ const MAX_DELAY_MS: u64 = 5_000;
 pub(super) async fn run(mut workload: Workload) {
     // Before the topics: a broker that knows them then knows the settings too.
     retry(&workload.client, async || configure(&workload).await).await;
-    let dead_letter_topic = create_topic(&workload, DEAD_LETTER_TOPIC, 1).await;
-    workload.topic_id = create_topic(&workload, TOPIC, workload.plan.partitions).await;
+    let dead_letter_topic = create_topic(&workload, DEAD_LETTER_TOPIC, 1).await.id;
+    let mut topic = create_topic(&workload, TOPIC, workload.plan.partitions).await;
+    workload.topic_id = topic.id;
     let workload = Rc::new(workload);
     let (client, runtime) = (&workload.client, &workload.client.runtime);
     retry(client, async || find_coordinator(client).await).await;
@@ -48,20 +49,38 @@ pub(super) async fn run(mut workload: Workload) {
     }
     let producer =
         |partition| runtime.spawn_local("share producer", produce(Rc::clone(&workload), partition));
-    for producer in (0..workload.plan.partitions).map(producer).collect::<Vec<_>>() {
+    let mut producers: Vec<_> = (0..workload.plan.partitions).map(producer).collect();
+    let partitions = add_partitions(&workload, &mut topic).await;
+    producers.extend((workload.plan.partitions..partitions).map(producer));
+    for producer in producers {
         producer.await.expect("producers are not aborted");
     }
     while workload.switch.stage() == Stage::Running {
         runtime.sleep(RETRY_PAUSE).await;
     }
     let mut end_offsets = BTreeMap::new();
-    for partition in 0..workload.plan.partitions {
+    for partition in 0..partitions {
         end_offsets.insert(partition, retry(client, async || end_offset(client, partition).await).await);
     }
-    retry(client, async || has_no_lag(&workload).await).await;
+    retry(client, async || has_no_lag(&workload, partitions).await).await;
     workload.switch.set(Stage::Over);
     let dead_letters = retry(client, async || dead_letters(client, dead_letter_topic).await).await;
     workload.history.borrow_mut().end = Some(End { end_offsets, dead_letters });
+}
+
+/// Adds the plan's partitions at some time after the first delivery. Returns the topic's partition count.
+async fn add_partitions(workload: &Workload, topic: &mut Topic) -> i32 {
+    let Workload { client, plan, switch, .. } = workload;
+    while !workload.has_begun() && switch.stage() == Stage::Running {
+        client.runtime.sleep(RETRY_PAUSE).await;
+    }
+    if plan.added_partitions == 0 || !workload.has_begun() {
+        return plan.partitions;
+    }
+    client.runtime.sleep(Duration::from_millis(client.runtime.random_u64() % MAX_DELAY_MS)).await;
+    let count = plan.partitions + plan.added_partitions;
+    assert!(grow(client, switch, topic, count).await, "the workload is not over");
+    count
 }
 
 async fn retry<T>(client: &Client, attempt: impl AsyncFn() -> Result<T, Lost>) -> T {
@@ -80,7 +99,7 @@ fn succeeded(api: &str, code: i16) -> Result<(), Lost> {
 
 async fn configure(Workload { client, plan, .. }: &Workload) -> Result<(), Lost> {
     let settings = [
-        ("share.auto.offset.reset", "earliest".to_owned()),
+        ("share.auto.offset.reset", if plan.starts_at_latest { "latest" } else { "earliest" }.to_owned()),
         ("share.delivery.count.limit", plan.delivery_limit.to_string()),
         ("headwater.share.retry.backoff.ms", plan.backoff_ms.to_string()),
         ("headwater.share.ordering", if plan.order_by_key { "key" } else { "none" }.to_owned()),
@@ -106,7 +125,7 @@ async fn configure(Workload { client, plan, .. }: &Workload) -> Result<(), Lost>
     succeeded("IncrementalAlterConfigs", response.responses[0].error_code)
 }
 
-async fn create_topic(workload: &Workload, name: &str, partitions: i32) -> Uuid {
+async fn create_topic(workload: &Workload, name: &str, partitions: i32) -> Topic {
     let configs = [
         ("min.insync.replicas", "2"),
         ("cleanup.policy", "delete"),
@@ -115,7 +134,7 @@ async fn create_topic(workload: &Workload, name: &str, partitions: i32) -> Uuid 
     ];
     let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     let topic = NewTopic { name: name.to_owned(), partitions, configs };
-    create(&workload.client, &workload.switch, &topic).await.expect("the workload is not over").id
+    create(&workload.client, &workload.switch, &topic).await.expect("the workload is not over")
 }
 
 /// Creates `__consumer_offsets`.
@@ -129,7 +148,11 @@ async fn find_coordinator(client: &Client) -> Result<(), Lost> {
 async fn produce(workload: Rc<Workload>, partition: i32) {
     let (client, mut random) = (&workload.client, Random::new(workload.client.runtime.random_u64()));
     let (delete_at, mut batches) = (workload.plan.deletes_records.then(|| random.between(5, 30)), 0);
-    while batches == 0 || (batches < MAX_BATCHES && workload.switch.stage() == Stage::Running) {
+    // A group that starts at the end gets only records that are written after its first fetch.
+    let awaits_group = || workload.plan.starts_at_latest && !workload.has_begun();
+    while batches == 0
+        || ((batches < MAX_BATCHES || awaits_group()) && workload.switch.stage() == Stage::Running)
+    {
         let records = Records::Bytes(batch(client.runtime.wall_clock_ms(), &mut random));
         let partition_data = vec![produce::PartitionProduceData { index: partition, records }];
         let topic_data = vec![produce::TopicProduceData {
@@ -171,7 +194,7 @@ async fn delete_records(workload: &Workload, partition_index: i32, offset: i64) 
         workload.client.ask(2, &delete::DeleteRecordsRequest { topics, timeout_ms: 1_000 }).await;
 }
 
-async fn has_no_lag(workload: &Workload) -> Result<(), Lost> {
+async fn has_no_lag(workload: &Workload, partition_count: i32) -> Result<(), Lost> {
     let mut connection = workload.client.connect().await?;
     connection.turn_to(Destination::Group(GROUP)).await?;
     let groups =
@@ -181,7 +204,7 @@ async fn has_no_lag(workload: &Workload) -> Result<(), Lost> {
     let partitions =
         response.groups.iter().flat_map(|group| &group.topics).flat_map(|topic| &topic.partitions);
     let finished = partitions.filter(|partition| partition.lag == 0).count();
-    if finished == workload.plan.partitions as usize { Ok(()) } else { Err(Lost(format!("{response:?}"))) }
+    if finished == partition_count as usize { Ok(()) } else { Err(Lost(format!("{response:?}"))) }
 }
 
 async fn end_offset(client: &Client, partition_index: i32) -> Result<i64, Lost> {

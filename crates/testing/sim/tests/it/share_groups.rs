@@ -21,6 +21,20 @@ fn all_invariants_hold_for_share_groups() {
     assert!(sums.counts.seen > 50 * seeds && sums.counts.failovers > seeds, "{:?}", sums.counts);
 }
 
+#[test]
+fn a_group_that_starts_at_the_end_gets_all_records_of_added_partitions() {
+    for seed in 0..3 {
+        let report = run_shares(seed, |plan, shares| {
+            only(Fault::Kill, plan);
+            shares.starts_at_latest = true;
+            shares.added_partitions = 2;
+            shares.dead_letters = true;
+            shares.deletes_records = false;
+        });
+        assert!(report.violations.is_empty(), "seed {seed}: {:#?}", report.violations);
+    }
+}
+
 /// Plays seeds in which brokers are killed, until the invariant fails with the bug and none fails without it.
 fn finds(invariant: &str, bug: PlantedBug, change: fn(&mut SharePlan)) {
     let play = |seed, planted| {
