@@ -113,6 +113,7 @@ pub(super) const LAYERS: &[Row] = &[
             "rustls-webpki",
             "sha1",
             "sha2",
+            "unicode-normalization",
             "x509-parser",
         ],
     },
@@ -152,7 +153,7 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["base", "macros", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
-    Row { folder: "crates/shell/health", ours: &["base", "client"], others: &[] },
+    Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",

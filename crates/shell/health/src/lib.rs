@@ -1,11 +1,13 @@
 //! A cluster's health as a client sees it, for `headwater status`, `headwater cluster` and the console: its nodes and partitions
-//! ([`View`]), why a partition has no leader, when a log directory needs attention, and the text of a node's metrics.
+//! ([`View`]), what such a view lacks ([`unknown`]), why a partition has no leader, when a log directory needs attention,
+//! and the text of a node's metrics.
 //!
 //! **It does not know** how its findings are shown, or how the metrics are fetched.
 
 mod directory;
 mod leaderless;
 mod samples;
+pub mod unknown;
 mod view;
 pub mod words;
 

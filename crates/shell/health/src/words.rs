@@ -19,6 +19,17 @@ pub fn listed(ids: &[i32], conjunction: &str) -> String {
     }
 }
 
+/// `a`, `a and b`, `a, b, c and 4 more`.
+pub fn some_of(names: &[&str]) -> String {
+    match names {
+        [first, second, third, rest @ ..] if !rest.is_empty() => {
+            format!("{first}, {second}, {third} and {} more", rest.len())
+        }
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => names.concat(),
+    }
+}
+
 /// A whole number with its thousands apart.
 pub fn number(value: f64) -> String {
     let digits = format!("{value:.0}");

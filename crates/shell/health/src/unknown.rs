@@ -1,0 +1,123 @@
+//! What a [`View`] does not show. Metadata lists a frozen broker as up until its session expires, and omits the topics that the
+//! user may not describe. A check that depends on either has a third result: unknown.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
+use headwater_client::messages::describe_quorum_response::PartitionData;
+use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
+use headwater_client::messages::metadata_response::MetadataResponse;
+use headwater_client::{Admin, ErrorCode, Result, Target};
+
+use crate::View;
+use crate::words::{nodes, some_of, things};
+
+/// How long a node may take to respond to a trivial request.
+pub const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
+/// Four times the longest wait of a fetch of the metadata log, and less than [`PROBE_TIMEOUT`].
+const STALE_FETCH_MS: i64 = 2_000;
+
+/// A part of the cluster whose state is not known. Its text is a clause without a capital or a full stop.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Unknown {
+    /// These nodes count as up, but do not respond.
+    SilentNodes(Vec<i32>),
+    /// Brokers have replicas of these topics, which the user may not describe.
+    HiddenTopics(Vec<String>),
+}
+
+impl fmt::Display for Unknown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::SilentNodes(ids) => {
+                write!(f, "{} {} not respond", nodes(ids), if ids.len() == 1 { "does" } else { "do" })
+            }
+            Self::HiddenTopics(names) => {
+                let names: Vec<_> = names.iter().map(String::as_str).collect();
+                write!(
+                    f,
+                    "the user lacks DESCRIBE on {}: {}",
+                    things(names.len() as u64, "topic"),
+                    some_of(&names)
+                )
+            }
+        }
+    }
+}
+
+impl Unknown {
+    /// An entry for each list that is not empty.
+    pub fn list(silent_nodes: Vec<i32>, hidden_topics: Vec<String>) -> Vec<Self> {
+        let silent = (!silent_nodes.is_empty()).then_some(Self::SilentNodes(silent_nodes));
+        let hidden = (!hidden_topics.is_empty()).then_some(Self::HiddenTopics(hidden_topics));
+        silent.into_iter().chain(hidden).collect()
+    }
+}
+
+fn metadata_request<'a>(topics: impl IntoIterator<Item = &'a str>) -> MetadataRequest {
+    let topic = |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
+    let topics = Some(topics.into_iter().map(topic).collect());
+    MetadataRequest { topics, allow_auto_topic_creation: false, ..MetadataRequest::default() }
+}
+
+/// Those of the brokers that do not respond within [`PROBE_TIMEOUT`], in ascending order.
+///
+/// Call it before other requests. It opens connections to the brokers that respond, which the client then prefers.
+pub async fn silent_brokers(admin: &Admin, brokers: &[i32]) -> Vec<i32> {
+    let request = metadata_request([]);
+    let probes = brokers.iter().map(async |id| {
+        admin.call_once(&Target::Node(*id), &request, PROBE_TIMEOUT).await.is_err().then_some(*id)
+    });
+    let mut silent: Vec<_> = join_all(probes).await.into_iter().flatten().collect();
+    silent.sort_unstable();
+    silent
+}
+
+/// The ids of the unfenced brokers.
+pub fn broker_ids(metadata: &MetadataResponse) -> Vec<i32> {
+    metadata.brokers.iter().map(|broker| broker.node_id).collect()
+}
+
+/// A view, and the brokers that are up in it and do not respond.
+pub async fn probed_view(admin: &Admin) -> Result<(View, Vec<i32>)> {
+    let metadata = admin.call(&Target::Any, &metadata_request([])).await?;
+    let mut silent = silent_brokers(admin, &broker_ids(&metadata)).await;
+    let view = View::of(admin).await?;
+    silent.retain(|id| view.is_up(*id));
+    Ok((view, silent))
+}
+
+/// Whether a node still fetches from the quorum's leader, or is that leader.
+pub fn fetches_metadata(quorum: &PartitionData, node: i32) -> bool {
+    let replicas = || quorum.current_voters.iter().chain(&quorum.observers);
+    let now_ms = replicas().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
+    replicas()
+        .any(|it| it.replica_id == node && now_ms.saturating_sub(it.last_fetch_timestamp) < STALE_FETCH_MS)
+}
+
+/// The topics in some log directories that the user may not describe. DescribeLogDirs lists them to a user who has DESCRIBE on the
+/// cluster.
+pub async fn hidden_topics(
+    admin: &Admin,
+    view: &View,
+    directories: impl IntoIterator<Item = &DescribeLogDirsResult>,
+) -> Result<Vec<String>> {
+    let stored = directories.into_iter().flat_map(|it| &it.topics).filter(|it| !it.partitions.is_empty());
+    let mut missing: BTreeSet<&str> = stored.map(|topic| topic.name.as_str()).collect();
+    for partition in &view.partitions {
+        missing.remove(partition.name.topic.as_str());
+    }
+    if missing.is_empty() {
+        return Ok(Vec::new());
+    }
+    // A topic is also missing from the view if it was just created or deleted.
+    let described = admin.call(&Target::Any, &metadata_request(missing)).await?.topics.into_iter();
+    let denied = described.filter(|topic| topic.error_code == ErrorCode::TopicAuthorizationFailed.code());
+    let mut names: Vec<_> = denied.filter_map(|topic| topic.name).collect();
+    names.sort_unstable();
+    Ok(names)
+}
