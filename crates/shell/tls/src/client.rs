@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use headwater_link::{Encrypted, Encryption};
 use headwater_runtime::{Runtime, Stream};
-use rustls::client::ClientConnection;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{ClientConnection, Resumption};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::time_provider::{DefaultTimeProvider, TimeProvider};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme, StreamOwned};
@@ -114,12 +114,14 @@ impl Connector {
             .expect("there is a version, and every version has its cipher suites")
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier));
-        let (config, told): (_, fn(&Error) -> String) = match &terms.identity {
+        let (mut config, told): (_, fn(&Error) -> String) = match &terms.identity {
             Some(identity) => {
                 (config.with_client_cert_resolver(Arc::new(identity.clone())), cause::told_client)
             }
             None => (config.with_no_client_auth(), cause::told_client_without_certificate),
         };
+        // A resumed session would outlive the server's certificate.
+        config.resumption = Resumption::disabled();
         Self { config: Arc::new(config), told }
     }
 }

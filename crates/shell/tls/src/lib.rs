@@ -36,7 +36,7 @@ use rustls::ServerConfig;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::server::{ServerConnection, WebPkiClientVerifier};
+use rustls::server::{NoServerSessionStorage, ServerConnection, WebPkiClientVerifier};
 use rustls::time_provider::{DefaultTimeProvider, TimeProvider};
 
 use stream::TlsStream;
@@ -114,15 +114,20 @@ impl Acceptor {
         protocols: &Protocols,
         clients: Option<Clients>,
     ) -> Self {
+        let verifies_clients = clients.is_some();
         let verifier = match clients {
             None => WebPkiClientVerifier::no_client_auth(),
             Some(Clients(verifier)) => verifier,
         };
-        let config = ServerConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
+        let mut config = ServerConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
             .with_protocol_versions(&protocols.versions)
             .expect("there is a version, and every version has its cipher suites")
             .with_client_cert_verifier(verifier)
             .with_cert_resolver(Arc::new(identity.clone()));
+        if verifies_clients {
+            // rustls does not validate the certificate of a resumed session, and each resumption allows another.
+            config.session_storage = Arc::new(NoServerSessionStorage {});
+        }
         Self(Arc::new(config))
     }
 

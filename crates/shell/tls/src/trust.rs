@@ -23,7 +23,6 @@ use rustls::{
     CertificateError, DigitallySignedStruct, DistinguishedName, Error, PeerMisbehaved, SignatureScheme,
 };
 use webpki::RawPublicKeyEntity;
-use x509_parser::certificate::X509Certificate;
 use x509_parser::x509::X509Version;
 
 use crate::certificate::Certificate;
@@ -117,7 +116,7 @@ impl Authorities {
         let (mut anchors, mut known) = (Vec::new(), Vec::new());
         for certificate in certificates {
             let Ok(parsed) = Parsed::read(&certificate) else { continue };
-            if is_ca(&parsed.x509) {
+            if is_ca(&parsed) {
                 anchors.push(Anchor { subject: parsed.subject.clone(), certificate: certificate.clone() });
             }
             known.push(certificate);
@@ -142,9 +141,16 @@ impl Authorities {
 }
 
 /// Whether a trusted certificate may issue others (`PKIXValidator.verifyTrustAnchor`).
-fn is_ca(certificate: &X509Certificate<'_>) -> bool {
+///
+/// X.509 v1 has no basicConstraints. Unlike in Java it must be self-issued: OpenSSL 3.0 gives clients v1 certificates by default.
+fn is_ca(parsed: &Parsed<'_>) -> bool {
+    let certificate = &parsed.x509;
     let signs = || certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|it| it.value.key_cert_sign()));
-    certificate.version() != X509Version::V3 || (certificate.is_ca() && signs())
+    if certificate.version() == X509Version::V3 {
+        certificate.is_ca() && signs()
+    } else {
+        parsed.is_self_issued()
+    }
 }
 
 /// Whether a server's certificate has this name: in its subjectAltName or, where that has no host name, as its CN.

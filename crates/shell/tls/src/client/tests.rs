@@ -1,9 +1,13 @@
 //! Which certificates of servers are trusted. Those of the broker's tests are used here too.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
 use super::*;
-use crate::certificates;
+use crate::{Acceptor, Clients, certificates, try_handshake};
 
 const NODE: &str = include_str!("../../../broker/testdata/tls/node.pem");
+const ALICE: &str = include_str!("../../../broker/testdata/tls/alice.pem");
 const AUTHORITY: &str = include_str!("../../../broker/testdata/tls/authority.pem");
 const EXPIRED: &str = include_str!("../../../broker/testdata/tls/expired.pem");
 const MALLORY: &str = include_str!("../../../broker/testdata/tls/mallory.pem");
@@ -47,4 +51,42 @@ fn a_certificate_that_is_trusted_itself_needs_no_authority() {
         told(AUTHORITY, AUTHORITY, "localhost", true)
             .is_err_and(|said| said.contains("does not match the host name"))
     );
+}
+
+/// Milliseconds since 1970.
+#[derive(Debug)]
+struct TestClock(AtomicU64);
+
+impl TimeProvider for TestClock {
+    fn current_time(&self) -> Option<UnixTime> {
+        Some(UnixTime::since_unix_epoch(Duration::from_millis(self.0.load(Ordering::Relaxed))))
+    }
+}
+
+#[test]
+fn a_session_is_not_resumed_after_a_certificate_has_expired() {
+    let identity = |pem: &str| Identity::pem(pem.as_bytes(), pem.as_bytes(), None).expect("usable");
+    for (version, expiring) in [("TLSv1.2", ALICE), ("TLSv1.3", ALICE), ("TLSv1.2", NODE), ("TLSv1.3", NODE)]
+    {
+        let until_ms = identity(expiring).first_to_expire().expect("a validity").until_ms;
+        let clock = Arc::new(TestClock(AtomicU64::new(until_ms.unsigned_abs() - 60_000)));
+        let terms = ClientTerms {
+            authorities: Authorities::pem(AUTHORITY.as_bytes()).expect("usable"),
+            identity: Some(identity(ALICE)),
+            protocols: Protocols::new(&[version.to_owned()], &[]).expect("a version"),
+            checks_names: true,
+        };
+        let clients = (expiring == ALICE).then(|| Clients::new(&terms.authorities, true));
+        let mut connector = Connector::with_clock(clock.clone(), &terms);
+        if clients.is_some() {
+            // A client that tries to resume, and for which the server's certificate stays valid.
+            connector = Connector::with_clock(Arc::new(DefaultTimeProvider), &terms);
+            Arc::make_mut(&mut connector.config).resumption = rustls::client::Resumption::default();
+        }
+        let acceptor = Acceptor::with_clock(clock.clone(), &identity(NODE), &terms.protocols, clients);
+        assert_eq!(try_handshake(&connector, "localhost", &acceptor), Ok(()));
+        clock.0.fetch_add(120_000, Ordering::Relaxed);
+        let refusal = try_handshake(&connector, "localhost", &acceptor).expect_err(version);
+        assert!(refusal.0.contains("expired"), "{refusal}");
+    }
 }

@@ -5,12 +5,15 @@ use std::net::IpAddr;
 
 use rustls::pki_types::ServerName;
 use rustls::{CertificateError, Error};
+use unicode_normalization::UnicodeNormalization as _;
+use x509_parser::asn1_rs::Tag;
 use x509_parser::extensions::{GeneralName, GeneralSubtree, ParsedExtension};
 use x509_parser::x509::{AttributeTypeAndValue, X509Name};
 
+use super::Role;
 use super::path::Parsed;
 
-/// A distinguished name in the form in which Java compares it: text without regard to its encoding, case and repeated spaces.
+/// A distinguished name for comparisons (RFC 5280, 7.1): text without regard to its string type, Unicode form, case and repeated spaces.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CanonicalName(Vec<Vec<Attribute>>);
 
@@ -23,9 +26,17 @@ struct Attribute {
 
 impl CanonicalName {
     pub(super) fn of(name: &X509Name<'_>) -> Self {
+        Self::decoded(name, text)
+    }
+
+    /// The name as its principal has it, where every string type is read as UTF-8 (`certificate.rs`).
+    fn of_principal(name: &X509Name<'_>) -> Self {
+        Self::decoded(name, |it| Some(String::from_utf8_lossy(it.as_slice()).into_owned()))
+    }
+
+    fn decoded(name: &X509Name<'_>, decode: fn(&AttributeTypeAndValue<'_>) -> Option<String>) -> Self {
         let attribute = |it: &AttributeTypeAndValue<'_>| {
-            let words = it.as_str().map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));
-            let value = words.map(|text| text.to_lowercase()).map_err(|_| it.as_slice().to_vec());
+            let value = decode(it).map(|text| normalized(&text)).ok_or_else(|| it.as_slice().to_vec());
             Attribute { kind: it.attr_type().as_bytes().to_vec(), value }
         };
         let parts = name.iter().map(|part| {
@@ -34,6 +45,44 @@ impl CanonicalName {
             attributes
         });
         Self(parts.collect())
+    }
+}
+
+/// The value of an attribute, if it is valid in one of the string types.
+fn text(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
+    let bytes = attribute.as_slice();
+    let code_points = |width: usize| -> Option<String> {
+        let units = bytes.chunks(width).map(|unit| {
+            char::from_u32(unit.iter().fold(0, |code, byte| code << 8 | u32::from(*byte)))
+                .filter(|_| unit.len() == width)
+        });
+        units.collect()
+    };
+    match attribute.attr_value().tag() {
+        // Latin-1, as OpenSSL reads it.
+        Tag::TeletexString | Tag::GeneralString | Tag::VisibleString => code_points(1),
+        Tag::BmpString => code_points(2),
+        Tag::UniversalString => code_points(4),
+        _ => attribute.as_str().ok().map(str::to_owned),
+    }
+}
+
+fn normalized(text: &str) -> String {
+    let folded: String =
+        text.nfkd().flat_map(char::to_uppercase).flat_map(char::to_lowercase).nfkd().collect();
+    folded.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Whether a CN is subject to constraints on DNS names. That of a server is if [`check_server_name`] could match it. That of a
+/// client is, as in Java, only if it is a valid host name, which `svc_orders` and `Alice Smith` are not.
+fn is_host_name(name: &str, role: Role) -> bool {
+    let has_only =
+        |others: &[u8]| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || others.contains(&byte));
+    match role {
+        Role::Server => has_only(b"-._*"),
+        Role::Client => {
+            has_only(b"-.") && name.split('.').all(|label| !label.is_empty() && !label.starts_with('-'))
+        }
     }
 }
 
@@ -52,11 +101,12 @@ impl<'a> Parsed<'a> {
     }
 }
 
-/// Checks the names of a certificate against the name constraints of a CA above it. `with_common_name` treats the CN as a host name.
+/// Checks the names of a certificate against the name constraints of a CA above it. With the role of a `peer`, its CN counts as a
+/// host name if it can be one.
 pub(super) fn check_constraints(
     ca: &Parsed<'_>,
     certificate: &Parsed<'_>,
-    with_common_name: bool,
+    peer: Option<Role>,
 ) -> Result<(), Error> {
     let constraints =
         ca.x509.name_constraints().map_err(|_| ca.rejected("has nameConstraints that cannot be read"))?;
@@ -65,16 +115,9 @@ pub(super) fn check_constraints(
     let mut names: Vec<GeneralName<'_>> = certificate.alternative_names().cloned().collect();
     names.extend(subject.iter().next().map(|_| GeneralName::DirectoryName(subject.clone())));
     names.extend(subject.iter_email().filter_map(|it| it.as_str().ok()).map(GeneralName::RFC822Name));
-    // A CN such as "Alice Smith" cannot match a host name, so it is not constrained as one.
-    let is_host =
-        |name: &&str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._*".contains(&byte));
-    names.extend(
-        certificate
-            .common_name_as_host()
-            .filter(|_| with_common_name)
-            .filter(is_host)
-            .map(GeneralName::DNSName),
-    );
+    let host =
+        certificate.common_name_as_host().filter(|name| peer.is_some_and(|role| is_host_name(name, role)));
+    names.extend(host.map(GeneralName::DNSName));
     for name in &names {
         let same_type = |subtrees: &Option<Vec<GeneralSubtree<'_>>>, test: Test| -> Vec<Option<bool>> {
             let bases = subtrees.iter().flatten().map(|subtree| &subtree.base);
@@ -128,10 +171,15 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// As [`is_within`], but a wildcard also overlaps each name that it matches.
+/// As [`is_within`], but a wildcard also overlaps each name that it matches, and a directory name the principal that it becomes.
 fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     match (name, base) {
         (GeneralName::DNSName(pattern), GeneralName::DNSName(host)) if matches_host(pattern, host) => {
+            Some(true)
+        }
+        (GeneralName::DirectoryName(name), GeneralName::DirectoryName(base))
+            if CanonicalName::of_principal(name).0.starts_with(&CanonicalName::of(base).0) =>
+        {
             Some(true)
         }
         _ => is_within(name, base),
@@ -195,7 +243,30 @@ pub(super) fn check_server_name(certificate: &Parsed<'_>, expected: &ServerName<
 
 #[cfg(test)]
 mod tests {
+    use x509_parser::prelude::FromDer as _;
+
     use super::*;
+    use crate::der::{OBJECT_IDENTIFIER, SEQUENCE, SET, element};
+
+    #[test]
+    fn an_excluded_name_matches_in_every_string_type_that_gives_the_same_principal() {
+        fn name(der: &[u8]) -> GeneralName<'_> {
+            GeneralName::DirectoryName(X509Name::from_der(der).expect("a name").1)
+        }
+        let unit = |tag: u8, value: &str| {
+            let attribute = element(
+                SEQUENCE,
+                &[&element(OBJECT_IDENTIFIER, &[&[0x55, 4, 11]]), &element(tag, &[value.as_bytes()])],
+            );
+            element(SEQUENCE, &[&element(SET, &[&attribute])])
+        };
+        for tag in [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e] {
+            for (value, excluded) in [("admins", "admins"), ("büros", "büros"), ("guests", "admins")] {
+                let verdict = overlaps(&name(&unit(tag, value)), &name(&unit(0x0c, excluded)));
+                assert_eq!(verdict, Some(value == excluded), "{tag} {value}");
+            }
+        }
+    }
 
     #[test]
     fn a_wildcard_matches_one_label_under_a_domain_of_at_least_two() {

@@ -246,8 +246,9 @@ fn validate(anchor: &Parsed<'_>, path: &[&Parsed<'_>], now: UnixTime, role: Role
         }
         if is_peer || !certificate.is_self_issued() {
             // Java ignores the constraints of an anchor. Here they hold, but a client's CN is a user's name and not a host's.
-            check_constraints(anchor, certificate, is_peer && role == Role::Server)?;
-            above.iter().try_for_each(|ca| check_constraints(ca, certificate, is_peer))?;
+            let peer = is_peer.then_some(role);
+            check_constraints(anchor, certificate, peer.filter(|role| *role == Role::Server))?;
+            above.iter().try_for_each(|ca| check_constraints(ca, certificate, peer))?;
         }
     }
     check_policies(path)

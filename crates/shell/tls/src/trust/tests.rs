@@ -81,7 +81,7 @@ fn chains() -> BTreeMap<&'static str, Vec<CertificateDer<'static>>> {
 }
 
 /// Our verdicts where they differ from Java's. `docs/secure/security.md` lists them.
-const DIFFERENT_CHAINS: [(&str, &str); 14] = [
+const DIFFERENT_CHAINS: [(&str, &str); 18] = [
     // Too weak.
     ("signature P-256 -sha1", "- -"),
     ("signature P-384 -sha1", "- -"),
@@ -105,6 +105,13 @@ const DIFFERENT_CHAINS: [(&str, &str); 14] = [
         "intermediate that requires 1.2.3.1 and inhibits anyPolicy, leaf certificatePolicies=2.5.29.32.0",
         "- -",
     ),
+    // The string type does not change a name. OpenSSL rejects them too.
+    ("intermediate that excludes O=Example, leaf MASK:0x4 Example", "- -"),
+    ("intermediate that excludes O=Example, leaf MASK:0x800 Example", "- -"),
+    // This CN would match a host outside the constraints.
+    ("intermediate for example.com, leaf /CN=svc_orders", "- client"),
+    // A client's certificate in a truststore must not issue others.
+    ("trusted X.509 v1 certificate that is not self-issued", "- -"),
     // Java rejects these only because they are critical, although it knows them.
     ("leaf nsCertType=critical,client,server", "server client"),
     ("leaf certificatePolicies=critical,@qualified", "server client"),
