@@ -6,6 +6,7 @@ use headwater_client::admin::{ConfigResource, IsolationLevel, ListedOffset, Offs
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::{Admin, ErrorCode, PartitionIndex, TopicPartition};
 use headwater_health::View;
+use headwater_health::unknown::{Unknown, hidden_topics, probed_view};
 
 use crate::error::{Error, Result, all};
 
@@ -66,12 +67,33 @@ impl LogDirectory {
 impl Inventory {
     pub async fn of(admin: &Admin) -> Result<Self> {
         let view = View::of(admin).await?;
-        let mut directories = BTreeMap::new();
-        for (broker, described) in admin.describe_log_dirs(&view.brokers(), None).await {
-            let described = described.map_err(|error| Error::about(format!("broker {broker}"), &error))?;
-            directories.insert(broker, described.into_iter().map(LogDirectory::from).collect());
+        let described = log_directories(admin, &view.brokers()).await?;
+        Ok(Self::new(view, described))
+    }
+
+    /// The inventory without the directories of brokers that do not respond, and what it lacks.
+    pub(crate) async fn survey(admin: &Admin) -> Result<(Self, Vec<Unknown>)> {
+        let (view, silent) = probed_view(admin).await?;
+        let responding: Vec<_> = view.brokers().into_iter().filter(|id| !silent.contains(id)).collect();
+        let described = log_directories(admin, &responding).await?;
+        let hidden = hidden_topics(admin, &view, described.values().flatten()).await?;
+        Ok((Self::new(view, described), Unknown::list(silent, hidden)))
+    }
+
+    /// As [`Self::of`], but it fails if a broker does not respond or a topic is hidden from the user.
+    pub async fn complete(admin: &Admin) -> Result<Self> {
+        let (inventory, unknown) = Self::survey(admin).await?;
+        if unknown.is_empty() {
+            return Ok(inventory);
         }
-        Ok(Self { view, directories })
+        let causes: Vec<_> = unknown.iter().map(Unknown::to_string).collect();
+        Err(Error::Refused(format!("The load of the brokers is unknown: {}.", causes.join(", and "))))
+    }
+
+    fn new(view: View, described: DescribedDirectories) -> Self {
+        let directories =
+            described.into_iter().map(|(id, all)| (id, all.into_iter().map(LogDirectory::from).collect()));
+        Self { view, directories: directories.collect() }
     }
 
     /// The size of each partition's largest replica.
@@ -83,6 +105,15 @@ impl Inventory {
         }
         sizes
     }
+}
+
+type DescribedDirectories = BTreeMap<i32, Vec<DescribeLogDirsResult>>;
+
+pub(crate) async fn log_directories(admin: &Admin, brokers: &[i32]) -> Result<DescribedDirectories> {
+    let described = admin.describe_log_dirs(brokers, None).await.into_iter();
+    described
+        .map(|(id, all)| Ok((id, all.map_err(|error| Error::about(format!("broker {id}"), &error))?)))
+        .collect()
 }
 
 /// The settings of a topic.

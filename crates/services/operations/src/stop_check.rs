@@ -2,16 +2,21 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::time::Duration;
 
-use headwater_client::{Admin, TopicPartition};
+use headwater_client::{Admin, Runtime, TopicPartition};
 use headwater_health::View;
+use headwater_health::unknown::{PROBE_TIMEOUT, Unknown, hidden_topics, probed_view};
 use headwater_health::words::{nodes, things};
 
 use crate::error::{Error, Result};
-use crate::inventory::TopicSettings;
+use crate::inventory::{TopicSettings, log_directories};
 
 /// A voter that lacks more committed metadata records than this is still catching up, and does not count for the majority.
 const MAX_VOTER_LAG: i64 = 1_000;
+/// A fetch can wait this long at the quorum's leader, so only a later one shows that its voter still runs.
+const FETCH_WAIT_MS: i64 = 500;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Breakage {
@@ -45,9 +50,78 @@ impl fmt::Display for Breakage {
     }
 }
 
-/// Asks the cluster. The result is empty if the node can stop.
+/// Whether a node can stop: it can if `breakages` and `unknown` are empty.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Verdict {
+    pub breakages: Vec<Breakage>,
+    /// Why the stop may break more than that.
+    pub unknown: Vec<Unknown>,
+    /// The partitions whose only replica is on the node. Waiting does not help them.
+    pub unreplicated: Vec<TopicPartition>,
+}
+
+impl Verdict {
+    /// Checks the metadata as [`check`] does, and also that the nodes respond and that the user sees all topics of the node. With
+    /// `allow_unreplicated`, partitions with a single replica may go offline.
+    pub async fn of(runtime: &Runtime, admin: &Admin, node: i32, allow_unreplicated: bool) -> Result<Self> {
+        let (mut view, mut silent) = probed_view(admin).await?;
+        if !view.is_up(node) {
+            return Ok(Self { breakages: check_view(admin, &view, node).await?, ..Self::default() });
+        }
+        let mut hidden = Vec::new();
+        if view.brokers().contains(&node) && !silent.contains(&node) {
+            hidden = hidden_topics(admin, &view, log_directories(admin, &[node]).await?.values().flatten())
+                .await?;
+        }
+        if silent.is_empty() && view.voters().contains(&node) {
+            silent = silent_voters(runtime, admin, &view).await?;
+        }
+        let unreplicated =
+            view.partitions.iter().filter(|it| it.replicas == [node]).map(|it| it.name.clone()).collect();
+        if allow_unreplicated {
+            view.partitions.retain(|it| it.replicas != [node]);
+        }
+        let breakages = check_view(admin, &view, node).await?;
+        Ok(Self { breakages, unknown: Unknown::list(silent, hidden), unreplicated })
+    }
+
+    pub fn can_stop(&self) -> bool {
+        self.breakages.is_empty() && self.unknown.is_empty()
+    }
+
+    /// A sentence for each reason against the stop.
+    pub fn reasons(&self) -> Vec<String> {
+        let unknown = self.unknown.iter().map(|it| format!("The effect of the stop is unknown: {it}."));
+        self.breakages.iter().map(Breakage::to_string).chain(unknown).collect()
+    }
+}
+
+/// The voters that count as up and send the quorum's leader no new fetch. That finds a frozen controller, which clients cannot
+/// reach, and a node that is cut off from the leader.
+async fn silent_voters(runtime: &Runtime, admin: &Admin, view: &View) -> Result<Vec<i32>> {
+    let mut silent = view.those(|it| it.is_voter && it.is_up);
+    let (mut quorum, _) = admin.describe_quorum().await?;
+    let began_ms = quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
+    let deadline = runtime.now() + PROBE_TIMEOUT;
+    loop {
+        let fetched =
+            quorum.current_voters.iter().filter(|it| it.last_fetch_timestamp > began_ms + FETCH_WAIT_MS);
+        silent.retain(|id| *id != quorum.leader_id && fetched.clone().all(|it| it.replica_id != *id));
+        if silent.is_empty() || runtime.now() >= deadline {
+            return Ok(silent);
+        }
+        runtime.sleep(POLL_INTERVAL).await;
+        (quorum, _) = admin.describe_quorum().await?;
+    }
+}
+
+/// What the stop would break according to the metadata that the user sees.
 pub async fn check(admin: &Admin, node: i32) -> Result<Vec<Breakage>> {
-    let view = View::of(admin).await?;
+    check_view(admin, &View::of(admin).await?, node).await
+}
+
+async fn check_view(admin: &Admin, view: &View, node: i32) -> Result<Vec<Breakage>> {
     if !view.members.contains_key(&node) {
         let known = nodes(&view.those(|_| true));
         return Err(Error::Refused(format!("There is no node {node}. The cluster has {known}.")));
@@ -56,7 +130,7 @@ pub async fn check(admin: &Admin, node: i32) -> Result<Vec<Breakage>> {
     let mut topics: Vec<_> = in_sync.map(|it| it.name.topic.clone()).collect();
     topics.dedup();
     let settings = TopicSettings::of(admin, &topics, Some(&["min.insync.replicas"])).await?;
-    Ok(breakages(&view, &settings, node))
+    Ok(breakages(view, &settings, node))
 }
 
 fn breakages(view: &View, settings: &BTreeMap<String, TopicSettings>, node: i32) -> Vec<Breakage> {

@@ -2,18 +2,15 @@
 //!
 //! The cost of a broker is its distance from the mean in both. That cost is linear, so a move pays only while one broker is above the
 //! mean and the other below it: no replica is copied to a broker that must then give one away. Where only the bytes differ, a large
-//! replica is exchanged for a small one.
+//! replica is exchanged for a small one. No step spreads a topic less evenly than it was.
 
 use std::collections::BTreeSet;
 
-use super::layout::Layout;
+use super::layout::{Layout, Replica};
 use super::{Load, MIN_BYTE_SCALE, TOLERANCE};
 
 /// A step must gain this part of what a move of an average replica gains.
 const MIN_GAIN: f64 = 0.05;
-
-/// A replica's size and the index of its partition.
-type Replica = (u64, usize);
 
 pub(super) fn even_out(layout: &mut Layout<'_>) {
     let open = layout.open_brokers();
@@ -87,35 +84,75 @@ impl Mean {
     }
 }
 
+fn is_due(layout: &Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
+    let high = mean.surplus(layout.load(from));
+    let low = mean.surplus(layout.load(to));
+    let is_downhill = (high.0 > 0.0 && low.0 < 0.0) || (high.1 > 0.0 && low.1 < 0.0);
+    is_downhill && !(mean.is_even(layout.load(from)) && mean.is_even(layout.load(to)))
+}
+
+/// The replicas of a topic that the racks allow to move.
+fn movable(layout: &Layout<'_>, topic: &str, from: i32, to: i32) -> BTreeSet<Replica> {
+    let held = layout.brokers[&from].held.get(topic).into_iter().flatten();
+    held.copied().filter(|(_, index)| layout.may_move(*index, from, to)).collect()
+}
+
 /// Moves and exchanges replicas between two brokers for as long as that pays. Returns whether it did.
 fn transfer(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
-    let is_due = |layout: &Layout<'_>| {
-        let (high, low) = (mean.surplus(layout.load(from)), mean.surplus(layout.load(to)));
-        let is_downhill = (high.0 > 0.0 && low.0 < 0.0) || (high.1 > 0.0 && low.1 < 0.0);
-        is_downhill && !(mean.is_even(layout.load(from)) && mean.is_even(layout.load(to)))
+    is_due(layout, mean, from, to)
+        && (transfer_surplus(layout, mean, from, to) || exchange_within_topics(layout, mean, from, to))
+}
+
+/// Moves replicas only to the broker that has fewer of their topic.
+fn transfer_surplus(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
+    let has_more = |layout: &Layout<'_>, topic: &str, from, to| {
+        layout.topic_count(topic, from) > layout.topic_count(topic, to)
     };
-    if !is_due(layout) {
-        return false;
-    }
-    let movable = |from: i32, to: i32| -> BTreeSet<Replica> {
-        layout.brokers[&from]
-            .held
-            .iter()
-            .copied()
-            .filter(|(_, index)| layout.may_move(*index, from, to))
-            .collect()
+    let surplus = |from: i32, to: i32| -> BTreeSet<Replica> {
+        let topics = layout.brokers[&from].held.keys().filter(|topic| has_more(layout, topic, from, to));
+        topics.flat_map(|topic| movable(layout, topic, from, to)).collect()
     };
-    let (mut outgoing, mut returning, mut has_changed) = (movable(from, to), movable(to, from), false);
-    while is_due(layout)
-        && let Some((out, back)) = best_step(mean, layout.load(from), layout.load(to), &outgoing, &returning)
+    let mut outgoing = surplus(from, to);
+    let mut returning = surplus(to, from);
+    let mut has_changed = false;
+    while is_due(layout, mean, from, to)
+        && let Some((out, back)) =
+            best_step(mean, layout.load(from), layout.load(to), &outgoing, &returning, true)
     {
-        outgoing.remove(&out);
-        layout.move_replica(out.1, from, to);
-        if let Some(back) = back {
-            returning.remove(&back);
-            layout.move_replica(back.1, to, from);
+        for (replica, candidates, from, to) in
+            [(Some(out), &mut outgoing, from, to), (back, &mut returning, to, from)]
+        {
+            let Some(replica) = replica else { continue };
+            candidates.remove(&replica);
+            layout.move_replica(replica.1, from, to);
+            let topic = layout.partitions[replica.1].topic;
+            if !has_more(layout, topic, from, to) {
+                for other in &layout.brokers[&from].held[topic] {
+                    candidates.remove(other);
+                }
+            }
         }
         has_changed = true;
+    }
+    has_changed
+}
+
+fn exchange_within_topics(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> bool {
+    let topics: Vec<_> = layout.brokers[&from].held.keys().copied().collect();
+    let mut has_changed = false;
+    for topic in topics {
+        let mut outgoing = movable(layout, topic, from, to);
+        let mut returning = movable(layout, topic, to, from);
+        while is_due(layout, mean, from, to)
+            && let Some((out, Some(back))) =
+                best_step(mean, layout.load(from), layout.load(to), &outgoing, &returning, false)
+        {
+            outgoing.remove(&out);
+            returning.remove(&back);
+            layout.move_replica(out.1, from, to);
+            layout.move_replica(back.1, to, from);
+            has_changed = true;
+        }
     }
     has_changed
 }
@@ -127,6 +164,7 @@ fn best_step(
     to: Load,
     outgoing: &BTreeSet<Replica>,
     returning: &BTreeSet<Replica>,
+    allows_single_move: bool,
 ) -> Option<(Replica, Option<Replica>)> {
     let (surplus, deficit) = (mean.surplus(from), mean.surplus(to));
     let (replicas, bytes) = (surplus.0.min(-deficit.0).max(1.0), surplus.1.min(-deficit.1).max(0.0));
@@ -153,7 +191,7 @@ fn best_step(
             .flat_map(|out| nearest(returning, out.0 as f64 - bytes).map(|back| (*out, Some(back))));
         best(&mut smallest.chain(largest))
     };
-    fitting.or_else(single).or_else(exchange)
+    if allows_single_move { fitting.or_else(single).or_else(exchange) } else { exchange() }
 }
 
 /// The replicas just below and just above a size.

@@ -3,15 +3,16 @@
 //! All state is in the cluster. Moves that have begun go on, throttled, if the command is interrupted; the next run waits for them,
 //! plans what is left, and removes the throttles.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ElectionType, ResourceType};
 use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
 use headwater_health::View;
+use headwater_health::unknown::probed_view;
 use headwater_health::words::things;
 
-use super::{DirectoryMove, Plan, Reassignment};
+use super::{DirectoryMove, Plan, Reassignment, stall};
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::inventory::{Inventory, TopicSettings, topic_names};
@@ -23,6 +24,9 @@ const MOVES_AT_ONCE: usize = 100;
 /// A controller refuses more than 10,000 records at once.
 const ELECTIONS_AT_ONCE: usize = 1_000;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const STALL_CHECK_INTERVAL: Duration = Duration::from_secs(3);
+/// How long blocked reassignments are waited for, so that a broker can restart.
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often the metadata is read until it shows the new leaders.
 const ELECTION_POLLS: usize = 50;
 const RATES: [&str; 3] = [
@@ -41,16 +45,34 @@ pub async fn execute(
     observer: &mut dyn Observer,
     show: impl FnOnce(&Plan, &mut dyn Observer),
 ) -> Result<Inventory> {
+    execute_with(runtime, admin, Plan::of, throttle, observer, show).await
+}
+
+/// As [`execute`], with another function that makes the plan.
+pub async fn execute_with(
+    runtime: &Runtime,
+    admin: &Admin,
+    planner: fn(&Inventory) -> Result<Plan>,
+    throttle: u64,
+    observer: &mut dyn Observer,
+    show: impl FnOnce(&Plan, &mut dyn Observer),
+) -> Result<Inventory> {
     let mut mover = Mover { runtime, admin, observer };
-    let under_way = admin.list_partition_reassignments(None).await?.len() as u64;
-    if under_way > 0 {
-        mover.observer.say(&format!("Waiting for {} that began earlier.", things(under_way, "reassignment")));
+    let inventory = Inventory::complete(admin).await?;
+    let earlier = admin.list_partition_reassignments(None).await?;
+    if let Some(cause) = stall::cause(&inventory, &earlier) {
+        return Err(stalled(&cause));
+    }
+    if !earlier.is_empty() {
+        let count = earlier.len() as u64;
+        mover.observer.say(&format!("Waiting for {} that began earlier.", things(count, "reassignment")));
         // The earlier run may have had a lower limit.
-        mover.set_rates(&View::of(admin).await?.brokers(), Some(throttle)).await?;
-        mover.wait_for_reassignments(0, under_way).await?;
+        mover.set_rates(&inventory.view.brokers(), Some(throttle)).await?;
+        mover.wait_for_reassignments(0, count).await?;
     }
     let inventory = mover.settled_inventory().await?;
-    let (plan, brokers) = (Plan::of(&inventory)?, inventory.view.brokers());
+    let plan = planner(&inventory)?;
+    let brokers = inventory.view.brokers();
     show(&plan, mover.observer);
     if plan.copies().0 > 0 {
         mover.set_rates(&brokers, Some(throttle)).await?;
@@ -70,6 +92,46 @@ pub async fn execute(
     mover.remove_throttles(&inventory.view).await?;
     mover.elect_preferred_leaders().await?;
     Inventory::of(admin).await
+}
+
+/// Cancels the reassignments of these partitions, which return to their previous replicas, and removes all replication throttles.
+pub async fn cancel(
+    runtime: &Runtime,
+    admin: &Admin,
+    partitions: &[TopicPartition],
+    observer: &mut dyn Observer,
+) -> Result<()> {
+    let (mut view, silent) = probed_view(admin).await?;
+    // Their rates stay set, but limit no topic's replicas.
+    silent.into_iter().for_each(|id| view.mark_down(id));
+    for partitions in partitions.chunks(ELECTIONS_AT_ONCE) {
+        let targets = partitions.iter().map(|name| (name.clone(), None)).collect();
+        for (partition, outcome) in admin.alter_partition_reassignments(targets, true).await? {
+            if !outcome.as_ref().is_err_and(|error| error.is(ErrorCode::NoReassignmentInProgress)) {
+                unless_deleted(&partition, outcome)?;
+            }
+        }
+    }
+    Mover { runtime, admin, observer }.remove_throttles(&view).await?;
+    let count = things(partitions.len() as u64, "reassignment");
+    observer.say(&format!("Cancelled {count} and removed the replication throttles."));
+    Ok(())
+}
+
+/// The topics with throttled replicas, among those whose settings the user may read.
+pub async fn throttled_topics(admin: &Admin, view: &View) -> Result<Vec<String>> {
+    Ok(overriding(TopicSettings::of_readable(admin, &topic_names(view), Some(&THROTTLED_REPLICAS)).await?))
+}
+
+fn overriding(settings: BTreeMap<String, TopicSettings>) -> Vec<String> {
+    settings.into_iter().filter(|(_, it)| !it.overridden.is_empty()).map(|(topic, _)| topic).collect()
+}
+
+fn stalled(cause: &str) -> Error {
+    Error::Refused(format!(
+        "The reassignments cannot finish: {cause}.\n\
+         Fix that and repeat this command, or cancel them with `headwater cluster balance --cancel`."
+    ))
 }
 
 struct Mover<'a> {
@@ -100,10 +162,28 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Waits for as long as the copies take. `begun` of `total` reassignments were started.
+    /// Waits for as long as the copies take, unless they are blocked. `begun` of `total` reassignments were started.
     async fn wait_for_reassignments(&mut self, begun: u64, total: u64) -> Result<()> {
+        let mut checked_at = self.runtime.now();
+        let mut stalled_since = None;
         loop {
-            let left = self.admin.list_partition_reassignments(None).await?.len() as u64;
+            let moves = self.admin.list_partition_reassignments(None).await?;
+            if self.runtime.now().since(checked_at) >= STALL_CHECK_INTERVAL {
+                let (inventory, _) = Inventory::survey(self.admin).await?;
+                checked_at = self.runtime.now();
+                match (stall::cause(&inventory, &moves), stalled_since) {
+                    (None, _) => stalled_since = None,
+                    (Some(cause), None) => {
+                        self.observer.say(&format!("The reassignments are blocked: {cause}."));
+                        stalled_since = Some(checked_at);
+                    }
+                    (Some(cause), Some(since)) if checked_at.since(since) >= STALL_TIMEOUT => {
+                        return Err(stalled(&cause));
+                    }
+                    (Some(_), Some(_)) => {}
+                }
+            }
+            let left = moves.len() as u64;
             self.observer.progress("partitions", begun.max(left).min(total).saturating_sub(left), total);
             // Also at the end: brokers learn of it a moment after the controller.
             self.runtime.sleep(POLL_INTERVAL).await;
@@ -160,16 +240,15 @@ impl Mover<'_> {
 
     /// Removes all replication throttles, as `kafka-reassign-partitions --verify` does: some may be from an interrupted run.
     async fn remove_throttles(&self, view: &View) -> Result<()> {
-        let settings = TopicSettings::of(self.admin, &topic_names(view), Some(&THROTTLED_REPLICAS)).await?;
-        let throttled: BTreeSet<_> =
-            settings.iter().filter(|(_, it)| !it.overridden.is_empty()).map(|it| it.0).collect();
+        let throttled =
+            overriding(TopicSettings::of(self.admin, &topic_names(view), Some(&THROTTLED_REPLICAS)).await?);
         let removal = |topic: &String| {
             (
                 ConfigResource::new(ResourceType::Topic, topic),
                 THROTTLED_REPLICAS.map(|name| change(name, None)).into(),
             )
         };
-        self.configure(throttled.into_iter().map(removal).collect()).await?;
+        self.configure(throttled.iter().map(removal).collect()).await?;
         self.set_rates(&view.brokers(), None).await
     }
 

@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Load;
 use crate::inventory::Inventory;
 
+/// A replica's size and the index of its partition.
+pub(super) type Replica = (u64, usize);
+
 pub(super) struct Partition<'a> {
     pub topic: &'a str,
     pub replicas: Vec<i32>,
@@ -17,8 +20,8 @@ pub(super) struct Broker<'a> {
     /// It takes part: it has a log directory that is online and not cordoned.
     pub is_open: bool,
     pub load: Load,
-    /// The size and index of each partition of which it has a replica.
-    pub held: BTreeSet<(u64, usize)>,
+    /// Its replicas by topic.
+    pub held: BTreeMap<&'a str, BTreeSet<Replica>>,
 }
 
 pub(super) struct Layout<'a> {
@@ -71,6 +74,11 @@ impl<'a> Layout<'a> {
                 || self.replicas_in_rack(index, to) < self.replicas_in_rack(index, from))
     }
 
+    /// How many replicas of a topic a broker has.
+    pub(super) fn topic_count(&self, topic: &str, id: i32) -> usize {
+        self.brokers[&id].held.get(topic).map_or(0, BTreeSet::len)
+    }
+
     /// The new replica takes the place of the old one, also as the preferred leader.
     pub(super) fn move_replica(&mut self, index: usize, from: i32, to: i32) {
         let replicas = self.partitions[index].replicas.iter().map(|id| if *id == from { to } else { *id });
@@ -82,13 +90,13 @@ impl<'a> Layout<'a> {
         let bytes = partition.bytes;
         for (place, id) in partition.replicas.iter().enumerate() {
             let Broker { load, held, .. } = self.brokers.entry(*id).or_default();
-            held.remove(&(bytes, index));
+            held.entry(partition.topic).or_default().remove(&(bytes, index));
             (load.replicas, load.bytes) = (load.replicas - 1, load.bytes - bytes);
             load.leaders -= u64::from(place == 0);
         }
         for (place, id) in replicas.iter().enumerate() {
             let Broker { load, held, .. } = self.brokers.entry(*id).or_default();
-            held.insert((bytes, index));
+            held.entry(partition.topic).or_default().insert((bytes, index));
             (load.replicas, load.bytes) = (load.replicas + 1, load.bytes + bytes);
             load.leaders += u64::from(place == 0);
         }

@@ -3,10 +3,13 @@
 //! ```text
 //! layout.rs       which broker has which replicas, while a plan is made
 //! racks.rs        step 1: no rack has more replicas of a partition than it must
-//! brokers.rs      step 2: replicas and bytes
-//! leaders.rs      step 3: preferred leaders, which copies nothing
-//! directories.rs  step 4: bytes within each broker
-//! execute.rs      carries a plan out under a throttle
+//! topics.rs       step 2: the replicas of each topic
+//! brokers.rs      step 3: replicas and bytes
+//! leaders.rs      step 4: preferred leaders, which copies nothing
+//! directories.rs  step 5: bytes within each broker
+//! space.rs        the free space of a broker
+//! execute.rs      carries a plan out under a throttle, or cancels it
+//! stall.rs        why reassignments cannot finish
 //! ```
 
 mod brokers;
@@ -15,8 +18,11 @@ mod execute;
 mod layout;
 mod leaders;
 mod racks;
+mod space;
+mod stall;
 #[cfg(test)]
 mod tests;
+mod topics;
 
 use std::collections::BTreeMap;
 
@@ -24,7 +30,7 @@ use headwater_client::TopicPartition;
 use headwater_health::words::{nodes, size};
 use serde::Serialize;
 
-pub use self::execute::{DEFAULT_THROTTLE, execute};
+pub use self::execute::{DEFAULT_THROTTLE, cancel, execute, execute_with, throttled_topics};
 use self::layout::Layout;
 use crate::error::{Error, Result};
 use crate::inventory::Inventory;
@@ -82,6 +88,13 @@ pub struct Plan {
 impl Plan {
     /// The same inventory always gives the same plan. Brokers whose directories are all cordoned keep their replicas.
     pub fn of(inventory: &Inventory) -> Result<Self> {
+        let plan = Self::without_space_check(inventory)?;
+        plan.check_space(inventory)?;
+        Ok(plan)
+    }
+
+    /// As [`Self::of`], also if a broker seems to lack the space for its share.
+    pub fn without_space_check(inventory: &Inventory) -> Result<Self> {
         let view = &inventory.view;
         let mut down: Vec<i32> = view
             .partitions
@@ -104,7 +117,12 @@ impl Plan {
             plan.loads.insert(id, (before, Load::default()));
         }
         racks::spread(&mut layout);
+        topics::spread(&mut layout);
         brokers::even_out(&mut layout);
+        // That can allow a move which the racks prevented before.
+        while topics::spread(&mut layout) {
+            brokers::even_out(&mut layout);
+        }
         leaders::even_out(&mut layout);
         for (before, after) in view.partitions.iter().zip(&layout.partitions) {
             plan.loads.entry(before.leader).and_modify(|(load, _)| load.leaders += 1);
@@ -126,7 +144,6 @@ impl Plan {
                 plan.directory_moves.extend(directories::even_out(*id, directories));
             }
         }
-        plan.check_space(inventory)?;
         Ok(plan)
     }
 
@@ -142,12 +159,12 @@ impl Plan {
 
     fn check_space(&self, inventory: &Inventory) -> Result<()> {
         for (id, (before, after)) in &self.loads {
-            let open = inventory.directories.get(id).into_iter().flatten().filter(|it| it.takes_replicas);
-            let usable: Option<u64> = open.map(|it| it.usable_bytes).sum();
+            let usable = inventory.directories.get(id).and_then(|all| space::free_on(all));
             let growth = after.bytes.saturating_sub(before.bytes);
             if let Some(usable) = usable.filter(|usable| growth > *usable) {
                 return Err(Error::Refused(format!(
-                    "Broker {id} would get {} and has {} free. Give it more disk space, or cordon its log directories.",
+                    "Broker {id} would get {} and has {} free. Give it more disk space, or cordon its log directories.\n\
+                     Directories with equal size and free space count as one file system. If they are separate disks, add --skip-space-check.",
                     size(growth as f64),
                     size(usable as f64)
                 )));

@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
 
+use headwater_client::messages::list_partition_reassignments_response::OngoingPartitionReassignment;
 use headwater_runtime::Random;
 
 use super::*;
@@ -137,4 +138,86 @@ fn random_clusters_become_even_with_little_more_than_the_least_copying() {
         assert!(moved.iter().all(|(_, replicas)| replicas.iter().collect::<BTreeSet<_>>().len() == 3));
         assert_eq!(Plan::of(&inventory(&racks, &moved)).expect("a plan").reassignments, [], "seed {seed}");
     }
+}
+
+/// As [`inventory`], with a topic for each run of `count` partitions.
+fn with_topics(racks: &str, partitions: &[(u64, Vec<i32>)], count: usize) -> Inventory {
+    let mut cluster = inventory(racks, partitions);
+    let renamed = |name: &TopicPartition| TopicPartition {
+        topic: format!("t{:03}", name.partition.0 as usize / count),
+        ..*name
+    };
+    cluster.view.partitions.iter_mut().for_each(|it| it.name = renamed(&it.name));
+    for directory in cluster.directories.values_mut().flatten() {
+        directory.replicas = directory.replicas.iter().map(|(name, bytes)| (renamed(name), *bytes)).collect();
+    }
+    cluster
+}
+
+#[test]
+fn every_topic_is_spread_over_all_brokers() {
+    for seed in 0..headwater_testkit::seed_count(40) {
+        let mut random = Random::new(seed);
+        let racks = random.pick(&["----", "-----", "------", "abcabc"]);
+        let (topics, count) = random.pick(&[(4, 12), (10, 7), (40, 2), (90, 1)]);
+        let sizes: Vec<_> =
+            (0..topics).flat_map(|_| vec![(10 + random.below(1 + seed % 3 * 20)) * MIB; count]).collect();
+        let partitions = dealt(3, sizes);
+        let plan = Plan::of(&with_topics(racks, &partitions, count)).expect("a plan");
+        assert_even(&plan);
+        let moved = after(&plan, &partitions);
+        for topic in moved.chunks(count) {
+            let counts: Vec<_> =
+                plan.loads.keys().map(|id| topic.iter().filter(|it| it.1.contains(id)).count()).collect();
+            assert!(
+                counts.iter().all(|one| counts.iter().all(|other| *one <= other + 1)),
+                "seed {seed}: {counts:?}"
+            );
+        }
+        assert_eq!(
+            Plan::of(&with_topics(racks, &moved, count)).expect("a plan").copies(),
+            (0, 0),
+            "seed {seed}"
+        );
+    }
+}
+
+#[test]
+fn a_file_system_counts_once_and_without_its_reserve() {
+    let fits = |disks: &[(u64, u64)]| {
+        // The fourth broker gets 90 MiB.
+        let mut cluster = inventory("----", &dealt(3, [10 * MIB; 12]));
+        let directories = disks.iter().map(|(total, free)| LogDirectory {
+            total_bytes: Some(total * MIB),
+            usable_bytes: Some(free * MIB),
+            takes_replicas: true,
+            ..LogDirectory::default()
+        });
+        cluster.directories.insert(4, directories.collect());
+        assert!(Plan::without_space_check(&cluster).is_ok());
+        Plan::of(&cluster).is_ok()
+    };
+    assert!(fits(&[(100, 96)]) && fits(&[(60, 60), (60, 50)]));
+    assert!(!fits(&[(100, 94)]) && !fits(&[(60, 60), (60, 60)]));
+}
+
+#[test]
+fn a_blocked_reassignment_has_a_cause() {
+    let mut cluster = inventory("--", &[(MIB, vec![1, 2])]);
+    cluster.view.partitions[0].isr = vec![1];
+    let ongoing = OngoingPartitionReassignment {
+        partition_index: 0,
+        replicas: vec![2, 1],
+        adding_replicas: vec![2],
+        removing_replicas: vec![1],
+    };
+    let moves = [(cluster.view.partitions[0].name.clone(), ongoing)];
+    let cause = |cluster: &Inventory| stall::cause(cluster, &moves).unwrap_or_default();
+    assert_eq!(cause(&cluster), "");
+    cluster.directories.entry(2).and_modify(|all| all[0].usable_bytes = Some(1_000));
+    assert!(cause(&cluster).ends_with("on broker 2 is full"));
+    cluster.directories.remove(&2);
+    assert_eq!(cause(&cluster), "broker 2 does not respond");
+    cluster.view.mark_down(1);
+    assert_eq!(cause(&cluster), "t-0 has no leader");
 }

@@ -93,6 +93,9 @@ pub(super) fn filling_disks(facts: &Facts) -> Vec<Finding> {
 }
 
 pub(super) fn imbalance(facts: &Facts) -> Vec<Finding> {
+    if !facts.unknown.is_empty() {
+        return Vec::new();
+    }
     let Ok(plan) = Plan::of(&facts.inventory) else { return Vec::new() };
     let parts: [fn(&Load) -> u64; 3] = [|it| it.replicas, |it| it.bytes, |it| it.leaders];
     let change = |(before, after): &(Load, Load)| {

@@ -16,7 +16,9 @@ impl Facts {
     /// Adds the certificates of the listener that a client with `config` uses. It blocks.
     pub fn add_certificates(&mut self, config: &ClientConfig) -> Result<()> {
         let Some(terms) = config.tls() else { return Ok(()) };
-        for (broker, member) in self.inventory.view.members.iter().filter(|(_, member)| member.is_up) {
+        for (broker, member) in
+            self.inventory.view.members.iter().filter(|(id, _)| self.inventory.directories.contains_key(*id))
+        {
             let Some(address) = &member.broker else { continue };
             let validity = connect(&address.host, address.port)
                 .and_then(|socket| Connector::server_validity(terms, &address.host, socket))

@@ -8,7 +8,7 @@ use super::{Facts, Finding, word};
 const HANGING_MS: i64 = 900_000;
 const LONG_TRANSACTION_MS: i64 = 300_000;
 /// Clients commit every five seconds by default, so a shorter look cannot tell their pace.
-const MIN_LAG_INTERVAL_MS: i64 = 10_000;
+pub(super) const MIN_LAG_INTERVAL_MS: i64 = 10_000;
 const MIN_LAG_GROWTH: u64 = 100;
 /// Half of the default of `max.message.bytes`.
 const LARGE_RECORD_BYTES: u64 = 512 * 1024;

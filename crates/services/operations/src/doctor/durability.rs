@@ -1,12 +1,54 @@
 //! Rules about what the next failure would cost.
 
 use headwater_health::Placed;
+use headwater_health::unknown::Unknown;
 use headwater_health::words::{duration, nodes, things};
 
 use super::{Facts, Finding, some_of, word};
 
 const REPLICAS: usize = 3;
 const CERTIFICATE_WARNING_MS: i64 = 30 * 86_400_000;
+
+pub(super) fn unknown(facts: &Facts) -> Vec<Finding> {
+    let findings = facts.unknown.iter().map(|unknown| {
+        let (evidence, advice) = if matches!(unknown, Unknown::SilentNodes(_)) {
+            (
+                "The partitions led there, the balance, and all groups and transactions were not checked.",
+                "Check whether the process is frozen or its advertised address is unreachable from here.",
+            )
+        } else {
+            (
+                "Those topics and the balance were not checked.",
+                "Repeat the check as a user who has DESCRIBE on all topics.",
+            )
+        };
+        Finding {
+            check: "unknown",
+            title: format!("Part of the cluster's state is unknown: {unknown}"),
+            evidence: evidence.to_owned(),
+            advice: advice.to_owned(),
+            command: None,
+        }
+    });
+    findings.collect()
+}
+
+/// While a node is down, [`nodes_down`] counts them.
+pub(super) fn leaderless_partitions(facts: &Facts) -> Vec<Finding> {
+    let view = &facts.inventory.view;
+    let names: Vec<_> =
+        view.partitions.iter().filter(|it| it.leader < 0).map(|it| it.name.to_string()).collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    let finding = (!names.is_empty() && view.members.values().all(|member| member.is_up)).then(|| Finding {
+        check: "leaderless-partitions",
+        title: format!("{} without a leader", things(names.len() as u64, "partition")),
+        evidence: format!("{} cannot be read or written, although all nodes are up.", some_of(&names)),
+        advice: "A log directory may be offline, or no replica may be complete. This shows the cause:"
+            .to_owned(),
+        command: facts.command("headwater status", ""),
+    });
+    Vec::from_iter(finding)
+}
 
 pub(super) fn nodes_down(facts: &Facts) -> Vec<Finding> {
     let view = &facts.inventory.view;

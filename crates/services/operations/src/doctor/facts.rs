@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use headwater_client::TopicPartition;
+use headwater_client::admin::AclBinding;
 use headwater_health::Placed;
+use headwater_health::unknown::Unknown;
 
 use crate::inventory::{Inventory, TopicSettings};
 
@@ -15,14 +17,27 @@ pub struct Facts {
     /// The time between the two looks at offsets.
     pub(super) interval_ms: i64,
     pub(super) inventory: Inventory,
+    pub(super) unknown: Vec<Unknown>,
     pub(super) settings: BTreeMap<String, TopicSettings>,
     /// Of the partitions that have a leader.
     pub(super) logs: BTreeMap<TopicPartition, Log>,
     /// By topic.
     pub(super) samples: BTreeMap<String, Sample>,
     pub(super) groups: Vec<Group>,
+    pub(super) share_groups: Vec<ShareGroup>,
     pub(super) transactions: Vec<OpenTransaction>,
     pub(super) certificates: Vec<Certificate>,
+    /// `None` without an authorizer.
+    pub(super) access: Option<Access>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Access {
+    pub topic_acls: Vec<AclBinding>,
+    /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is empty where a broker lacks the setting.
+    pub protected_topics: Vec<String>,
+    /// A broker has `headwater.acl.strict.subjects=false`.
+    pub has_lenient_subjects: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -59,6 +74,24 @@ pub(super) struct Group {
     /// Between the two looks, in the partitions for which it has offsets.
     pub produced: u64,
     pub consumed: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct ShareGroup {
+    pub id: String,
+    /// `None` if the group could not be described.
+    pub members: Option<usize>,
+    pub dead_letter_topic: Option<String>,
+    /// Its records can wait for a delivery time, and count as lag meanwhile.
+    pub has_delivery_times: bool,
+    /// At the first and at the second look.
+    pub progress: BTreeMap<TopicPartition, [ShareProgress; 2]>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ShareProgress {
+    pub start_offset: i64,
+    pub lag: u64,
 }
 
 #[derive(Clone, Debug)]

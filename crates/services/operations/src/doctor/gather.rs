@@ -3,17 +3,24 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_client::admin::{IsolationLevel, OffsetSpec, TransactionFilter, TransactionState};
+use headwater_client::admin::{
+    AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, ConfigResource, IsolationLevel,
+    OffsetSpec, PatternType, ResourceType, TransactionFilter, TransactionState,
+};
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_client::shared::ConsumerGroupDescription;
-use headwater_client::{Admin, Target, TopicPartition};
+use headwater_client::{Admin, ErrorCode, Target, TopicPartition};
+use headwater_health::unknown::{Unknown, silent_brokers};
 use headwater_protocol::Records;
 
-use super::facts::{Facts, Group, Log, OpenTransaction, Sample};
+use super::access::{PROTECTED_TOPICS, STRICT_SUBJECTS};
+use super::facts::{Access, Facts, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
+use super::queues::ACCEPTS_DEAD_LETTERS;
 use crate::error::Result;
 use crate::inventory::{Inventory, TopicSettings, topic_names};
 
-const SETTINGS: [&str; 4] = ["min.insync.replicas", "cleanup.policy", "retention.ms", "retention.bytes"];
+const SETTINGS: [&str; 5] =
+    ["min.insync.replicas", "cleanup.policy", "retention.ms", "retention.bytes", ACCEPTS_DEAD_LETTERS];
 const DAY_MS: i64 = 86_400_000;
 /// A rate is averaged over at least this long, so that the first load of a new topic is not taken for its steady rate.
 const MIN_RATE_MS: i64 = 3_600_000;
@@ -24,10 +31,11 @@ const SAMPLED_BYTES: i32 = 1024 * 1024;
 
 type Offsets = BTreeMap<TopicPartition, i64>;
 
-/// End offsets, and the committed offsets of each group.
+/// End offsets, and the committed offsets or the progress of each group.
 struct Look {
     ends: Offsets,
     commits: BTreeMap<String, Offsets>,
+    shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
 }
 
 /// The first of two looks at a cluster. The traffic between them shows growing lag and tiny batches.
@@ -35,6 +43,7 @@ struct Look {
 /// Partitions and groups that cannot be read are left out. Times are milliseconds since 1970.
 pub struct Examination {
     inventory: Inventory,
+    unknown: Vec<Unknown>,
     settings: BTreeMap<String, TopicSettings>,
     began_ms: i64,
     first: Look,
@@ -42,11 +51,11 @@ pub struct Examination {
 
 impl Examination {
     pub async fn begin(admin: &Admin, clock: impl Fn() -> i64) -> Result<Self> {
-        let inventory = Inventory::of(admin).await?;
+        let (inventory, unknown) = Inventory::survey(admin).await?;
         let settings =
             TopicSettings::of_readable(admin, &topic_names(&inventory.view), Some(&SETTINGS)).await?;
         let (began_ms, first) = (clock(), Reader::new(admin, &inventory).look().await?);
-        Ok(Self { inventory, settings, began_ms, first })
+        Ok(Self { inventory, unknown, settings, began_ms, first })
     }
 
     /// Takes the second look. The commands in findings name `bootstrap_servers`, or else a broker that is up.
@@ -56,11 +65,14 @@ impl Examination {
         bootstrap_servers: Option<&str>,
         clock: impl Fn() -> i64,
     ) -> Result<Facts> {
-        let Self { inventory, settings, began_ms, first } = self;
+        let Self { mut inventory, mut unknown, settings, began_ms, first } = self;
+        let silent = silent_brokers(admin, &Vec::from_iter(inventory.directories.keys().copied())).await;
+        inventory.directories.retain(|id, _| !silent.contains(id));
+        unknown.extend(Unknown::list(silent, Vec::new()));
         let reader = Reader::new(admin, &inventory);
         let (now_ms, second) = (clock(), reader.look().await?);
         let logs = reader.logs(&inventory, &first, &second, now_ms).await;
-        let mut up = inventory.view.members.values().filter(|member| member.is_up);
+        let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
         Ok(Facts {
             bootstrap_servers: bootstrap_servers.map(str::to_owned).or(any_broker).unwrap_or_default(),
@@ -68,8 +80,11 @@ impl Examination {
             interval_ms: now_ms - began_ms,
             samples: reader.samples(&logs, &second.ends).await?,
             groups: reader.groups(&first, &second).await,
+            share_groups: reader.share_groups(&first, &second).await,
             transactions: reader.transactions(&second.ends).await?,
+            access: access(admin, &inventory).await?,
             inventory,
+            unknown,
             settings,
             logs,
             certificates: Vec::new(),
@@ -79,13 +94,22 @@ impl Examination {
 
 struct Reader<'a> {
     admin: &'a Admin,
+    /// Those whose leaders respond.
     partitions: Vec<TopicPartition>,
+    /// Listing groups or transactions needs a response from every broker.
+    all_brokers_respond: bool,
 }
 
 impl<'a> Reader<'a> {
     fn new(admin: &'a Admin, inventory: &Inventory) -> Self {
-        let online = inventory.view.partitions.iter().filter(|it| it.leader >= 0).map(|it| it.name.clone());
-        Self { admin, partitions: online.collect() }
+        let responds = |id: &i32| inventory.directories.contains_key(id);
+        let online =
+            inventory.view.partitions.iter().filter(|it| responds(&it.leader)).map(|it| it.name.clone());
+        Self {
+            admin,
+            partitions: online.collect(),
+            all_brokers_respond: inventory.view.brokers().iter().all(responds),
+        }
     }
 
     /// Offsets with their timestamps.
@@ -107,13 +131,27 @@ impl<'a> Reader<'a> {
 
     async fn look(&self) -> Result<Look> {
         let mut commits = BTreeMap::new();
-        for group in self.admin.list_groups(&[], &[]).await? {
-            if let Ok(listed) = self.admin.list_group_offsets(&group.group_id, None, false).await {
+        let mut shares = BTreeMap::new();
+        let groups =
+            if self.all_brokers_respond { self.admin.list_groups(&[], &[]).await? } else { Vec::new() };
+        for group in groups {
+            if group.group_type.eq_ignore_ascii_case("share") {
+                let listed = self.admin.list_share_group_offsets(&group.group_id, None).await;
+                let progress = listed.into_iter().flatten().filter_map(|(name, it)| {
+                    let it = it.ok()??;
+                    Some((name, ShareProgress { start_offset: it.start_offset, lag: it.lag?.unsigned_abs() }))
+                });
+                shares.insert(group.group_id, progress.collect());
+            } else if let Ok(listed) = self.admin.list_group_offsets(&group.group_id, None, false).await {
                 let offsets = listed.into_iter().filter_map(|(name, it)| Some((name, it.ok()??.offset)));
                 commits.insert(group.group_id, offsets.collect());
             }
         }
-        Ok(Look { commits, ends: self.offsets(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await })
+        Ok(Look {
+            commits,
+            shares,
+            ends: self.offsets(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await,
+        })
     }
 
     async fn logs(
@@ -222,10 +260,36 @@ impl<'a> Reader<'a> {
         groups
     }
 
+    async fn share_groups(&self, first: &Look, second: &Look) -> Vec<ShareGroup> {
+        let ids: Vec<_> = second.shares.keys().cloned().collect();
+        let mut groups = Vec::new();
+        for (id, described) in self.admin.describe_share_groups(&ids).await {
+            let wanted = vec![(ConfigResource::new(ResourceType::Group, &id), None)];
+            let settings = self.admin.describe_configs(wanted, false, false).await.pop();
+            let settings = settings.and_then(|(_, it)| it.ok()).unwrap_or_default();
+            let setting = |name: &str| {
+                let value = settings.iter().find(|it| it.name == name)?.value.as_deref()?.trim();
+                (!value.is_empty()).then(|| value.to_owned())
+            };
+            let progress = second.shares[&id].iter().filter_map(|(name, after)| {
+                Some((name.clone(), [*first.shares.get(&id)?.get(name)?, *after]))
+            });
+            groups.push(ShareGroup {
+                members: described.ok().map(|it| it.members.len()),
+                dead_letter_topic: setting("errors.deadletterqueue.topic.name"),
+                has_delivery_times: setting("headwater.share.deliver.at.enable")
+                    .is_some_and(|it| it.eq_ignore_ascii_case("true")),
+                progress: progress.collect(),
+                id,
+            });
+        }
+        groups
+    }
+
     async fn transactions(&self, ends: &Offsets) -> Result<Vec<OpenTransaction>> {
         let mut stable = self.offsets(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await;
         stable.retain(|name, offset| ends.get(name).is_some_and(|end| *offset < *end));
-        if stable.is_empty() {
+        if stable.is_empty() || !self.all_brokers_respond {
             return Ok(Vec::new());
         }
         let states =
@@ -255,6 +319,36 @@ impl<'a> Reader<'a> {
         }
         Ok(open)
     }
+}
+
+async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> {
+    let filter = AclBindingFilter {
+        resource_type: AclResourceType::Topic,
+        name: None,
+        pattern_type: PatternType::Any,
+        principal: None,
+        host: None,
+        operation: AclOperation::Any,
+        permission_type: AclPermissionType::Any,
+    };
+    let mut access = match admin.describe_acls(&filter).await {
+        Err(error) if error.is(ErrorCode::SecurityDisabled) => return Ok(None),
+        described => Access { topic_acls: described?, ..Access::default() },
+    };
+    let names = vec![PROTECTED_TOPICS.to_owned(), STRICT_SUBJECTS.to_owned()];
+    let wanted = inventory
+        .directories
+        .keys()
+        .map(|id| (ConfigResource::new(ResourceType::Broker, &id.to_string()), Some(names.clone())));
+    for settings in
+        admin.describe_configs(wanted.collect(), false, false).await.into_iter().filter_map(|(_, it)| it.ok())
+    {
+        let value = |name: &str| settings.iter().find(|it| it.name == name)?.value.clone();
+        access.protected_topics.push(value(PROTECTED_TOPICS).unwrap_or_default());
+        access.has_lenient_subjects |=
+            value(STRICT_SUBJECTS).is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
+    }
+    Ok(Some(access))
 }
 
 fn distance(from: i64, to: i64) -> u64 {

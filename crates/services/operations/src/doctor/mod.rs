@@ -1,14 +1,17 @@
 //! Looks for settings and usage that will cause trouble. [`Facts`] are read from a cluster, and each rule is a function of them.
 
+mod access;
 mod capacity;
 mod certificates;
 mod clients;
 mod durability;
 mod facts;
 mod gather;
+mod queues;
 #[cfg(test)]
 mod tests;
 
+use headwater_health::words::some_of;
 use serde::Serialize;
 
 pub use self::facts::Facts;
@@ -30,13 +33,19 @@ pub struct Finding {
 }
 
 /// The most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 13] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 19] = [
+    durability::unknown,
     durability::nodes_down,
+    durability::leaderless_partitions,
+    queues::refused_dead_letters,
+    queues::stalled_share_groups,
     durability::expiring_certificates,
+    access::exposed_state,
     capacity::filling_disks,
     clients::hanging_transactions,
     durability::replication_factor,
     durability::min_in_sync,
+    access::lenient_subject_rights,
     clients::growing_lag,
     capacity::imbalance,
     capacity::hot_partitions,
@@ -58,16 +67,5 @@ fn word(name: &str) -> String {
         name.to_owned()
     } else {
         format!("'{}'", name.replace('\'', r"'\''"))
-    }
-}
-
-/// `a`, `a and b`, `a, b, c and 4 more`.
-fn some_of(names: &[&str]) -> String {
-    match names {
-        [first, second, third, rest @ ..] if !rest.is_empty() => {
-            format!("{first}, {second}, {third} and {} more", rest.len())
-        }
-        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
-        _ => names.concat(),
     }
 }

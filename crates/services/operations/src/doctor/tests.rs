@@ -1,6 +1,10 @@
+use headwater_client::admin::{
+    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
+    ResourcePattern,
+};
 use headwater_health::View;
 
-use super::facts::{Certificate, Group, Log, OpenTransaction, Sample};
+use super::facts::{Access, Certificate, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
 use super::*;
 use crate::inventory::{Inventory, LogDirectory, TopicSettings, partition};
 
@@ -85,6 +89,7 @@ fn a_healthy_cluster_has_no_finding() {
 #[test]
 fn durability() {
     found("nodes-down", |facts| facts.inventory.view.mark_down(2));
+    found("leaderless-partitions", |facts| facts.inventory.view.partitions[0].leader = -1);
     found("certificate-expiry", |facts| facts.certificates[0].until_ms = 1_010 * DAY_MS);
     found("replication-factor", |facts| facts.inventory.view.partitions[0].replicas = vec![1, 2]);
     for wrong in [1, 3] {
@@ -159,4 +164,61 @@ fn clients() {
     found("tiny-batches", |facts| {
         sample(facts, Sample { batches: 500, records: 500, bytes: 50_000, largest_record: 100 })
     });
+}
+
+#[test]
+fn share_groups() {
+    // The partition gets 1,000 records between the two looks.
+    let group = |start_offset, lag| {
+        let looks = [ShareProgress { start_offset: 7, lag: 9_001 }, ShareProgress { start_offset, lag }];
+        ShareGroup {
+            id: "jobs".to_owned(),
+            progress: [(partition("t", 0), looks)].into(),
+            ..ShareGroup::default()
+        }
+    };
+    found("stalled-share-group", |facts| facts.share_groups = vec![group(7, 10_001)]);
+    let timers = ShareGroup { has_delivery_times: true, ..group(7, 10_001) };
+    assert_eq!(
+        examine(&Facts { share_groups: vec![group(8, 10_000), group(7, 9_001), timers], ..healthy() }),
+        []
+    );
+    let refused = ShareGroup { dead_letter_topic: Some("t".to_owned()), ..group(9_000, 0) };
+    let (_, command) = found("dead-letter-topic", |facts| facts.share_groups = vec![refused]);
+    assert!(
+        command.ends_with("--topic t --add-config errors.deadletterqueue.group.enable=true"),
+        "{command}"
+    );
+}
+
+#[test]
+fn access_to_the_state_of_the_services() {
+    use AclOperation::{All, Describe, Read};
+    use AclPermissionType::{Allow, Deny};
+    let checks =
+        |acls: &[(AclPermissionType, AclOperation, &str)], protected: &[&str], has_lenient_subjects| {
+            let topic_acls = acls.iter().map(|&(permission_type, operation, name)| AclBinding {
+                pattern: ResourcePattern {
+                    resource_type: AclResourceType::Topic,
+                    name: name.to_owned(),
+                    pattern_type: PatternType::Literal,
+                },
+                entry: AccessControlEntry {
+                    principal: "User:ann".to_owned(),
+                    host: "*".to_owned(),
+                    operation,
+                    permission_type,
+                },
+            });
+            let protected_topics = protected.iter().map(ToString::to_string).collect();
+            let access = Access { topic_acls: topic_acls.collect(), protected_topics, has_lenient_subjects };
+            let mut facts = Facts { access: Some(access), ..healthy() };
+            facts.inventory.view.partitions[0].name = partition("_schemas", 0);
+            Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")
+        };
+    assert_eq!(checks(&[(Allow, Read, "*")], &["_schemas", ""], false), "exposed-service-state");
+    assert_eq!(checks(&[(Allow, All, "*"), (Deny, Read, "_schemas")], &[""], false), "exposed-service-state");
+    assert_eq!(checks(&[(Allow, Read, "*"), (Deny, All, "_schemas")], &[""], false), "");
+    assert_eq!(checks(&[(Allow, All, "*")], &["_schemas", "other, _s*"], false), "");
+    assert_eq!(checks(&[(Allow, Describe, "*")], &[""], true), "lenient-subject-rights");
 }
