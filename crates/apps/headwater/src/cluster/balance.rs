@@ -10,7 +10,12 @@ use crate::failure::Failure;
 use crate::terminal::{OutputFormat, Reporter};
 
 /// With a throttle the plan is carried out.
-pub async fn run(session: &Session, throttle: Option<u64>, format: OutputFormat) -> Result<(), Failure> {
+pub async fn run(
+    session: &Session,
+    planner: fn(&Inventory) -> headwater_operations::Result<Plan>,
+    throttle: Option<u64>,
+    format: OutputFormat,
+) -> Result<(), Failure> {
     let mut reporter = Reporter::new(if session.quiet { OutputFormat::Json } else { format });
     let mut plan = Plan::default();
     if let Some(throttle) = throttle {
@@ -19,9 +24,10 @@ pub async fn run(session: &Session, throttle: Option<u64>, format: OutputFormat)
             plan = planned.clone();
         };
         let after =
-            balance::execute(&session.runtime, &session.admin, throttle, &mut reporter, shown).await?;
+            balance::execute_with(&session.runtime, &session.admin, planner, throttle, &mut reporter, shown)
+                .await?;
         if !plan.is_empty() {
-            let is_even = Plan::of(&after)?.reassignments.is_empty();
+            let is_even = Plan::without_space_check(&after)?.reassignments.is_empty();
             reporter.say(if is_even {
                 "Done."
             } else {
@@ -29,14 +35,15 @@ pub async fn run(session: &Session, throttle: Option<u64>, format: OutputFormat)
             });
         }
     } else {
+        let inventory = Inventory::complete(&session.admin).await?;
         let under_way = session.admin.list_partition_reassignments(None).await?.len() as u64;
         if under_way > 0 {
             return Err(Failure(format!(
-                "The cluster has {} in progress. With --execute this command waits, and then does what is left.",
+                "The cluster has {} in progress. With --execute this command waits, and then does what is left; --cancel cancels them.",
                 things(under_way, "reassignment")
             )));
         }
-        plan = Plan::of(&Inventory::of(&session.admin).await?)?;
+        plan = planner(&inventory)?;
         show(&plan, &mut reporter);
         if !plan.is_empty() {
             reporter.say("Nothing was changed. Add --execute to carry this plan out.");
@@ -44,6 +51,18 @@ pub async fn run(session: &Session, throttle: Option<u64>, format: OutputFormat)
     }
     if format == OutputFormat::Json {
         reporter.json(&to_json(&plan, throttle.is_some()));
+    }
+    Ok(())
+}
+
+/// Cancels all reassignments and removes the throttles.
+pub async fn cancel(session: &Session, format: OutputFormat) -> Result<(), Failure> {
+    let mut reporter = Reporter::new(format);
+    let moves = session.admin.list_partition_reassignments(None).await?;
+    let partitions: Vec<_> = moves.into_iter().map(|(name, _)| name).collect();
+    balance::cancel(&session.runtime, &session.admin, &partitions, &mut reporter).await?;
+    if format == OutputFormat::Json {
+        reporter.json(&json!({ "cancelled": Vec::from_iter(partitions.iter().map(ToString::to_string)) }));
     }
     Ok(())
 }

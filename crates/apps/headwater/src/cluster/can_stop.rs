@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime};
+use headwater_health::unknown::{Unknown, silent_brokers};
+use headwater_health::words::things;
 use headwater_operations::Observer as _;
-use headwater_operations::stop_check::{self, Breakage};
+use headwater_operations::stop_check::{self, Verdict};
 
 use crate::failure::Failure;
 use crate::nodes::Running;
@@ -16,7 +18,7 @@ use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long `stop` waits for the check. A cluster that does not respond is broken already, and must not delay the stop.
+/// How long `stop` waits for each step. A cluster that does not respond is broken already, and must not delay the stop.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub async fn run(
@@ -24,32 +26,46 @@ pub async fn run(
     given: &Properties,
     node: i32,
     wait: Duration,
+    allow_unreplicated: bool,
     format: OutputFormat,
 ) -> Result<ExitCode, Failure> {
     let (admin, watch) = (Admin::from_properties(runtime, given)?, Watch::of_cluster(runtime, given)?);
     let (mut reporter, began) = (Reporter::new(format), runtime.now());
-    let breakages = loop {
-        let checked = watch.run(async { Ok(stop_check::check(&admin, node).await?) }).await;
+    let verdict = loop {
+        let checked =
+            watch.run(async { Ok(Verdict::of(runtime, &admin, node, allow_unreplicated).await?) }).await;
         let waited = runtime.now().since(began);
-        if checked.as_ref().is_ok_and(Vec::is_empty) || waited >= wait {
+        if checked.as_ref().is_ok_and(Verdict::can_stop) || waited >= wait {
             break checked?;
         }
         reporter.progress("seconds", waited.as_secs(), wait.as_secs());
         runtime.sleep(POLL_INTERVAL).await;
     };
     admin.close();
-    let reasons: Vec<_> = breakages.iter().map(Breakage::to_string).collect();
-    reporter
-        .say(&format!("Node {node} {}.", if reasons.is_empty() { "can stop" } else { "cannot stop now" }));
+    let reasons = verdict.reasons();
+    let can_stop = verdict.can_stop();
+    reporter.say(&format!("Node {node} {}.", if can_stop { "can stop" } else { "cannot stop now" }));
     reasons.iter().for_each(|reason| reporter.say(reason));
-    if format == OutputFormat::Json {
-        reporter.json(&serde_json::json!({"node": node, "can_stop": reasons.is_empty(), "reasons": reasons}));
+    if let Some(example) = verdict.unreplicated.first() {
+        let count = things(verdict.unreplicated.len() as u64, "partition");
+        let hint = if allow_unreplicated {
+            ""
+        } else {
+            " Add replicas, or accept the outage with --allow-unreplicated."
+        };
+        reporter.say(&format!("The node has the only replica of {count}, such as {example}.{hint}"));
     }
-    Ok(if reasons.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    if format == OutputFormat::Json {
+        let unknown: Vec<_> = verdict.unknown.iter().map(ToString::to_string).collect();
+        reporter.json(
+            &serde_json::json!({"node": node, "can_stop": can_stop, "reasons": reasons, "unknown": unknown}),
+        );
+    }
+    Ok(if can_stop { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// What the stop of a node of this machine would break for the other nodes. Empty if there are none, or if that cannot be found out.
-pub fn of_local_node(node: &Running) -> Vec<Breakage> {
+pub fn of_local_node(node: &Running) -> Vec<String> {
     let (Some(address), Ok(id)) = (node.address(), node.node_id.parse()) else { return Vec::new() };
     let Ok(mut given) = credentials::of(node.client_config.as_deref().map(Path::new), &address) else {
         return Vec::new();
@@ -57,13 +73,23 @@ pub fn of_local_node(node: &Running) -> Vec<Breakage> {
     given.insert("bootstrap.servers".to_owned(), address);
     let checked = headwater_client::run(async |runtime| {
         let admin = Admin::from_properties(&runtime, &given)?;
-        let check = async {
-            let has_others = admin.describe_cluster(false).await?.brokers.iter().any(|it| it.broker_id != id);
-            if has_others { stop_check::check(&admin, id).await } else { Ok(Vec::new()) }
-        };
-        let checked = runtime.timeout(LOCAL_TIMEOUT, check).await;
+        let reasons = local_reasons(&runtime, &admin, id).await;
         admin.close();
-        checked.unwrap_or(Ok(Vec::new()))
+        headwater_client::Result::Ok(reasons.unwrap_or_default())
     });
     checked.unwrap_or_default()
+}
+
+async fn local_reasons(runtime: &Runtime, admin: &Admin, id: i32) -> Option<Vec<String>> {
+    let cluster = runtime.timeout(LOCAL_TIMEOUT, admin.describe_cluster(false)).await.ok()?.ok()?;
+    let others: Vec<_> = cluster.brokers.iter().map(|it| it.broker_id).filter(|other| *other != id).collect();
+    if others.is_empty() {
+        return None;
+    }
+    let mut verdict = Verdict::default();
+    verdict.unknown = Unknown::list(silent_brokers(admin, &others).await, Vec::new());
+    if let Ok(Ok(breakages)) = runtime.timeout(LOCAL_TIMEOUT, stop_check::check(admin, id)).await {
+        verdict.breakages = breakages;
+    }
+    Some(verdict.reasons())
 }

@@ -1,5 +1,6 @@
 //! How many replicas new topics get, and how many have to be in sync: both follow the size of the cluster.
 
+use headwater_broker::coordinator::{SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 use headwater_client::ErrorCode;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 
@@ -30,11 +31,14 @@ pub async fn of_brokers(
     Ok(alter(session, all, values, bound).await?.get(keys[0]).copied())
 }
 
-/// The same for `min.insync.replicas` of the topic of transactions, which has its own.
-pub async fn of_transactions(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
-    let topic = ConfigResource::new(ResourceType::Topic, headwater_broker::coordinator::TRANSACTIONS_TOPIC);
-    let values = numbers(session, topic.clone(), &IN_SYNC[..1]).await?;
-    alter(session, topic, values, bound).await.map(drop)
+/// The same for `min.insync.replicas` of the internal topics that have their own.
+pub async fn of_state_topics(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
+    for name in [TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC] {
+        let topic = ConfigResource::new(ResourceType::Topic, name);
+        let values = numbers(session, topic.clone(), &IN_SYNC[..1]).await?;
+        alter(session, topic, values, &bound).await?;
+    }
+    Ok(())
 }
 
 type Numbers = std::collections::BTreeMap<String, usize>;

@@ -3,7 +3,7 @@
 use headwater_client::Target;
 use headwater_client::admin::FeatureUpdate;
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
-use headwater_operations::balance::DEFAULT_THROTTLE;
+use headwater_operations::balance::{DEFAULT_THROTTLE, Plan};
 
 use super::balance;
 use super::defaults::{self, FACTORS, IN_SYNC};
@@ -47,7 +47,7 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
         ));
     }
     // Only now: writes would be refused while the second replica is being copied.
-    defaults::of_transactions(session, |it| it.max(MIN_IN_SYNC)).await?;
+    defaults::of_state_topics(session, |it| it.max(MIN_IN_SYNC)).await?;
     if let Some(count) = defaults::of_brokers(session, IN_SYNC, |it| it.max(MIN_IN_SYNC)).await? {
         session.say(format!("min.insync.replicas is {count}."));
     }
@@ -130,5 +130,9 @@ pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<
             nodes(&voters)
         ));
     }
-    if balances { balance::run(session, Some(DEFAULT_THROTTLE), OutputFormat::Text).await } else { Ok(()) }
+    if balances {
+        balance::run(session, Plan::of, Some(DEFAULT_THROTTLE), OutputFormat::Text).await
+    } else {
+        Ok(())
+    }
 }

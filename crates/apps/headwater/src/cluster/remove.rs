@@ -1,6 +1,7 @@
 //! `headwater cluster remove`: a node leaves for good, whether it runs or not.
 
 use headwater_client::ErrorCode;
+use headwater_operations::balance;
 
 use super::defaults::{self, FACTORS, IN_SYNC};
 use super::replicas::drain;
@@ -8,6 +9,7 @@ use super::session::Session;
 use super::voters;
 use crate::failure::Failure;
 use crate::storage::REMOVED_FILE;
+use crate::terminal::{OutputFormat, Reporter};
 use headwater_health::View;
 use headwater_health::words::{nodes, things};
 
@@ -17,6 +19,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     if view.members[&node].broker.is_some() {
         lower_defaults(session, view.those(|it| it.broker.is_some()).len() - 1).await?;
     }
+    cancel_moves_to(session, &view, node).await?;
     let moved = drain(session, node).await?;
     if moved > 0 {
         session.say(format!("Moved {} off node {node}.", things(moved as u64, "partition")));
@@ -53,10 +56,26 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Cancels what an interrupted balance still moves to the node. Any other throttle may be intended, and is only reported.
+async fn cancel_moves_to(session: &Session, view: &View, node: i32) -> Result<(), Failure> {
+    let mut moves = session.admin.list_partition_reassignments(None).await?;
+    moves.retain(|(_, it)| it.adding_replicas.contains(&node) && !it.removing_replicas.is_empty());
+    let partitions: Vec<_> = moves.into_iter().map(|(name, _)| name).collect();
+    if !partitions.is_empty() {
+        let mut reporter = Reporter::new(if session.quiet { OutputFormat::Json } else { OutputFormat::Text });
+        balance::cancel(&session.runtime, &session.admin, &partitions, &mut reporter).await?;
+    } else if let Some(topic) = balance::throttled_topics(&session.admin, view).await?.first() {
+        session.say(format!(
+            "The replication of {topic} is throttled, which can slow the removal. `headwater cluster balance --cancel` removes all throttles."
+        ));
+    }
+    Ok(())
+}
+
 /// Topics can be created on so many brokers, and written to while one of them is down.
 async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure> {
     let in_sync = |it: usize| it.min(brokers.max(2) - 1);
-    defaults::of_transactions(session, in_sync).await?;
+    defaults::of_state_topics(session, in_sync).await?;
     if let Some(count) = defaults::of_brokers(session, IN_SYNC, in_sync).await? {
         session.say(format!("min.insync.replicas is {count}."));
     }

@@ -10,7 +10,7 @@ use super::placement::plan;
 use super::session::Session;
 use crate::failure::Failure;
 use headwater_health::Placed;
-use headwater_health::words::things;
+use headwater_health::words::{nodes, things};
 
 /// Partitions in one request: a controller refuses more than 10,000 records at once.
 const AT_ONCE: usize = 1_000;
@@ -106,8 +106,15 @@ async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Resu
         let Some((example, _)) = left.first() else { return Ok(()) };
         if session.runtime.now().since(told) >= PROGRESS {
             told = session.runtime.now();
+            let mut down = session.view().await?.those(|it| !it.is_up);
+            down.retain(|id| left.iter().any(|(_, it)| it.adding_replicas.contains(id)));
+            let cause = if down.is_empty() {
+                String::new()
+            } else {
+                format!(" The new replicas on {} are down.", nodes(&down))
+            };
             session.say(format!(
-                "Waiting for the replicas of {}, such as {example}.",
+                "Waiting for the replicas of {}, such as {example}.{cause}",
                 things(left.len() as u64, "partition")
             ));
         }

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use headwater_operations::balance::DEFAULT_THROTTLE;
+use headwater_operations::balance::{DEFAULT_THROTTLE, Plan};
 
 use crate::cluster::{Session, balance, can_stop, grow, remove};
 use crate::commands::recover::{self, RecoverArguments};
@@ -45,6 +45,12 @@ pub enum ClusterCommand {
         /// Carry the plan out.
         #[arg(long)]
         execute: bool,
+        /// Cancel all reassignments in progress and remove the replication throttles.
+        #[arg(long, conflicts_with_all = ["execute", "throttle", "skip_space_check"])]
+        cancel: bool,
+        /// Plan even if a broker seems to lack the free space for its share.
+        #[arg(long)]
+        skip_space_check: bool,
         /// The most that each broker sends or receives for it, in bytes a second.
         #[arg(long, value_name = "BYTES", default_value_t = DEFAULT_THROTTLE, value_parser = clap::value_parser!(u64).range(1..=i64::MAX as u64))]
         throttle: u64,
@@ -59,6 +65,9 @@ pub enum ClusterCommand {
         /// Wait up to this long until it can.
         #[arg(long, value_name = "SECONDS", default_value_t = 0)]
         wait: u32,
+        /// Accept that partitions with a single replica are offline while the node is stopped.
+        #[arg(long)]
+        allow_unreplicated: bool,
         /// The output format.
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
@@ -79,13 +88,19 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
         ClusterCommand::Remove { node, format } => {
             change_members(&arguments.server, format, async |session| remove::run(session, node).await)
         }
-        ClusterCommand::Balance { execute, throttle, format } => change(&arguments.server, async |session| {
-            balance::run(session, execute.then_some(throttle), format).await
-        }),
-        ClusterCommand::CanStop { node, wait, format } => {
+        ClusterCommand::Balance { cancel: true, format, .. } => {
+            change(&arguments.server, async |session| balance::cancel(session, format).await)
+        }
+        ClusterCommand::Balance { execute, throttle, skip_space_check, format, .. } => {
+            change(&arguments.server, async |session| {
+                let planner = if skip_space_check { Plan::without_space_check } else { Plan::of };
+                balance::run(session, planner, execute.then_some(throttle), format).await
+            })
+        }
+        ClusterCommand::CanStop { node, wait, allow_unreplicated, format } => {
             let wait = Duration::from_secs(wait.into());
             ask(&arguments.server, async |runtime, given| {
-                can_stop::run(&runtime, &given, node, wait, format).await
+                can_stop::run(&runtime, &given, node, wait, allow_unreplicated, format).await
             })
         }
         ClusterCommand::Recover(ref arguments) => recover::run(arguments),

@@ -82,16 +82,18 @@ impl User {
         succeeded(producer);
     }
 
+    /// The process ids of the nodes whose directories end so.
+    pub fn pids(&self, folder: &str) -> Vec<String> {
+        let (_, listed) = ended(self.spawn("list"));
+        let own = listed.lines().filter(|row| {
+            row.contains(self.folder.path().to_str().unwrap()) && row.trim_end().ends_with(folder)
+        });
+        own.map(|row| row.split_whitespace().nth(2).unwrap().to_owned()).collect()
+    }
+
     /// SIGKILL for the nodes whose folders end so.
     pub fn kill(&self, folder: &str) {
-        let pids = || {
-            let (_, listed) = ended(self.spawn("list"));
-            let own = listed.lines().filter(|row| {
-                row.contains(self.folder.path().to_str().unwrap()) && row.trim_end().ends_with(folder)
-            });
-            own.map(|row| row.split_whitespace().nth(2).unwrap().to_owned()).collect::<Vec<_>>()
-        };
-        while let alive @ [_, ..] = pids().as_slice() {
+        while let alive @ [_, ..] = self.pids(folder).as_slice() {
             Command::new("kill").arg("-KILL").args(alive).output().unwrap();
         }
     }

@@ -1,6 +1,7 @@
 //! What is known of a node, and what of it needs attention.
 
 pub use headwater_health::Severity;
+use headwater_health::unknown::Unknown;
 use headwater_health::{Directory, Samples};
 
 use super::metrics::Metrics;
@@ -44,11 +45,25 @@ pub struct Health {
     pub process: Option<Process>,
     pub services: Option<Services>,
     pub findings: Vec<(Severity, String)>,
+    pub unknown: Vec<Unknown>,
 }
 
 impl Health {
+    /// Whether the exit code is 0.
     pub fn is_healthy(&self) -> bool {
-        self.findings.iter().all(|(severity, _)| *severity == Severity::Warning)
+        !self.has_problem() && self.silent_nodes().is_empty()
+    }
+
+    pub fn has_problem(&self) -> bool {
+        self.findings.iter().any(|(severity, _)| *severity == Severity::Problem)
+    }
+
+    pub fn silent_nodes(&self) -> &[i32] {
+        let silent = self
+            .unknown
+            .iter()
+            .find_map(|it| if let Unknown::SilentNodes(ids) = it { Some(ids) } else { None });
+        silent.map_or(&[], Vec::as_slice)
     }
 
     /// From two looks at the metrics, `seconds` apart.
@@ -90,6 +105,7 @@ impl Health {
                     self.quorum = other.quorum.or(self.quorum.take());
                 }
                 (self.nodes, self.leaderless) = (other.nodes, other.leaderless);
+                self.unknown = other.unknown;
             }
             Err(failure) => self.problem(format!("clients are not served: {failure}")),
         }

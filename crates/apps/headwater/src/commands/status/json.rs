@@ -20,6 +20,7 @@ pub fn text(health: &Health) -> String {
         let found = health.findings.iter().filter(move |(severity, _)| *severity == wanted);
         list(found.map(|(_, text)| quoted(text)))
     };
+    out.field("unknown", list(health.unknown.iter().map(|it| quoted(it.to_string()))));
     out.field("problems", of(Severity::Problem));
     out.field("warnings", of(Severity::Warning));
     out.text()

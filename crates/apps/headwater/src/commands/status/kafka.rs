@@ -6,10 +6,12 @@ use std::time::Duration;
 use headwater_client::admin::{ConfigResource, PartitionDescription, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::messages::describe_log_dirs_request::DescribeLogDirsRequest;
+use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, Request, Target};
-use headwater_health::Directory;
+use headwater_health::unknown::{Unknown, broker_ids, fetches_metadata, hidden_topics, silent_brokers};
+use headwater_health::{Directory, address};
 
 use super::health::Health;
 use super::rows::cluster::Cluster;
@@ -28,13 +30,15 @@ pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<He
     for key in ["default.api.timeout.ms", "request.timeout.ms"] {
         given.insert(key.to_owned(), timeout.as_millis().to_string());
     }
-    let mut health = headwater_client::run(async |runtime| {
+    let (mut health, mut silent) = headwater_client::run(async |runtime| {
         let broker = Broker { admin: Admin::from_properties(&runtime, &given)?, bootstrap };
         broker.health().await
     })?;
     if health.nodes.view.members.len() > 1 && health.quorum.is_some() {
         probe_brokers(&mut health, timeout);
     }
+    silent.retain(|id| health.nodes.view.is_up(*id));
+    health.unknown.extend(Unknown::list(silent, Vec::new()));
     Ok(health)
 }
 
@@ -87,25 +91,36 @@ struct Broker<'a> {
 }
 
 impl Broker<'_> {
-    async fn health(&self) -> Result<Health, Failure> {
+    /// Also returns the brokers that do not respond.
+    async fn health(&self) -> Result<(Health, Vec<i32>), Failure> {
         let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
         let metadata = self
-            .call(&request)
+            .call(&Target::Any, &request)
             .await?
             .ok_or_else(|| Failure(format!("{} does not serve Metadata: it is no broker", self.bootstrap)))?;
         let mut health = of_metadata(&metadata);
-        health.directories = self.directories().await?;
+        let mut brokers = broker_ids(&metadata);
+        let mut silent =
+            if brokers.len() > 1 { silent_brokers(&self.admin, &brokers).await } else { Vec::new() };
+        let own = metadata.brokers.iter().find(|it| address(&it.host, it.port).to_string() == self.bootstrap);
+        let own = own.map(|it| it.node_id);
+        let mut directories = self.directories(&own.map_or(Target::Any, Target::Node)).await?;
+        health.directories = directories.iter().map(Directory::from).collect();
         let mut view = View::of_brokers(&self.admin, &metadata).await?;
         if view.members.len() > 1 {
+            brokers.retain(|id| !silent.contains(id) && Some(*id) != own);
+            let described = self.admin.describe_log_dirs(&brokers, None).await;
+            directories.extend(described.into_iter().filter_map(|(_, all)| all.ok()).flatten());
             health.cluster.fenced = Some(view.those(|it| !it.is_up && it.broker.is_some()).len() as u64);
             health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
             health.nodes.default_min_in_sync = self.default_min_in_sync().await;
         }
+        health.unknown = Unknown::list(Vec::new(), hidden_topics(&self.admin, &view, &directories).await?);
         health.leaderless.partitions = self.leaderless(&view).await;
         // Last: without a leader it holds up the connection.
-        health.quorum = self.quorum(&mut view).await;
+        health.quorum = self.quorum(&mut view, &mut silent).await;
         health.nodes.view = view;
-        Ok(health)
+        Ok((health, silent))
     }
 
     /// The partitions without a leader, with their eligible leader replicas, which Metadata does not tell.
@@ -128,10 +143,12 @@ impl Broker<'_> {
     }
 
     /// `None` where the broker has none, or does not tell this user.
-    async fn quorum(&self, view: &mut View) -> Option<Quorum> {
+    async fn quorum(&self, view: &mut View, silent: &mut Vec<i32>) -> Option<Quorum> {
         match self.admin.describe_quorum().await {
             Ok((quorum, response)) => {
                 view.add_quorum(&quorum, &response);
+                // An advertised address can be unreachable from here, as in a container's health check, while its broker runs.
+                silent.retain(|id| !fetches_metadata(&quorum, *id));
                 let (leader, epoch) = (quorum.leader_id.into(), quorum.leader_epoch.into());
                 Some(Quorum { leader, epoch, high_watermark: quorum.high_watermark, is_active: true })
             }
@@ -163,15 +180,14 @@ impl Broker<'_> {
         value("offsets.topic.replication.factor").and(value("min.insync.replicas").or(Some(1)))
     }
 
-    async fn directories(&self) -> Result<Vec<Directory>, Failure> {
-        let answer = self.call(&DescribeLogDirsRequest { topics: None }).await?;
-        let results = answer.map(|answer| answer.results).unwrap_or_default();
-        Ok(results.iter().map(Directory::from).collect())
+    async fn directories(&self, broker: &Target) -> Result<Vec<DescribeLogDirsResult>, Failure> {
+        let answer = self.call(broker, &DescribeLogDirsRequest { topics: None }).await?;
+        Ok(answer.map(|answer| answer.results).unwrap_or_default())
     }
 
     /// `None` for what the broker does not offer.
-    async fn call<R: Request>(&self, request: &R) -> Result<Option<R::Response>, Failure> {
-        match self.admin.call(&Target::Any, request).await {
+    async fn call<R: Request>(&self, broker: &Target, request: &R) -> Result<Option<R::Response>, Failure> {
+        match self.admin.call(broker, request).await {
             Ok(answer) => Ok(Some(answer)),
             Err(error) if error.kind() == ErrorKind::UnsupportedVersion => Ok(None),
             Err(error) => Err(Failure(format!("{} does not respond: {error:#}", self.bootstrap))),

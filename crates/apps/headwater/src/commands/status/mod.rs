@@ -6,7 +6,8 @@
 //!
 //! [`rows`] is the list of what is shown: the screen, the JSON object and the findings follow from it.
 //!
-//! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response.
+//! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response. A silent node needs attention.
+//! Topics that are hidden from the user make the state unknown, but do not change the exit code.
 
 mod health;
 mod json;

@@ -11,7 +11,7 @@ pub fn draw(health: &Health, paint: Paint) -> String {
     lines.extend(who(health).map(|text| format!("  {}", paint.text(Style::Faint, text))));
     lines.push(String::new());
     lines.extend(ROWS.iter().flat_map(|row| (row.lines)(health, paint)));
-    if !health.findings.is_empty() {
+    if !health.findings.is_empty() || !health.unknown.is_empty() {
         lines.push(String::new());
     }
     for (severity, text) in &health.findings {
@@ -20,12 +20,14 @@ pub fn draw(health: &Health, paint: Paint) -> String {
             Severity::Warning => format!("  {} {text}", paint.text(Style::Warning, "warning")),
         });
     }
+    lines.extend(health.unknown.iter().map(|it| format!("  {} {it}", paint.text(Style::Warning, "UNKNOWN"))));
     lines.join("\n") + "\n"
 }
 
 fn headline(health: &Health, paint: Paint) -> String {
     let warned = !health.findings.is_empty();
-    let state = match (health.is_healthy(), warned) {
+    let state = match (!health.has_problem(), warned) {
+        (true, _) if !health.unknown.is_empty() => paint.text(Style::Warning, "● UNKNOWN"),
         (true, false) => paint.text(Style::Good, "● healthy"),
         (true, true) => paint.text(Style::Warning, "● healthy, with warnings"),
         (false, _) => paint.text(Style::Bad, "● NOT HEALTHY"),
@@ -87,6 +89,7 @@ mod tests {
             leaderless: Default::default(),
             groups: Some(Groups {
                 share: 3,
+                blocked: [].into(),
                 share_lag: Some(ShareLag {
                     group: "mailers".to_owned(),
                     records: 4_000.0,
@@ -147,6 +150,7 @@ mod tests {
                 idle: 0.97,
             }),
             findings: Vec::new(),
+            unknown: Vec::new(),
         }
     }
 

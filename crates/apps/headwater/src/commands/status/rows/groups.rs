@@ -1,9 +1,9 @@
 //! `groups`: those whose coordinator this node is.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Row, line, no_findings};
-use crate::commands::status::health::Health;
+use super::{Row, line};
+use crate::commands::status::health::{Health, Severity};
 use crate::commands::status::json::{Object, float, null, object, quoted};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
@@ -13,7 +13,7 @@ use headwater_health::Samples;
 /// What fits beside the figures.
 const LONGEST_NAME: usize = 32;
 
-pub const ROW: Row = Row { read, lines, fields, findings: no_findings };
+pub const ROW: Row = Row { read, lines, fields, findings };
 
 #[derive(Debug)]
 pub struct Groups {
@@ -30,6 +30,8 @@ pub struct Groups {
     pub lag: Option<Lag>,
     /// The share group that is furthest behind in the partitions that this node leads.
     pub share_lag: Option<ShareLag>,
+    /// The share groups whose dead letters cannot be written.
+    pub blocked: BTreeSet<String>,
 }
 
 #[derive(Debug, PartialEq)]
@@ -75,6 +77,7 @@ fn groups(metrics: &Metrics<'_>) -> Option<Groups> {
         evictions: samples.sum("headwater_group_evictions_total") as u64,
         lag: lag(samples),
         share_lag: share_lag(samples),
+        blocked: &with_failed_dead_letters(metrics.first) & &with_failed_dead_letters(samples),
     })
 }
 
@@ -96,6 +99,26 @@ fn share_lag(samples: &Samples) -> Option<ShareLag> {
         records,
         dead_letters_due: due.fold(0.0, |sum, (_, count)| sum + count),
     })
+}
+
+fn with_failed_dead_letters(samples: &Samples) -> BTreeSet<String> {
+    let has_failed = samples.sum("headwater_share_dead_letter_failures_total") > 0.0;
+    let due = samples.of("headwater_share_partition_dead_letters_due").iter();
+    due.filter(|(_, count)| has_failed && *count > 0.0)
+        .filter_map(|(labels, _)| labels.get("group").cloned())
+        .collect()
+}
+
+/// A warning, because a restart of the node would not help.
+fn findings(health: &Health) -> Vec<(Severity, String)> {
+    let blocked = health.groups.iter().flat_map(|groups| &groups.blocked);
+    let text = |group: &str| {
+        format!(
+            "share group {} cannot write its dead letters; the node's log has the cause",
+            printable(group)
+        )
+    };
+    blocked.map(|group| (Severity::Warning, text(group))).collect()
 }
 
 /// Control characters of a client's name do not reach the terminal.

@@ -106,7 +106,13 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let heading = "id   state  quorum     lag  leads      in sync  address";
     let mut lines = vec![line(paint, "nodes", &paint.text(Style::Faint, heading))];
     for (id, member, Share { leads, replicas, out_of_sync, .. }) in nodes.each() {
-        let state = if member.is_up { "up  ".to_owned() } else { paint.text(Style::Bad, "DOWN") };
+        let state = if health.silent_nodes().contains(&id) {
+            paint.text(Style::Warning, "?   ")
+        } else if member.is_up {
+            "up  ".to_owned()
+        } else {
+            paint.text(Style::Bad, "DOWN")
+        };
         let (role, lag) = (nodes.role(id, member), member.lag.map_or("-".to_owned(), |lag| lag.to_string()));
         let (in_sync, address) =
             (format!("{} of {replicas}", replicas - out_of_sync), address(member).unwrap_or_default());
@@ -117,7 +123,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         ));
     }
     let risks = nodes.risks();
-    if risks.is_empty() && nodes.view.leader.is_some() {
+    if risks.is_empty() && health.unknown.is_empty() && nodes.view.leader.is_some() {
         lines.push(line(paint, "at risk", "nothing if one more node is lost"));
     }
     let titles = std::iter::once("at risk").chain(std::iter::repeat(""));
