@@ -119,6 +119,7 @@ pub(super) const LAYERS: &[Row] = &[
             "rustls-webpki",
             "sha1",
             "sha2",
+            "unicode-normalization",
             "x509-parser",
         ],
     },
@@ -158,7 +159,7 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["base", "macros", "protocol", "records", "login", "runtime", "link", "tls", "oauth"],
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
-    Row { folder: "crates/shell/health", ours: &["base", "client"], others: &[] },
+    Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },
     Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {
         folder: "crates/services/failure-store",

@@ -37,6 +37,7 @@ mod panics;
 mod pipelining;
 #[cfg(feature = "services")]
 mod platform;
+mod queues;
 mod quotas;
 mod recover;
 mod refused_batches;
@@ -54,3 +55,4 @@ mod status;
 mod storage;
 mod transactions;
 mod typed_tools;
+mod unknown_state;
