@@ -219,6 +219,11 @@ impl TestDriver {
         self.task.metrics()
     }
 
+    /// The records that operators could not use since the last call, such as late ones.
+    pub fn take_unusable(&mut self) -> Vec<crate::UnusableRecord> {
+        self.task.take_unusable()
+    }
+
     fn output_formats(&self, topic: &str) -> Result<Formats> {
         let known =
             self.topology.0.topics.iter().find(|known| known.name == topic && known.written.is_some());
@@ -247,6 +252,7 @@ impl TestDriver {
     }
 
     fn run(&mut self) -> Result<()> {
+        self.task.report_unusable(false);
         while self.with_task(|task, env| task.process(env, 1))? > 0 || self.task.output_bytes() > 0 {
             self.finish_step()?;
         }

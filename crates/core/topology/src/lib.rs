@@ -44,6 +44,7 @@ mod record;
 mod store;
 mod task;
 mod topology;
+mod unusable;
 mod window;
 
 pub use driver::{RawRecord, TestDriver, TestTable};
@@ -61,14 +62,15 @@ pub use processor::{
 };
 pub use record::{Data, Header, Record};
 pub use store::{
-    Entry, Materialized, MemoryStore, Order, ReadStore, Restorer, Store, StoreError, StoreKind, StoreSpec,
-    WindowFilter,
+    Entry, Materialized, MemoryStore, Order, Page, ReadStore, Restorer, Store, StoreError, StoreKind,
+    StoreSpec, WindowFilter,
 };
 pub use task::{
-    Clock, CommitOffset, Environment, InputRecord, OutputRecord, Partitioning, Schedule, Task, TaskConfig,
-    TaskMetrics,
+    Clock, CommitOffset, Environment, InputRecord, OffsetMetadata, OutputRecord, Partitioning, Schedule,
+    Task, TaskConfig, TaskMetrics, Watermark, WatermarkKind, WatermarkSpec,
 };
 pub use topology::{InternalTopic, Subtopology, Topology};
+pub use unusable::{Cause, UnusableRecord};
 pub use window::{
     SessionWindows, SlidingWindows, TimeWindows, Window, Windowed, Windows, Within, days, hours, millis,
     minutes, seconds,

@@ -143,6 +143,11 @@ impl AnyRecord {
         AnyRecord { key, value, timestamp, headers: Headers::default(), old: None, latest: true, origin }
     }
 
+    /// The cause of what is emitted because time has passed.
+    pub(crate) fn timer(timestamp: i64) -> AnyRecord {
+        AnyRecord::new(None, None, timestamp, Origin::NONE)
+    }
+
     /// A record with the timestamp, headers and origin of this one.
     #[must_use]
     pub fn with(&self, key: Option<Value>, value: Option<Value>) -> AnyRecord {

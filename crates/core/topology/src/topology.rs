@@ -7,6 +7,7 @@ use crate::format::Formats;
 use crate::operator::{Node, NodeId, Source};
 use crate::record::TopicId;
 use crate::store::StoreSpec;
+use crate::task::WatermarkSpec;
 
 /// An immutable graph of operators and stores. Cheap to clone. `Display` describes it.
 #[derive(Clone)]
@@ -21,6 +22,8 @@ pub(crate) struct Plan {
     pub stores: Vec<StoreSpec>,
     pub global_stores: Vec<StoreSpec>,
     pub subtopologies: Vec<Subtopology>,
+    pub uses_watermarks: bool,
+    pub watermarks: Vec<WatermarkSpec>,
 }
 
 pub(crate) struct PlannedTopic {
@@ -85,6 +88,11 @@ impl Topology {
     /// The subtopologies. The index of each is its id.
     pub fn subtopologies(&self) -> &[Subtopology] {
         &self.0.subtopologies
+    }
+
+    /// The watermarks that a runtime has to supply.
+    pub fn watermarks(&self) -> &[WatermarkSpec] {
+        &self.0.watermarks
     }
 
     /// The stores of all subtopologies.

@@ -52,6 +52,11 @@ impl Builder {
         Builder(RefCell::new(Draft { graph: Graph::new(application_id), flows: Vec::new(), default_formats }))
     }
 
+    /// Makes windows after a repartition give the same results for a backlog as for live input; see [`Graph::use_watermarks`].
+    pub fn use_watermarks(&self) {
+        self.graph(Graph::use_watermarks);
+    }
+
     /// Sets the format of a type for the operators that are added from now on.
     pub fn default_format<T: Data>(&self, format: impl Format<T>) {
         self.0.borrow_mut().default_formats.push(AnyFormat::new(format));

@@ -21,6 +21,7 @@ impl Graph {
         self.resolve_tables();
         self.resolve_null_keys();
         let subtopologies = self.subtopologies(&topics);
+        let watermarks = self.resolve_watermarks(&subtopologies, &topics);
         for index in 0..self.stores.len() {
             let spec = &self.stores[index].spec;
             if spec.subtopology.is_none() {
@@ -38,6 +39,8 @@ impl Graph {
             written_topics,
             stores: self.stores.into_iter().map(|store| store.spec).collect(),
             global_stores: self.global_stores,
+            uses_watermarks: self.uses_watermarks,
+            watermarks,
             subtopologies,
         })))
     }
@@ -194,6 +197,10 @@ impl Graph {
         }
         for (node, mut sink) in std::mem::take(&mut self.repartition_sinks) {
             sink.drop_null_keys = !reaches[node.0];
+            sink.has_provenance = self.uses_watermarks;
+            for source in self.sources.iter_mut().filter(|it| Some(it.topic) == self.nodes[node.0].writes) {
+                source.has_provenance = self.uses_watermarks;
+            }
             self.nodes[node.0].operator = Box::new(sink);
         }
     }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use super::{Flow, GlobalTableId, Graph, Role, TopicKind};
 use crate::format::{AnyFormat, Formats};
 use crate::operator::{
-    ForeignKeyJoin, ForeignKeyStep, GlobalJoin, JoinKind, Joiner, NodeId, PassThrough, RecordFn, RowFn, Side,
-    Step, StreamJoin, StreamJoinSide, StreamTableJoin, TableJoin, TableJoinSide, TableSource,
+    ForeignKeyJoin, ForeignKeyStep, GlobalJoin, JoinKind, Joiner, NodeId, RecordFn, RowFn, Side, Step,
+    StreamJoin, StreamJoinResult, StreamJoinSide, StreamTableJoin, TableJoin, TableJoinSide, TableSource,
 };
 use crate::record::Value;
 use crate::store::{Layout, Materialized, Segmented, Shape};
@@ -64,9 +64,9 @@ impl Graph {
         let join = Arc::new(StreamJoin { result, kind, within, joiner, stores, unmatched });
         let sides = [
             self.add("left side", Role::Stream, &[left.node], StreamJoinSide(join.clone(), Side::Left)),
-            self.add("right side", Role::Stream, &[right.node], StreamJoinSide(join, Side::Right)),
+            self.add("right side", Role::Stream, &[right.node], StreamJoinSide(join.clone(), Side::Right)),
         ];
-        self.add("join streams", Role::Stream, &sides, PassThrough);
+        self.add("join streams", Role::Stream, &sides, StreamJoinResult(join));
         self.nodes[result.0].other_stores = stores.into_iter().chain(unmatched).collect();
         self.copartitioned.push((left.node, right.node));
         self.need_null_keys.extend((kind != JoinKind::Inner).then_some(result));

@@ -28,6 +28,7 @@ mod join;
 mod partition;
 mod stream;
 mod table;
+mod watermark;
 
 use std::collections::BTreeMap;
 
@@ -36,13 +37,14 @@ pub use table::GlobalTableId;
 
 pub use crate::format::{AnyFormat, Formats};
 pub use crate::operator::{
-    Accumulator, Emitter, Initializer, JoinKind, Joiner, RecordFn, RowFn, TimestampExtractor,
+    Accumulator, Emitter, Initializer, JoinKind, Joiner, RecordFn, RowFn, TimestampExtractor, TimestampReader,
 };
 use crate::operator::{Node, NodeId, Operator, Sink, Source};
 use crate::processor::StoreId;
 use crate::record::TopicId;
 pub use crate::record::{AnyRecord, Headers, Value};
 use crate::store::{Layout, Materialized, StoreSpec};
+pub use crate::unusable::Refusal;
 pub use crate::window::WindowedKeys;
 
 /// A topic that belongs to the user.
@@ -154,6 +156,8 @@ pub struct Graph {
     versioning: Vec<(NodeId, Option<i64>, String)>,
     copartitioned: Vec<(NodeId, NodeId)>,
     renames: BTreeMap<String, String>,
+    uses_watermarks: bool,
+    default_partitions: Option<i32>,
     mistakes: Vec<String>,
 }
 
@@ -166,6 +170,12 @@ impl Graph {
     /// Gives a store or a repartition topic (without the application id) another name, such as one that Kafka Streams generated.
     pub fn rename(&mut self, name: &str, new_name: &str) {
         self.renames.insert(name.to_owned(), new_name.to_owned());
+    }
+
+    /// Fixes the partition count of the repartition topics that have none and are not joined with a user's topic. Otherwise it
+    /// follows the source topics, and the application fails when they get more partitions.
+    pub fn default_partitions(&mut self, count: i32) {
+        self.default_partitions = Some(count);
     }
 
     pub(crate) fn mistake(&mut self, sentence: String) {
@@ -274,6 +284,7 @@ fn new_spec(options: &Materialized, layout: Layout, formats: Formats) -> StoreSp
         changelog_id: None,
         emitter: None,
         windowed_keys: None,
+        follows_watermarks: false,
     }
 }
 

@@ -84,6 +84,13 @@ impl Graph {
             }
             part.copartition_groups =
                 copartitioned.iter().filter(|group| part.inputs.contains(&group[0])).cloned().collect();
+            for topic in &mut part.repartition_source_topics {
+                let mut joined =
+                    part.copartition_groups.iter().filter(|group| group.contains(&topic.name)).flatten();
+                if !joined.any(|name| part.source_topics.contains(name)) {
+                    topic.partitions = topic.partitions.or(self.default_partitions);
+                }
+            }
             subtopologies.push(part);
         }
         subtopologies

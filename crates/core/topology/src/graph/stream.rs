@@ -27,9 +27,24 @@ impl Graph {
         Flow::new(node, Some(topic.formats.clone()))
     }
 
+    /// Reads a topic whose timestamps come from `reader`. Unlike an extractor, it can make a record a bad record.
+    pub fn stream_with_timestamps(&mut self, topic: &AnyTopic, reader: super::TimestampReader) -> Flow {
+        let flow = self.stream(topic);
+        self.sources.last_mut().expect("just added").timestamp_reader = Some(reader);
+        flow
+    }
+
     pub(super) fn add_source(&mut self, topic: TopicId, formats: Formats, changes: bool) -> NodeId {
         let node = self.add("source", Role::Stream, &[], PassThrough);
-        self.sources.push(Source { node, topic, formats, extractor: None, changes });
+        self.sources.push(Source {
+            node,
+            topic,
+            formats,
+            extractor: None,
+            changes,
+            has_provenance: false,
+            timestamp_reader: None,
+        });
         node
     }
 
@@ -87,6 +102,7 @@ impl Graph {
             partitioner: None,
             key_suffix: 0,
             drop_null_keys: false,
+            has_provenance: false,
         };
         self.repartition_sinks.push((node, sink));
         Flow { key_changed: false, ..stream.at(self.add_source(topic, formats, false)) }
@@ -147,7 +163,14 @@ fn result_of(stream: &Flow, node: NodeId, changes_keys: bool) -> Flow {
 
 fn user_sink(topic: SinkTopic, like: &AnyTopic) -> Sink {
     let (formats, partitioner) = (like.formats.clone(), like.partitioner.clone());
-    Sink { topic, key_suffix: formats.key.key_suffix(), formats, partitioner, drop_null_keys: false }
+    Sink {
+        topic,
+        key_suffix: formats.key.key_suffix(),
+        formats,
+        partitioner,
+        drop_null_keys: false,
+        has_provenance: false,
+    }
 }
 
 pub(super) fn repartition_name(name: &str) -> String {

@@ -6,7 +6,7 @@ use super::{Accumulator, Initializer, Node, NodeId, Operator};
 use crate::error::Result;
 use crate::record::{AnyRecord, Row, Value};
 use crate::store::StoreKey;
-use crate::task::Context;
+use crate::task::{Context, WatermarkKind};
 use crate::window::{SessionWindows, TimeWindows, Window};
 
 /// What all aggregations have in common.
@@ -46,8 +46,23 @@ impl Aggregator {
         let timestamp = row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
         let aggregate = row.map(|row| row.value).or_else(|| (self.init)());
         let old = if cx.needs_old(table) { aggregate.clone() } else { None };
-        let value = (self.add)(record, record.value.as_ref(), aggregate);
+        let value = cx.skip_refusal(record, (self.add)(record, record.value.as_ref(), aggregate));
         cx.update(table, key, window, AnyRecord { timestamp, old, ..record.with(record.key.clone(), value) })
+    }
+
+    /// Calls [`Aggregator::emit_closed`], unless the next commit or watermark will.
+    pub fn after_record(
+        &self,
+        cx: &mut Context<'_>,
+        node: &Node,
+        record: &AnyRecord,
+        close_time: i64,
+        lag_ms: i64,
+    ) -> Result<()> {
+        if self.emit_on_close && cx.task.watermark.is_none() && cx.may_emit(node.id) {
+            self.emit_closed(cx, record, close_time, lag_ms)?;
+        }
+        Ok(())
     }
 
     /// With emit-on-close, emits the windows whose time (start, or end of a session) is at most `close_time - lag_ms`.
@@ -60,7 +75,7 @@ impl Aggregator {
         close_time: i64,
         lag_ms: i64,
     ) -> Result<()> {
-        if !self.emit_on_close || !cx.may_emit(self.table) {
+        if !self.emit_on_close {
             return Ok(());
         }
         let table = cx.plan.node(self.table);
@@ -75,7 +90,10 @@ impl Aggregator {
             let timestamp =
                 if spec.has_sessions() { spec.segmented().time(key.stored()) } else { row.timestamp };
             let result = record.with(Some(spec.table_key(key.stored())?), Some(row.value));
+            // The record that closes a window is not its source.
+            let current = cx.task.current.take();
             cx.forward(table, AnyRecord { timestamp, ..result })?;
+            cx.task.current = current;
         }
         cx.store(table.table_store()).keep_from = to + 1;
         cx.task.metadata.insert(spec.name.clone(), close_time);
@@ -113,10 +131,13 @@ impl Operator for TableAggregate {
             let mut value = row.map(|row| row.value);
             let old = if cx.needs_old(table) { value.clone() } else { None };
             if record.old.is_some() && value.is_some() {
-                value = (self.subtract)(&record, record.old.as_ref(), value);
+                value = cx.fail_on_refusal(&record, (self.subtract)(&record, record.old.as_ref(), value))?;
             }
             if record.value.is_some() {
-                value = add(&record, record.value.as_ref(), value.or_else(|| init()));
+                value = cx.fail_on_refusal(
+                    &record,
+                    add(&record, record.value.as_ref(), value.or_else(|| init())),
+                )?;
             }
             cx.update(
                 table,
@@ -136,9 +157,11 @@ pub(crate) struct WindowAggregate {
 impl Operator for WindowAggregate {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
         self.aggregator.with_key(cx, &record, |cx, table, key| {
-            let close_time = cx.observe(node.id, record.timestamp) - self.windows.grace_ms;
+            let time = cx.observe_windowed(node.id, &record);
+            let close_time = time - self.windows.grace_ms;
             for window in self.windows.containing(record.timestamp) {
                 if window.end <= close_time {
+                    cx.report_late(&record, time);
                     cx.drop_record()?;
                     continue;
                 }
@@ -147,8 +170,22 @@ impl Operator for WindowAggregate {
                 let row = state.take(key)?;
                 self.aggregator.add_to(cx, key, Some(window), &record, row)?;
             }
-            self.aggregator.emit_closed(cx, &record, close_time, self.windows.size_ms)
+            self.aggregator.after_record(cx, node, &record, close_time, self.windows.size_ms)
         })
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        Some(WatermarkKind::Windows)
+    }
+
+    fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let time = cx.node(node.id).stream_time;
+        self.aggregator.emit_closed(
+            cx,
+            &AnyRecord::timer(time),
+            time - self.windows.grace_ms,
+            self.windows.size_ms,
+        )
     }
 }
 
@@ -164,7 +201,7 @@ impl Operator for SessionAggregate {
         let SessionWindows { gap_ms, grace_ms } = self.windows;
         let time = record.timestamp;
         self.aggregator.with_key(cx, &record, |cx, table, key| {
-            let close_time = cx.observe(node.id, time) - grace_ms - gap_ms;
+            let close_time = cx.observe_windowed(node.id, &record) - grace_ms - gap_ms;
             let state = cx.store(table.table_store());
             let layout = state.spec.segmented();
             let mut sessions = state.fetch(key, time - gap_ms..=i64::MAX)?;
@@ -175,8 +212,9 @@ impl Operator for SessionAggregate {
                 end: merged.end.max(session.end),
             });
             if merged.end < close_time {
+                cx.report_late(&record, close_time + grace_ms + gap_ms);
                 cx.drop_record()?;
-                return self.aggregator.emit_closed(cx, &record, close_time, 1);
+                return self.aggregator.after_record(cx, node, &record, close_time, 1);
             }
             let mut update = |cx: &mut Context<'_>, window, value: Option<Value>, old: Option<Value>| {
                 key.set_window(layout, window);
@@ -189,13 +227,30 @@ impl Operator for SessionAggregate {
             };
             let mut aggregate = (self.aggregator.init)();
             for (session, row) in sessions {
-                aggregate = (self.merge)(&record, Some(&row.value), aggregate);
+                aggregate =
+                    cx.fail_on_refusal(&record, (self.merge)(&record, Some(&row.value), aggregate))?;
                 if merged != alone {
                     update(cx, session, None, Some(row.value))?;
                 }
             }
-            update(cx, merged, (self.aggregator.add)(&record, record.value.as_ref(), aggregate), None)?;
-            self.aggregator.emit_closed(cx, &record, close_time, 1)
+            let aggregate =
+                cx.skip_refusal(&record, (self.aggregator.add)(&record, record.value.as_ref(), aggregate));
+            update(cx, merged, aggregate, None)?;
+            self.aggregator.after_record(cx, node, &record, close_time, 1)
         })
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        Some(WatermarkKind::Windows)
+    }
+
+    fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let time = cx.node(node.id).stream_time;
+        self.aggregator.emit_closed(
+            cx,
+            &AnyRecord::timer(time),
+            time - self.windows.grace_ms - self.windows.gap_ms,
+            1,
+        )
     }
 }

@@ -7,7 +7,7 @@ use crate::format::Field;
 use crate::processor::StoreId;
 use crate::record::{AnyRecord, Headers, Value};
 use crate::store::{Layout, StoreKey};
-use crate::task::Context;
+use crate::task::{Context, WatermarkKind};
 
 /// Emits the result for a record and the row that was found for it.
 fn emit(
@@ -46,6 +46,16 @@ impl Operator for StreamTableJoin {
             }
             _ => self.join(cx, node, record),
         }
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        self.grace.map(|_| WatermarkKind::Windows)
+    }
+
+    fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let Some((store, grace_ms)) = self.grace else { return Ok(()) };
+        let due = cx.node(node.id).stream_time - grace_ms;
+        self.join_buffered(cx, node, store, due)
     }
 }
 

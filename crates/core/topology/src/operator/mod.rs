@@ -1,6 +1,7 @@
 //! The operators. Each is immutable and keeps its state in the task; each follows its counterpart in Kafka Streams record by record.
 
 mod aggregate;
+mod align;
 mod buffered;
 mod foreign_key;
 mod lookup_join;
@@ -14,12 +15,13 @@ mod table_join;
 use std::sync::Arc;
 
 pub(crate) use aggregate::{Aggregate, Aggregator, SessionAggregate, TableAggregate, WindowAggregate};
+pub(crate) use align::{Align, AlignSide, Held};
 pub(crate) use foreign_key::{ForeignKeyJoin, ForeignKeyStep, Step};
 pub(crate) use lookup_join::{GlobalJoin, StreamTableJoin};
 pub(crate) use sliding::SlidingAggregate;
 pub use stateless::Emitter;
 pub(crate) use stateless::{Branch, PassThrough, Sink, SinkTopic, Source, Transform};
-pub(crate) use stream_join::{StreamJoin, StreamJoinSide};
+pub(crate) use stream_join::{StreamJoin, StreamJoinResult, StreamJoinSide};
 pub use suppress::Suppressed;
 pub(crate) use suppress::{Suppress, SuppressBuffer};
 pub(crate) use table::{FilteredTableSource, Regroup, TableMap, TableSource, ToStream};
@@ -28,7 +30,7 @@ pub(crate) use table_join::{TableJoin, TableJoinSide};
 use crate::error::Result;
 use crate::processor::StoreId;
 use crate::record::{AnyRecord, Row, TopicId, Value};
-use crate::task::Context;
+use crate::task::{Context, WatermarkKind};
 
 /// Computes something from a record.
 pub type RecordFn<T> = Arc<dyn Fn(&AnyRecord) -> T + Send + Sync>;
@@ -39,6 +41,8 @@ pub type RowFn<T> = Arc<dyn Fn(&Value, &Value) -> T + Send + Sync>;
 /// Takes a record with the default timestamp, and its partition's time; returns its timestamp. A negative one drops the record.
 pub type TimestampExtractor = Arc<dyn Fn(&AnyRecord, i64) -> i64 + Send + Sync>;
 
+/// Returns the timestamp of a source record, or why it is a bad record.
+pub type TimestampReader = RecordFn<Result<i64, crate::FormatError>>;
 /// Makes the aggregate of no records.
 pub type Initializer = Arc<dyn Fn() -> Option<Value> + Send + Sync>;
 
@@ -127,6 +131,21 @@ pub(crate) trait Operator: Send + Sync {
     /// Runs before a task's first record.
     fn start(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
+    }
+
+    /// The watermarks that it needs after a repartition.
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        None
+    }
+
+    /// Emits what is due at the node's stream time, without a new record.
+    fn emit_due(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
+        Ok(())
+    }
+
+    /// Emits at most `max_records` of the records that wait for alignment up to a time. Returns whether there were any.
+    fn release(&self, _: &mut Context<'_>, _: &Node, _time: i64, _max_records: usize) -> Result<bool> {
+        Ok(false)
     }
 
     /// Runs before each commit, after the caches have been flushed. It must not forward.

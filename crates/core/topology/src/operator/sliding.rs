@@ -8,7 +8,7 @@ use super::{Node, Operator};
 use crate::error::Result;
 use crate::record::{AnyRecord, Row};
 use crate::store::StoreKey;
-use crate::task::Context;
+use crate::task::{Context, WatermarkKind};
 use crate::window::{SlidingWindows, Window};
 
 pub(crate) struct SlidingAggregate {
@@ -24,8 +24,9 @@ impl Operator for SlidingAggregate {
         let size_ms = self.windows.difference_ms;
         self.aggregator.with_key(cx, &record, |cx, table, key| {
             let time = record.timestamp;
-            let close_time = cx.observe(node.id, time) - self.windows.grace_ms;
+            let close_time = cx.observe_windowed(node.id, &record) - self.windows.grace_ms;
             if time < close_time - size_ms || time == i64::MAX {
+                cx.report_late(&record, close_time + self.windows.grace_ms);
                 return cx.drop_record();
             }
             let stored = cx.store(table.table_store()).fetch(key, time - 2 * size_ms..=time + 1)?;
@@ -35,8 +36,22 @@ impl Operator for SlidingAggregate {
                 return step.early(cx, &stored);
             }
             step.regular(cx, &stored)?;
-            self.aggregator.emit_closed(cx, &record, close_time, size_ms + 1)
+            self.aggregator.after_record(cx, node, &record, close_time, size_ms + 1)
         })
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        Some(WatermarkKind::Windows)
+    }
+
+    fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let time = cx.node(node.id).stream_time;
+        self.aggregator.emit_closed(
+            cx,
+            &AnyRecord::timer(time),
+            time - self.windows.grace_ms,
+            self.windows.difference_ms + 1,
+        )
     }
 }
 

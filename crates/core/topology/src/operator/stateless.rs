@@ -1,10 +1,11 @@
 //! Sources, sinks and operators without state.
 
-use super::{Node, NodeId, Operator, RecordFn, TimestampExtractor, table};
+use super::{Node, NodeId, Operator, RecordFn, TimestampExtractor, TimestampReader, table};
 use crate::error::Result;
 use crate::format::{AnyFormat, Field, FormatError, Formats, Part};
 use crate::record::{AnyRecord, TopicId, Value};
-use crate::task::{Context, Destination, Pending, Route};
+use crate::task::{Context, Destination, Pending, Provenance, Route};
+use crate::unusable::Cause;
 
 /// How the records of an input topic are deserialized.
 pub(crate) struct Source {
@@ -14,6 +15,9 @@ pub(crate) struct Source {
     pub extractor: Option<TimestampExtractor>,
     /// Whether each value holds the new row, the old row or both.
     pub changes: bool,
+    /// Whether each value starts with a [`Provenance`].
+    pub has_provenance: bool,
+    pub timestamp_reader: Option<TimestampReader>,
 }
 
 impl Source {
@@ -25,7 +29,15 @@ impl Source {
         value: Option<&[u8]>,
         partition_time: i64,
         record: &mut AnyRecord,
-    ) -> Result<(), FormatError> {
+    ) -> Result<Option<Provenance>, FormatError> {
+        let (provenance, value) = if self.has_provenance {
+            let invalid =
+                || FormatError::Invalid("it was not written by a topology with watermarks".to_owned());
+            let (provenance, value) = value.and_then(Provenance::split).ok_or_else(invalid)?;
+            (Some(provenance), value)
+        } else {
+            (None, value)
+        };
         let (value, old) = if self.changes { table::split_change(value)? } else { (value, None) };
         let headers = record.headers.as_slice();
         let read = |format: &AnyFormat, part, bytes: Option<&[u8]>| {
@@ -40,6 +52,9 @@ impl Source {
         record.key = read(&self.formats.key, Part::Key, key)?;
         record.value = read(&self.formats.value, Part::Value, value)?;
         record.old = read(&self.formats.value, Part::Value, old)?;
+        if let Some(read_timestamp) = &self.timestamp_reader {
+            record.timestamp = read_timestamp(record)?;
+        }
         match &self.extractor {
             Some(extract) => record.timestamp = extract(record, partition_time),
             None if record.timestamp < 0 => {
@@ -49,7 +64,7 @@ impl Source {
             }
             None => {}
         }
-        Ok(())
+        Ok(provenance)
     }
 }
 
@@ -66,6 +81,7 @@ pub(crate) struct Sink {
     pub key_suffix: usize,
     /// Set for a repartition topic unless a join downstream needs records without a key.
     pub drop_null_keys: bool,
+    pub has_provenance: bool,
 }
 
 impl Operator for Sink {
@@ -81,12 +97,22 @@ impl Operator for Sink {
             Destination::Written(id) => &cx.plan.written_topics[*id],
             Destination::Named(name) => name,
         };
+        let provenance = self.has_provenance.then(|| cx.provenance(&record));
         let output = &mut cx.task.output;
         let mut write = |format: &AnyFormat, field, part: &Option<Value>| {
             part.as_ref().map(|part| output.write(|out| format.write(field, part.as_any(), out))).transpose()
         };
         let key = write(&self.formats.key, Field::key(topic), &record.key)?;
-        let value = write(&self.formats.value, Field::value(topic), &record.value)?;
+        let value = match provenance {
+            None => write(&self.formats.value, Field::value(topic), &record.value)?,
+            Some(provenance) => Some(output.write(|out| {
+                provenance.write(record.value.is_some(), out);
+                record
+                    .value
+                    .iter()
+                    .try_for_each(|it| self.formats.value.write(Field::value(topic), it.as_any(), out))
+            })?),
+        };
         let route = match &self.partitioner {
             Some(choose) => Route::Modulo(choose(&record)),
             None => Route::Key { suffix: self.key_suffix },
@@ -128,6 +154,12 @@ impl Emitter<'_, '_> {
             )));
         }
         self.cx.forward(self.node, record)
+    }
+
+    /// Drops a record and reports it as an [`UnusableRecord`](crate::UnusableRecord).
+    pub fn refuse(&mut self, record: &AnyRecord, cause: Cause, reason: String) -> Result<()> {
+        self.cx.report(record, cause, || reason);
+        self.cx.drop_record()
     }
 }
 

@@ -13,7 +13,7 @@ use crate::processor::StoreId;
 use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers};
 use crate::store::{Layout, StoreKey};
-use crate::task::Context;
+use crate::task::{Context, WatermarkKind};
 use crate::window::Within;
 
 /// The first byte of a list whose items each have a length.
@@ -49,7 +49,41 @@ impl Operator for StreamJoinSide {
     }
 }
 
+/// The node that emits the results.
+pub(crate) struct StreamJoinResult(pub Arc<StreamJoin>);
+
+impl Operator for StreamJoinResult {
+    fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
+        cx.forward(node, record)
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        Some(WatermarkKind::Windows)
+    }
+
+    fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let StreamJoinResult(join) = self;
+        let Some(store) = join.unmatched else { return Ok(()) };
+        let time = cx.node(node.id).stream_time;
+        let mut closed = Vec::new();
+        cx.store(store).scan(&[0], &[1], |key, list| {
+            let (timestamp, side, _) = split_unmatched_key(key)?;
+            let is_open = |side| join.is_open(timestamp, side, time);
+            if !is_open(side) {
+                closed.push((key.to_vec(), list.to_vec()));
+            }
+            Ok(!is_open(Side::Left) || !is_open(Side::Right))
+        })?;
+        join.emit_closed(cx, store, closed, &AnyRecord::timer(time))
+    }
+}
+
 impl StreamJoin {
+    /// Whether a record can still get a match.
+    fn is_open(&self, timestamp: i64, side: Side, stream_time: i64) -> bool {
+        timestamp >= stream_time - self.reach(side).1 - self.within.grace_ms
+    }
+
     fn store(&self, side: Side) -> StoreId {
         self.stores[usize::from(side == Side::Right)]
     }
@@ -69,7 +103,9 @@ impl StreamJoin {
         stream_time: i64,
     ) -> Result<()> {
         if record.value.is_some() {
-            if record.timestamp == stream_time {
+            if !self.is_open(record.timestamp, side, stream_time) {
+                cx.report_late(record, stream_time);
+            } else if record.timestamp == stream_time && cx.task.watermark.is_none() {
                 self.emit_unmatched(cx, side, record, stream_time)?;
             }
             self.join(cx, side, key, record, stream_time)?;
@@ -158,8 +194,8 @@ impl StreamJoin {
         stream_time: i64,
     ) -> Result<()> {
         let Some(store) = self.unmatched else { return Ok(()) };
-        let is_open =
-            |timestamp: i64, side| timestamp >= stream_time - self.reach(side).1 - self.within.grace_ms;
+        let is_open = |timestamp: i64, side| self.is_open(timestamp, side, stream_time);
+        cx.node(self.result).has_deferred_output |= cx.plan.uses_watermarks && cx.task.emit_interval_ms > 0;
         // As in Kafka Streams, the next scan waits for the window of the last entry that this one saw, not of the first open one.
         if cx.node(self.result).scan_time.is_some_and(|time| is_open(time, side)) || !cx.may_emit(self.result)
         {
@@ -180,6 +216,19 @@ impl StreamJoin {
             Ok(open_sides != [true; 2] || items(list)?.len() == 1)
         })?;
         cx.node(self.result).scan_time = last_seen;
+        self.emit_closed(cx, store, closed, record)
+    }
+
+    /// Emits and removes entries of the store of unmatched records.
+    fn emit_closed(
+        &self,
+        cx: &mut Context<'_>,
+        store: StoreId,
+        closed: Vec<(Vec<u8>, Vec<u8>)>,
+        record: &AnyRecord,
+    ) -> Result<()> {
+        // The record that closes a window is not the source of these.
+        let current = cx.task.current.take();
         for (stored_key, list) in closed {
             let (timestamp, side, key) = split_unmatched_key(&stored_key)?;
             let (topic, formats) =
@@ -192,6 +241,7 @@ impl StreamJoin {
             let (state, output) = cx.store_and_output(store);
             state.put_bytes(output, &stored_key, None, record.timestamp, Headers::default())?;
         }
+        cx.task.current = current;
         Ok(())
     }
 }

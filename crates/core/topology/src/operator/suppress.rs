@@ -12,7 +12,7 @@ use crate::format::Field;
 use crate::processor::StoreId;
 use crate::record::{AnyRecord, Headers, Row, Value};
 use crate::store::{Layout, StoreKey};
-use crate::task::Context;
+use crate::task::{Context, WatermarkKind};
 use crate::topology::Plan;
 use crate::window::{WindowedKeys, to_ms};
 
@@ -107,7 +107,8 @@ impl Suppress {
 impl Operator for Suppress {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
         let Some(key) = &record.key else { return cx.drop_record() };
-        let (plan, due) = (cx.plan, cx.observe(node.id, record.timestamp) - self.wait_ms);
+        let plan = cx.plan;
+        cx.observe(node.id, record.timestamp);
         let spec = &plan.stores[self.store.0];
         let time = self.window_end.map_or(record.timestamp, |keys| (keys.split)(key).1.end);
         let key = self.serialize_key(plan, key)?;
@@ -116,6 +117,17 @@ impl Operator for Suppress {
             buffer.changed.insert(key.clone());
         }
         buffer.put(plan, key, time, Buffered::new(spec, &record)?);
+        self.emit_due(cx, node)
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        Some(WatermarkKind::Windows)
+    }
+
+    fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let plan = cx.plan;
+        let spec = &plan.stores[self.store.0];
+        let due = cx.node(node.id).stream_time - self.wait_ms;
         loop {
             let buffer = &mut cx.node(node.id).buffer;
             let (records, bytes) = (buffer.entries.len(), buffer.bytes);

@@ -26,7 +26,7 @@ use std::ops::Bound;
 
 pub use filter::WindowFilter;
 pub(crate) use layout::{Layout, Segmented, Shape, StoreKey, prefix_end};
-pub use query::Entry;
+pub use query::{Entry, Page};
 pub use spec::{Materialized, StoreKind, StoreSpec};
 pub(crate) use state::{Eviction, Put, State};
 pub use writer::Restorer;

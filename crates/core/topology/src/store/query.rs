@@ -28,7 +28,39 @@ impl Entry {
     }
 }
 
+/// A part of a scan of all entries.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Page {
+    /// In the order of the store.
+    pub entries: Vec<Entry>,
+    /// The cursor for the next page, unless this is the last.
+    pub next: Option<Vec<u8>>,
+}
+
 impl StoreSpec {
+    /// About `max_bytes` of the entries of a key-value, window or session store. The first cursor is empty.
+    pub fn page(&self, store: &dyn ReadStore, cursor: &[u8], max_bytes: usize) -> Result<Page> {
+        self.require("scans", &[StoreKind::KeyValue, StoreKind::Window, StoreKind::Session])?;
+        let mut entries = Vec::new();
+        let mut next = None;
+        let mut bytes = 0;
+        store.scan(&[&[DATA], cursor].concat(), Some(&[INDEX]), Order::Ascending, &mut |key, stored| {
+            if bytes >= max_bytes {
+                next = Some(key[1..].to_vec());
+                return false;
+            }
+            bytes += size_of::<Entry>() + key.len() + stored.len();
+            entries.push(match self.layout {
+                super::Layout::Segmented(layout) => {
+                    Entry::new(layout.split(key).0, Some(layout.window(key)), stored)
+                }
+                _ => Entry::new(&key[1..], None, stored),
+            });
+            true
+        })?;
+        Ok(Page { entries: entries.into_iter().collect::<Result<_>>()?, next })
+    }
+
     /// The value of a key in a key-value store, or the latest one in a versioned store.
     pub fn get(&self, store: &dyn ReadStore, key: &[u8]) -> Result<Option<Entry>> {
         if self.kind() == StoreKind::Versioned {

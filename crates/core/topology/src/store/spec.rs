@@ -130,6 +130,8 @@ pub struct StoreSpec {
     pub(crate) emitter: Option<NodeId>,
     /// Set if the keys of that table are `Windowed`.
     pub(crate) windowed_keys: Option<WindowedKeys>,
+    /// Whether its retention counts from the task's watermark.
+    pub(crate) follows_watermarks: bool,
 }
 
 impl std::fmt::Debug for StoreSpec {

@@ -12,7 +12,7 @@ use std::ops::RangeInclusive;
 use super::cache::Cache;
 use super::layout::{INDEX, Layout, StoreKey, bound, split_value, time_at};
 use super::recent::{Item, RecentWindows};
-use super::writer::Writer;
+use super::writer::{WATERMARK_HEADER, Writer};
 use super::{Order, Store, StoreSpec, query, versioned};
 use crate::error::Result;
 use crate::record::{AnyRecord, Headers, Row, Value};
@@ -47,6 +47,8 @@ pub(crate) struct State {
     writer: Writer,
     /// The largest window start that the cache has flushed.
     flushed_time: i64,
+    /// The headers for the next changelog record, after a new watermark.
+    watermark_headers: Option<Headers>,
     /// The segments that may have entries.
     segments: BTreeSet<i64>,
     /// Windows from this time on have not been emitted and must not expire.
@@ -78,6 +80,7 @@ impl State {
             keep_old,
             writer: Writer::new(spec.layout),
             flushed_time: -1,
+            watermark_headers: None,
             segments: segments.into_iter().collect(),
             keep_from: if indexed { 0 } else { i64::MAX },
             sequence: 0,
@@ -86,6 +89,15 @@ impl State {
             scratch: Vec::new(),
             spec,
         })
+    }
+
+    pub fn set_watermark(&mut self, time: i64) {
+        if self.spec.follows_watermarks {
+            // A record at the watermark can still join or extend what is exactly one retention older.
+            self.writer.watermark = time - 1;
+            let header = (WATERMARK_HEADER.to_owned(), Some(self.writer.watermark.to_be_bytes().to_vec()));
+            self.watermark_headers = Some(vec![header].into());
+        }
     }
 
     pub fn is_cached(&self) -> bool {
@@ -182,7 +194,7 @@ impl State {
     }
 
     /// Logs a tombstone without touching the store or its stream time.
-    pub fn log_tombstone(&self, output: &mut Output, key: &[u8], record: &AnyRecord) {
+    pub fn log_tombstone(&mut self, output: &mut Output, key: &[u8], record: &AnyRecord) {
         self.log(output, key, false, record.timestamp, record.headers.clone());
     }
 
@@ -320,7 +332,7 @@ impl State {
         {
             // Kafka Streams reads the old value from below its cache, where the retention applies.
             let time = layout.time(&entry.key);
-            entry.old.take_if(|_| time <= self.flushed_time - layout.retention_ms);
+            entry.old.take_if(|_| time <= self.flushed_time.min(self.writer.watermark) - layout.retention_ms);
             self.flushed_time = self.flushed_time.max(time);
         }
         let mut record = AnyRecord::new(None, entry.value.clone(), entry.timestamp, entry.origin);
@@ -330,7 +342,15 @@ impl State {
         }
         let key = &*entry.key;
         let value = record.value.as_ref().map(|_| &self.scratch[8..]);
-        log(output, &self.spec, self.index, key, value, record.timestamp, Headers::default());
+        log(
+            output,
+            &self.spec,
+            self.index,
+            key,
+            value,
+            record.timestamp,
+            self.watermark_headers.take().unwrap_or_default(),
+        );
         if !emit {
             return Ok(None);
         }
@@ -471,7 +491,8 @@ impl State {
     }
 
     /// Logs the value in `scratch`, or a tombstone.
-    fn log(&self, output: &mut Output, key: &[u8], present: bool, timestamp: i64, headers: Headers) {
+    fn log(&mut self, output: &mut Output, key: &[u8], present: bool, timestamp: i64, headers: Headers) {
+        let headers = self.watermark_headers.take().unwrap_or(headers);
         log(output, &self.spec, self.index, key, present.then(|| &self.scratch[8..]), timestamp, headers);
     }
 }

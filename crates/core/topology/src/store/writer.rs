@@ -5,10 +5,15 @@ use super::{Store, StoreSpec, versioned};
 use crate::error::{Error, Result};
 use crate::record::Header;
 
+/// The first changelog record after a new watermark has it in this header, so that a restore removes no window that is open.
+pub(super) const WATERMARK_HEADER: &str = "__headwater.watermark";
+
 /// Keeps a store's own stream time: the largest time written since the writer was created.
 pub(super) struct Writer {
     layout: Layout,
     pub observed: i64,
+    /// The retention counts from no later time than this.
+    pub watermark: i64,
     /// What is older has been removed.
     expired_before: i64,
     scratch: Vec<u8>,
@@ -16,15 +21,16 @@ pub(super) struct Writer {
 
 impl Writer {
     pub fn new(layout: Layout) -> Writer {
-        Writer { layout, observed: -1, expired_before: 0, scratch: Vec::new() }
+        Writer { layout, observed: -1, watermark: i64::MAX, expired_before: 0, scratch: Vec::new() }
     }
 
     /// The earliest time that reads may return.
     pub fn retained_from(&self) -> i64 {
+        let time = self.observed.min(self.watermark);
         match self.layout {
             Layout::KeyValue => 0,
-            Layout::Versioned { history_ms } => self.observed - history_ms,
-            Layout::Segmented(layout) => (self.observed - layout.retention_ms).saturating_add(1),
+            Layout::Versioned { history_ms } => time - history_ms,
+            Layout::Segmented(layout) => (time - layout.retention_ms).saturating_add(1),
         }
     }
 
@@ -135,7 +141,10 @@ impl Restorer {
             layout,
             topic,
             margin_ms,
-            writer: Writer::new(layout),
+            writer: Writer {
+                watermark: if spec.follows_watermarks { -1 } else { i64::MAX },
+                ..Writer::new(layout)
+            },
             key: StoreKey::default(),
             value: Vec::new(),
         }
@@ -148,8 +157,14 @@ impl Restorer {
         key: &[u8],
         value: Option<&[u8]>,
         timestamp: i64,
-        _headers: &[Header],
+        headers: &[Header],
     ) -> Result<()> {
+        if let [(name, Some(time))] = headers
+            && name == WATERMARK_HEADER
+            && let Some(time) = time.first_chunk()
+        {
+            self.writer.watermark = self.writer.watermark.max(i64::from_be_bytes(*time));
+        }
         self.value.clear();
         self.value.extend_from_slice(&timestamp.to_be_bytes());
         self.value.extend_from_slice(value.unwrap_or_default());

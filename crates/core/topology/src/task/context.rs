@@ -4,21 +4,26 @@ use std::collections::BTreeMap;
 
 use super::output::{Destination, Output, Pending, Route};
 use super::punctuation::Schedules;
-use super::{Clock, Environment};
-use crate::error::Result;
-use crate::operator::{Node, NodeId, SuppressBuffer};
+use super::{Clock, Environment, Provenance};
+use crate::error::{BadRecord, Error, Result};
+use crate::operator::{Held, Node, NodeId, SuppressBuffer};
 use crate::processor::{AnyProcessor, StoreId};
 use crate::record::{AnyRecord, Row, TopicId, Value};
 use crate::store::{Eviction, Put, State, StoreKey};
 use crate::topology::Plan;
+use crate::unusable::{Cause, Refusal, UnusableRecord};
 use crate::window::Window;
 
 /// What one node remembers in one task. None of it survives a restart.
 pub(crate) struct NodeState {
-    /// The largest timestamp that the node has seen.
+    /// The largest timestamp that the node has seen, or its watermark.
     pub stream_time: i64,
     /// The wall-clock time before which closed windows are not looked for.
     pub next_emit_ms: i64,
+    /// Whether it has to look for closed windows before the next commit.
+    pub has_deferred_output: bool,
+    /// For an alignment: the records that wait.
+    pub held: Option<Held>,
     /// For a join whose records wait in a store: the timestamp that decides when or where the next scan starts.
     pub scan_time: Option<i64>,
     pub buffer: SuppressBuffer,
@@ -28,7 +33,15 @@ pub(crate) struct NodeState {
 impl Default for NodeState {
     fn default() -> Self {
         let buffer = SuppressBuffer::default();
-        NodeState { stream_time: -1, next_emit_ms: 0, scan_time: None, buffer, processor: None }
+        NodeState {
+            stream_time: -1,
+            next_emit_ms: 0,
+            has_deferred_output: false,
+            held: None,
+            scan_time: None,
+            buffer,
+            processor: None,
+        }
     }
 }
 
@@ -50,6 +63,14 @@ pub(crate) struct TaskState {
     pub metadata_changed: bool,
     pub commit_requested: bool,
     pub dropped_records: u64,
+    /// `None` unless the runtime reports them.
+    pub unusable: Option<Vec<UnusableRecord>>,
+    /// Of the input record that is being processed.
+    pub current: Option<Provenance>,
+    /// Set if watermarks close the windows, and not the timestamps of records.
+    pub watermark: Option<i64>,
+    /// Whether the runtime releases the records that wait for alignment. Otherwise none wait.
+    pub aligns: bool,
     pub spare_keys: Vec<StoreKey>,
 }
 
@@ -74,6 +95,64 @@ impl Context<'_> {
         node.operator.process(self, node, record)
     }
 
+    /// As [`Context::forward`], for a record that enters the task.
+    pub fn forward_from(&mut self, provenance: Provenance, node: &Node, record: AnyRecord) -> Result<()> {
+        self.task.current = Some(provenance);
+        let result = self.forward(node, record);
+        self.task.current = None;
+        result
+    }
+
+    pub fn provenance(&self, record: &AnyRecord) -> Provenance {
+        self.task.current.clone().unwrap_or_else(|| Provenance::of(record))
+    }
+
+    fn describe(&self, record: &AnyRecord, cause: Cause, reason: String) -> UnusableRecord {
+        let Provenance { origin, original, .. } = self.provenance(record);
+        let topic = origin.topic.and_then(|topic| self.plan.topics.get(topic.0 as usize));
+        let record = BadRecord {
+            topic: topic.map(|topic| topic.name.clone()).unwrap_or_default(),
+            partition: origin.partition,
+            offset: origin.offset,
+            timestamp: original.as_ref().map_or(record.timestamp, |it| it.timestamp),
+            key: original.as_ref().and_then(|it| it.key.clone()),
+            value: original.as_ref().and_then(|it| it.value.clone()),
+            headers: record.headers.as_slice().to_vec(),
+            reason,
+        };
+        UnusableRecord { cause, record }
+    }
+
+    /// Reports the source record of `record`, once even if it is in several windows.
+    pub fn report(&mut self, record: &AnyRecord, cause: Cause, reason: impl FnOnce() -> String) {
+        let Some(reported) = &self.task.unusable else { return };
+        let new = self.describe(record, cause, reason());
+        if self.task.current.is_none() || reported.last() != Some(&new) {
+            self.task.unusable.get_or_insert_default().push(new);
+        }
+    }
+
+    /// `time` is what made the record late.
+    pub fn report_late(&mut self, record: &AnyRecord, time: i64) {
+        let delay_ms = time - record.timestamp;
+        self.report(record, Cause::Late, || format!("It is {delay_ms} ms late, and its window has closed."));
+    }
+
+    /// The result of an accumulator. A [`Refusal`] is reported, and leaves the aggregate unchanged.
+    pub fn skip_refusal(&mut self, record: &AnyRecord, result: Option<Value>) -> Option<Value> {
+        let Some(refusal) = Refusal::of(&result) else { return result };
+        self.report(record, refusal.cause, || refusal.reason.clone());
+        refusal.aggregate.clone()
+    }
+
+    /// The result of an accumulator whose [`Refusal`] fails the task.
+    pub fn fail_on_refusal(&self, record: &AnyRecord, result: Option<Value>) -> Result<Option<Value>> {
+        match Refusal::of(&result) {
+            Some(it) => Err(Error::Processor(self.describe(record, it.cause, it.reason.clone()).to_string())),
+            None => Ok(result),
+        }
+    }
+
     /// Counts a record that is late or lacks a key or value.
     pub fn drop_record(&mut self) -> Result<()> {
         self.task.dropped_records += 1;
@@ -84,18 +163,28 @@ impl Context<'_> {
         &mut self.task.nodes[node.0]
     }
 
-    /// Advances a node's stream time and returns it.
+    /// Advances a node's stream time, unless watermarks do, and returns it.
     pub fn observe(&mut self, node: NodeId, timestamp: i64) -> i64 {
-        let state = self.node(node);
-        state.stream_time = state.stream_time.max(timestamp);
+        let state = &mut self.task.nodes[node.0];
+        if self.task.watermark.is_none() {
+            state.stream_time = state.stream_time.max(timestamp);
+        }
         state.stream_time
     }
 
-    /// Whether a node may look for closed windows now. If so, it may again after the emit interval.
+    /// As [`Context::observe`], but returns the time that decides whether the record is late for a window.
+    pub fn observe_windowed(&mut self, node: NodeId, record: &AnyRecord) -> i64 {
+        let source = self.task.current.as_ref().filter(|_| self.plan.uses_watermarks);
+        let time = source.map_or(record.timestamp, |it| it.time.max(record.timestamp));
+        self.observe(node, time).max(time)
+    }
+
+    /// Whether a node may look for closed windows now. If so, it may again after the emit interval. If not, it does at the commit.
     pub fn may_emit(&mut self, node: NodeId) -> bool {
         let (now_ms, interval_ms) = (self.env.now_ms, self.task.emit_interval_ms);
         let state = self.node(node);
         let due = now_ms >= state.next_emit_ms;
+        state.has_deferred_output = !due;
         if due {
             state.next_emit_ms = now_ms.saturating_add(interval_ms);
         }

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 
+use super::provenance::{Original, Provenance};
 use crate::error::{BadRecord, Error, Result};
 use crate::format::FormatError;
 use crate::operator::Source;
@@ -35,7 +36,8 @@ struct Queued {
 pub(super) struct Queue {
     /// An index into the plan's sources.
     pub source: usize,
-    head: Option<AnyRecord>,
+    head: Option<(AnyRecord, Provenance)>,
+    pub keeps_originals: bool,
     records: VecDeque<Queued>,
     /// The keys and values of `records`, from `read` on.
     bytes: Vec<u8>,
@@ -55,6 +57,7 @@ impl Queue {
         Queue {
             source,
             head: None,
+            keeps_originals: false,
             records: VecDeque::new(),
             bytes: Vec::new(),
             read: 0,
@@ -77,13 +80,19 @@ impl Queue {
     /// The offset of the first record that has not been processed.
     pub fn next_offset(&self) -> Option<i64> {
         let queued = || self.records.front().map(|record| record.offset);
-        self.head.as_ref().map(AnyRecord::offset).or_else(queued).or(self.position)
+        self.head.as_ref().map(|(head, _)| head.offset()).or_else(queued).or(self.position)
     }
 
     pub fn set_position(&mut self, position: i64, end_offset: Option<i64>) {
         self.position = self.position.max(Some(position));
         self.end_offset = end_offset;
         self.committed = self.committed.or(self.next_offset());
+    }
+
+    pub fn reset_position(&mut self) {
+        self.position = None;
+        self.end_offset = None;
+        self.committed = None;
     }
 
     fn push(&mut self, record: InputRecord<'_>) {
@@ -126,8 +135,13 @@ impl Queue {
                 headers: queued.headers.as_slice().to_vec(),
                 reason,
             }))),
-            Ok(()) => {
-                self.head = (record.timestamp >= 0).then_some(record);
+            Ok(carried) => {
+                let provenance = carried.unwrap_or_else(|| Provenance {
+                    time: self.time.max(record.timestamp),
+                    origin,
+                    original: self.keeps_originals.then(|| Original::new(queued.timestamp, key, value)),
+                });
+                self.head = (record.timestamp >= 0).then_some((record, provenance));
                 Ok(self.head.is_some())
             }
         };
@@ -181,7 +195,7 @@ impl Inputs {
         partition: i32,
         now_ms: i64,
         max_idle_ms: i64,
-    ) -> Result<Option<(usize, AnyRecord)>> {
+    ) -> Result<Option<(usize, AnyRecord, Provenance)>> {
         while let Some(&input) = self.headless.front() {
             let queue = &mut self.queues[input];
             let source = &plan.sources[queue.source];
@@ -189,7 +203,7 @@ impl Inputs {
             if queue.head.is_some() || queue.records.is_empty() {
                 self.headless.pop_front();
             }
-            if let Some(timestamp) = queue.head.as_ref().map(|head| head.timestamp) {
+            if let Some(timestamp) = queue.head.as_ref().map(|(head, _)| head.timestamp) {
                 self.offer((timestamp, input));
             }
             self.dropped += u64::from(!advanced?);
@@ -200,12 +214,12 @@ impl Inputs {
         }
         let input = self.poll();
         let queue = &mut self.queues[input];
-        let record = queue.head.take().expect("the heap lists queues with a head");
+        let (record, provenance) = queue.head.take().expect("the heap lists queues with a head");
         queue.time = queue.time.max(record.timestamp);
         if !queue.records.is_empty() {
             self.headless.push_back(input);
         }
-        Ok(Some((queue.source, record)))
+        Ok(Some((queue.source, record, provenance)))
     }
 
     fn must_wait(&mut self, now_ms: i64, max_idle_ms: i64) -> bool {

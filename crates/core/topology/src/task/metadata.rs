@@ -1,4 +1,6 @@
 //! The metadata of a committed offset: Base64 of a version, the partition's time, and numbers that operators keep by name.
+//!
+//! This is the format of Kafka Streams, which ignores the bytes that a runtime appends.
 
 use std::collections::BTreeMap;
 
@@ -9,28 +11,53 @@ use crate::reader::{Reader, put_nullable};
 
 const VERSION: u8 = 2;
 
-pub(super) fn encode(partition_time: i64, operators: &BTreeMap<String, i64>) -> String {
+/// The task's watermark for windows.
+pub(super) const WATERMARK: &str = "headwater:watermark";
+/// The time of the task's earliest record that waits for alignment.
+pub(super) const EARLIEST_HELD: &str = "headwater:held";
+
+/// The decoded metadata of a committed offset.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OffsetMetadata {
+    /// The largest timestamp before the offset, or −1.
+    pub partition_time: i64,
+    /// What the runtime has passed to [`Task::offset_metadata`](super::Task::offset_metadata).
+    pub extension: Vec<u8>,
+    pub(super) operators: BTreeMap<String, i64>,
+}
+
+pub(super) fn encode(partition_time: i64, operators: &BTreeMap<String, i64>, extension: &[u8]) -> String {
     let mut bytes = vec![VERSION];
     bytes.extend_from_slice(&partition_time.to_be_bytes());
-    if !operators.is_empty() {
+    if !operators.is_empty() || !extension.is_empty() {
         bytes.extend_from_slice(&(operators.len() as i32).to_be_bytes());
     }
     for (name, number) in operators {
         put_nullable(&mut bytes, Some(name.as_bytes()));
         bytes.extend_from_slice(&number.to_be_bytes());
     }
+    bytes.extend_from_slice(extension);
     STANDARD.encode(bytes)
 }
 
-/// `None` for other metadata, such as the empty text after an offset reset.
-pub(super) fn decode(metadata: &str) -> Option<(i64, BTreeMap<String, i64>)> {
-    let bytes = STANDARD.decode(metadata).ok()?;
-    let mut reader = Reader(&bytes);
-    reader.u8().filter(|version| (1..=VERSION).contains(version))?;
-    let partition_time = reader.i64()?;
-    let mut operators = BTreeMap::new();
-    for _ in 0..reader.i32().unwrap_or(0) {
-        operators.insert(String::from_utf8(reader.sized()?.to_vec()).ok()?, reader.i64()?);
+impl OffsetMetadata {
+    /// `None` for other metadata, such as the empty text after an offset reset.
+    pub fn decode(metadata: &str) -> Option<OffsetMetadata> {
+        let bytes = STANDARD.decode(metadata).ok()?;
+        let mut reader = Reader(&bytes);
+        reader.u8().filter(|version| (1..=VERSION).contains(version))?;
+        let partition_time = reader.i64()?;
+        let mut operators = BTreeMap::new();
+        for _ in 0..reader.i32().unwrap_or(0) {
+            operators.insert(String::from_utf8(reader.sized()?.to_vec()).ok()?, reader.i64()?);
+        }
+        Some(OffsetMetadata { partition_time, extension: reader.0.to_vec(), operators })
     }
-    Some((partition_time, operators))
+
+    /// The largest watermark that tasks downstream may have, given the records that this task has read and not emitted.
+    pub fn watermark_limit(&self, kind: super::WatermarkKind) -> i64 {
+        let held = self.operators.get(EARLIEST_HELD).map(|time| time.saturating_sub(1));
+        let own = self.operators.get(WATERMARK).copied().filter(|_| kind == super::WatermarkKind::Windows);
+        held.into_iter().chain(own).min().unwrap_or(i64::MAX)
+    }
 }

@@ -7,20 +7,28 @@ mod context;
 mod input;
 mod metadata;
 mod output;
+mod provenance;
 mod punctuation;
+mod watermark;
+
+use std::collections::VecDeque;
 
 pub(crate) use context::Context;
 use context::TaskState;
 pub use input::InputRecord;
 use input::Inputs;
+pub use metadata::OffsetMetadata;
 pub(crate) use output::{Destination, Output, Pending, Route};
 pub use output::{OutputRecord, Partitioning};
+pub(crate) use provenance::Provenance;
 pub use punctuation::{Clock, Schedule};
+pub use watermark::{Watermark, WatermarkKind, WatermarkSpec};
 
 use crate::error::{Error, Result};
 use crate::operator::NodeId;
 use crate::store::{ReadStore, State, Store};
 use crate::topology::{Subtopology, Topology};
+use crate::unusable::UnusableRecord;
 
 /// The settings of a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -86,6 +94,7 @@ pub struct Task {
     state: TaskState,
     /// Indexes of stores, each after those whose updates can reach it.
     flush_order: Vec<usize>,
+    watermarks: VecDeque<Watermark>,
     started: bool,
     worked: bool,
     processed_records: u64,
@@ -150,6 +159,7 @@ impl Task {
             inputs: Inputs::new(sources),
             state,
             flush_order,
+            watermarks: VecDeque::new(),
             started: false,
             worked: false,
             processed_records: 0,
@@ -164,13 +174,33 @@ impl Task {
         for store in &mut self.state.stores {
             store.sequence = store.sequence.wrapping_add(offset as i32);
         }
-        let Some((time, operators)) = metadata::decode(metadata) else { return };
+        let Some(OffsetMetadata { partition_time: time, operators, .. }) = OffsetMetadata::decode(metadata)
+        else {
+            return;
+        };
         queue.time = time;
         self.state.stream_time = self.state.stream_time.max(time);
         for (name, number) in operators {
             let kept = self.state.metadata.entry(name).or_insert(number);
             *kept = number.max(*kept);
         }
+    }
+
+    /// Forgets the position of an input that has no queued records, so that its offsets can start again.
+    pub fn reset_position(&mut self, input: usize) {
+        self.inputs.queues[input].reset_position();
+    }
+
+    /// Collects the records that operators cannot use for [`Task::take_unusable`]. They have their keys and values only `with_bytes`,
+    /// which copies each source record, also into the repartition topics of a topology with watermarks.
+    pub fn report_unusable(&mut self, with_bytes: bool) {
+        self.state.unusable.get_or_insert_default();
+        self.inputs.queues.iter_mut().for_each(|queue| queue.keeps_originals = with_bytes);
+    }
+
+    /// The records that operators could not use since the last call.
+    pub fn take_unusable(&mut self) -> Vec<UnusableRecord> {
+        self.state.unusable.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     /// Queues a copy of a record. Offsets must ascend.
@@ -197,16 +227,19 @@ impl Task {
 
     /// Processes up to `max_records` records in the order of their timestamps, each with its stream-time punctuations.
     ///
-    /// Returns how many; fewer if the queues are empty or the task waits for an input.
+    /// Returns how many; fewer if the queues are empty or the task waits for an input. Applying a watermark counts as one.
     pub fn process(&mut self, env: Environment<'_>, max_records: usize) -> Result<usize> {
         self.start(env)?;
+        if self.has_due_watermark() {
+            return self.apply_watermark(env, max_records).map(|()| 1);
+        }
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
         for count in 0..max_records {
             let next = self.inputs.next(cx.plan, cx.task.partition, env.now_ms, self.config.max_idle_ms)?;
-            let Some((source, record)) = next else { return Ok(count) };
+            let Some((source, record, provenance)) = next else { return Ok(count) };
             self.processed_records += 1;
             cx.task.stream_time = cx.task.stream_time.max(record.timestamp);
-            cx.forward(cx.plan.node(cx.plan.sources[source].node), record)?;
+            cx.forward_from(provenance, cx.plan.node(cx.plan.sources[source].node), record)?;
             cx.punctuate(Clock::StreamTime, cx.task.stream_time)?;
             cx.evict(self.config.cache_bytes)?;
         }
@@ -230,6 +263,11 @@ impl Task {
     pub fn flush(&mut self, env: Environment<'_>) -> Result<()> {
         self.start(env)?;
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
+        for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
+            if std::mem::take(&mut cx.node(node.id).has_deferred_output) {
+                node.operator.emit_due(cx, node)?;
+            }
+        }
         // A processor can update a store that has already had its turn.
         while cx.task.stores.iter().any(State::is_dirty) {
             self.flush_order.iter().try_for_each(|index| cx.flush_cache(*index))?;
@@ -238,7 +276,12 @@ impl Task {
             node.operator.flush(cx, node)?;
         }
         cx.task.stores.iter_mut().try_for_each(State::expire)?;
-        cx.evict(self.config.cache_bytes)
+        cx.evict(self.config.cache_bytes)?;
+        if self.state.aligns {
+            let held = self.earliest_held();
+            self.state.metadata.insert(metadata::EARLIEST_HELD.to_owned(), held);
+        }
+        Ok(())
     }
 
     fn start(&mut self, env: Environment<'_>) -> Result<()> {
@@ -288,9 +331,14 @@ impl Task {
         });
         let offsets = changed.filter_map(|(input, queue)| {
             let offset = queue.next_offset().or(queue.committed)?;
-            Some(CommitOffset { input, offset, metadata: metadata::encode(queue.time, &self.state.metadata) })
+            Some(CommitOffset { input, offset, metadata: self.offset_metadata(input, &[]) })
         });
         offsets.collect()
+    }
+
+    /// The metadata for the present offset of an input, with bytes of the runtime's own at its end.
+    pub fn offset_metadata(&self, input: usize, extension: &[u8]) -> String {
+        metadata::encode(self.inputs.queues[input].time, &self.state.metadata, extension)
     }
 
     /// Notes that the present [`Task::offsets`] have been committed.

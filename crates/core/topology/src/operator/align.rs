@@ -1,0 +1,165 @@
+//! Restores the order in which one task would have read two streams from their source partitions.
+//!
+//! Records wait in a store until a watermark releases them. Its key is the source partition's time (8), the side (1) and a sequence
+//! number (8). That time never decreases, so each partition's records keep their order. Its value is the timestamp (8), the key, the
+//! number of headers (4), their names and values, and then the bytes of a repartition topic's value.
+
+use std::sync::Arc;
+
+use super::{Node, NodeId, Operator};
+use crate::error::{Error, Result};
+use crate::format::{Field, Formats};
+use crate::processor::StoreId;
+use crate::reader::{Reader, put_nullable};
+use crate::record::{AnyRecord, Header, Headers};
+use crate::store::{Layout, StoreKey};
+use crate::task::{Context, Provenance, WatermarkKind};
+
+/// The waiting records of one task.
+#[derive(Clone, Copy)]
+pub(crate) struct Held {
+    pub earliest: i64,
+    pub latest: i64,
+    /// The side and sequence number of the first one. A scan that starts there skips the tombstones of a store on disk.
+    first: (u8, i64),
+    last_sequence: i64,
+}
+
+impl Held {
+    fn add(held: &mut Option<Held>, (time, side, sequence): Position) {
+        let first = (side, sequence);
+        let held = held.get_or_insert(Held { earliest: time, latest: time, first, last_sequence: sequence });
+        (held.earliest, held.first) = (held.earliest, held.first).min((time, first));
+        held.latest = held.latest.max(time);
+        held.last_sequence = held.last_sequence.max(sequence);
+    }
+}
+
+/// The time, the side and the sequence number.
+type Position = (i64, u8, i64);
+
+pub(crate) struct Align {
+    pub store: StoreId,
+    /// The first node keeps the [`Held`] of both.
+    pub nodes: [NodeId; 2],
+    pub formats: [Formats; 2],
+    /// Whether the first side updates a table and was not repartitioned. The task has then read its records up to the time of
+    /// the other side's record, which has to wait only if some of those do.
+    pub first_is_direct_table: bool,
+}
+
+pub(crate) struct AlignSide(pub Arc<Align>, pub u8);
+
+impl Operator for AlignSide {
+    fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
+        let AlignSide(align, side) = self;
+        let provenance = cx.provenance(&record);
+        let held = cx.node(align.nodes[0]).held;
+        let is_next =
+            *side == 1 && align.first_is_direct_table && held.is_none_or(|it| it.earliest > provenance.time);
+        if is_next || !cx.task.aligns {
+            return cx.forward(node, record);
+        }
+        let position = (provenance.time, *side, held.map_or(0, |it| it.last_sequence + 1));
+        Held::add(&mut cx.node(align.nodes[0]).held, position);
+        let topic = &cx.plan.stores[align.store.0].topic;
+        let value = encode(&align.formats[usize::from(*side)], topic, &record, &provenance)?;
+        align.put(cx, position, Some(&value))
+    }
+
+    fn start(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        let AlignSide(align, 0) = self else { return Ok(()) };
+        let mut held = None;
+        cx.store(align.store).scan(&[0], &[1], |key, _| {
+            Held::add(&mut held, position_of(key)?);
+            Ok(true)
+        })?;
+        cx.node(node.id).held = held;
+        Ok(())
+    }
+
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        Some(WatermarkKind::Alignment)
+    }
+
+    fn release(&self, cx: &mut Context<'_>, node: &Node, time: i64, max_records: usize) -> Result<bool> {
+        let AlignSide(align, _) = self;
+        let Some(held) = cx.node(node.id).held.filter(|held| held.earliest <= time) else { return Ok(false) };
+        let mut due = Vec::new();
+        let mut remaining = None;
+        let from = store_key((held.earliest, held.first.0, held.first.1));
+        cx.store(align.store).scan(from.stored(), &[1], |key, value| {
+            let position @ (earliest, side, sequence) = position_of(key)?;
+            if earliest <= time && due.len() < max_records {
+                due.push((position, value.to_vec()));
+            } else {
+                remaining = Some(Held { earliest, first: (side, sequence), ..held });
+            }
+            Ok(remaining.is_none())
+        })?;
+        cx.node(node.id).held = remaining;
+        for (position, value) in due {
+            let side = usize::from(position.1);
+            let (record, provenance) =
+                decode(&align.formats[side], &cx.plan.stores[align.store.0].topic, &value)?;
+            cx.forward_from(provenance, cx.plan.node(align.nodes[side]), record)?;
+            align.put(cx, position, None)?;
+        }
+        Ok(true)
+    }
+}
+
+impl Align {
+    fn put(&self, cx: &mut Context<'_>, position: Position, value: Option<&[u8]>) -> Result<()> {
+        let now_ms = cx.env.now_ms;
+        let (state, output) = cx.store_and_output(self.store);
+        state.put_bytes(output, store_key(position).stored(), value, now_ms, Headers::default())
+    }
+}
+
+fn store_key((time, side, sequence): Position) -> StoreKey {
+    StoreKey::of(Layout::KeyValue, &[&time.to_be_bytes(), &[side], &sequence.to_be_bytes()])
+}
+
+fn position_of(stored: &[u8]) -> Result<Position> {
+    let mut reader = Reader(&stored[1..]);
+    let mut read = || Some((reader.i64()?, reader.u8().filter(|side| *side <= 1)?, reader.i64()?));
+    read().ok_or_else(corrupt)
+}
+
+fn encode(formats: &Formats, topic: &str, record: &AnyRecord, provenance: &Provenance) -> Result<Vec<u8>> {
+    let mut out = record.timestamp.to_be_bytes().to_vec();
+    let key =
+        record.key.as_ref().map(|key| formats.key.to_vec(Field::key(topic), key.as_any())).transpose()?;
+    put_nullable(&mut out, key.as_deref());
+    out.extend((record.headers.as_slice().len() as i32).to_be_bytes());
+    for (name, value) in record.headers.as_slice() {
+        put_nullable(&mut out, Some(name.as_bytes()));
+        put_nullable(&mut out, value.as_deref());
+    }
+    provenance.write(record.value.is_some(), &mut out);
+    if let Some(value) = &record.value {
+        formats.value.write(Field::value(topic), value.as_any(), &mut out)?;
+    }
+    Ok(out)
+}
+
+fn decode(formats: &Formats, topic: &str, bytes: &[u8]) -> Result<(AnyRecord, Provenance)> {
+    let mut reader = Reader(bytes);
+    let (timestamp, key) = reader.i64().zip(reader.nullable()).ok_or_else(corrupt)?;
+    let headers = (0..reader.i32().ok_or_else(corrupt)?).map(|_| {
+        Some((String::from_utf8(reader.sized()?.to_vec()).ok()?, reader.nullable()?.map(<[u8]>::to_vec)))
+    });
+    let headers: Vec<Header> = headers.collect::<Option<_>>().ok_or_else(corrupt)?;
+    let (provenance, value) = Provenance::split(reader.0).ok_or_else(corrupt)?;
+    let key = key.map(|key| formats.key.read(Field::key(topic), key)).transpose()?;
+    let value = value.map(|value| formats.value.read(Field::value(topic), value)).transpose()?;
+    Ok((
+        AnyRecord { headers: headers.into(), ..AnyRecord::new(key, value, timestamp, provenance.origin) },
+        provenance,
+    ))
+}
+
+fn corrupt() -> Error {
+    Error::Format("The store of an alignment has an entry in an unknown format.".to_owned())
+}

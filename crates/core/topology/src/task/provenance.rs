@@ -1,0 +1,83 @@
+//! The source record from which a record derives. With watermarks it precedes each value in a repartition topic.
+//!
+//! The bytes are the partition time (8), topic index (4), partition (4), offset (8) and a flag (1). If the flag is 1, the source
+//! record's timestamp (8), key and value follow, the last two with a length (4). Then comes 0 for a null value, or 1 and the value.
+
+use std::sync::Arc;
+
+use crate::reader::{Reader, put_nullable};
+use crate::record::{AnyRecord, Origin, TopicId};
+
+#[derive(Clone)]
+pub(crate) struct Provenance {
+    /// The largest timestamp of the source partition up to the record.
+    pub time: i64,
+    pub origin: Origin,
+    /// Kept only for dead letters.
+    pub original: Option<Arc<Original>>,
+}
+
+pub(crate) struct Original {
+    pub timestamp: i64,
+    pub key: Option<Vec<u8>>,
+    pub value: Option<Vec<u8>>,
+}
+
+impl Original {
+    pub fn new(timestamp: i64, key: Option<&[u8]>, value: Option<&[u8]>) -> Arc<Original> {
+        Arc::new(Original { timestamp, key: key.map(<[u8]>::to_vec), value: value.map(<[u8]>::to_vec) })
+    }
+}
+
+impl Provenance {
+    /// For a record that a cache, a timer or a watermark emits.
+    pub fn of(record: &AnyRecord) -> Provenance {
+        Provenance { time: record.timestamp, origin: record.origin, original: None }
+    }
+
+    /// Writes everything before the value.
+    pub fn write(&self, has_value: bool, out: &mut Vec<u8>) {
+        out.extend(self.time.to_be_bytes());
+        out.extend(self.origin.topic.map_or(-1, |topic| topic.0 as i32).to_be_bytes());
+        out.extend(self.origin.partition.to_be_bytes());
+        out.extend(self.origin.offset.to_be_bytes());
+        out.push(self.original.is_some().into());
+        if let Some(original) = &self.original {
+            out.extend(original.timestamp.to_be_bytes());
+            put_nullable(out, original.key.as_deref());
+            put_nullable(out, original.value.as_deref());
+        }
+        out.push(has_value.into());
+    }
+
+    /// Returns the provenance and the value.
+    pub fn split(bytes: &[u8]) -> Option<(Provenance, Option<&[u8]>)> {
+        let mut reader = Reader(bytes);
+        let time = reader.i64()?;
+        let topic = u32::try_from(reader.i32()?).ok().map(TopicId);
+        let origin = Origin { topic, partition: reader.i32()?, offset: reader.i64()? };
+        let original = match reader.u8()? {
+            0 => None,
+            1 => Some(Original::new(reader.i64()?, reader.nullable()?, reader.nullable()?)),
+            _ => return None,
+        };
+        let has_value = reader.u8().filter(|flag| *flag <= 1)? == 1;
+        Some((Provenance { time, origin, original }, has_value.then_some(reader.0)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_format_round_trips_and_a_truncated_one_is_refused() {
+        let stored = b"\0\0\0\0\0\0\0\x09\0\0\0\x01\0\0\0\x02\0\0\0\0\0\0\0\x03\x01\0\0\0\0\0\0\0\x04\xff\xff\xff\xff\0\0\0\x01o\x01v";
+        let (provenance, value) = Provenance::split(stored).expect("valid");
+        assert_eq!((provenance.time, provenance.origin.offset, value), (9, 3, Some(&b"v"[..])));
+        let mut written = Vec::new();
+        provenance.write(true, &mut written);
+        assert_eq!(written, stored[..stored.len() - 1]);
+        assert!((0..written.len()).all(|length| Provenance::split(&stored[..length]).is_none()));
+    }
+}

@@ -1,0 +1,80 @@
+//! Records that do not contribute to a result as they should, and where they came from.
+
+use std::fmt;
+
+use crate::error::BadRecord;
+use crate::record::Value;
+
+/// Why a record cannot be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Cause {
+    /// It cannot be deserialized, or has no valid timestamp.
+    Unreadable,
+    /// At least one of its windows has closed.
+    Late,
+    /// Its result cannot be stored or produced, for example because it is too large.
+    Unwritable,
+    /// It would make an aggregate exceed its type.
+    Overflow,
+    /// Its key does not hash to its partition. It is still processed.
+    Misplaced,
+    /// It was deleted from its topic before it was read. Only its position is known.
+    Deleted,
+}
+
+impl Cause {
+    /// The name in lower case, for the label of a metric.
+    pub fn name(self) -> &'static str {
+        match self {
+            Cause::Unreadable => "unreadable",
+            Cause::Late => "late",
+            Cause::Unwritable => "unwritable",
+            Cause::Overflow => "overflow",
+            Cause::Misplaced => "misplaced",
+            Cause::Deleted => "deleted",
+        }
+    }
+}
+
+/// A record that cannot be used. `Display` gives a sentence with its position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UnusableRecord {
+    /// The kind of problem.
+    pub cause: Cause,
+    /// The source record. Without watermarks, a record that was repartitioned has its position in the repartition topic.
+    pub record: BadRecord,
+}
+
+impl fmt::Display for UnusableRecord {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let BadRecord { topic, partition, offset, reason, .. } = &self.record;
+        let problem = if self.cause == Cause::Unreadable { "read" } else { "used" };
+        match topic.as_str() {
+            "" => write!(f, "The result of a closed window cannot be used: {reason}"),
+            _ => write!(
+                f,
+                "The record at offset {offset} of {topic}-{partition} cannot be {problem}: {reason}"
+            ),
+        }
+    }
+}
+
+/// What an [`Accumulator`](crate::graph::Accumulator) returns, as a [`Value`], to refuse a record.
+///
+/// A refusal fails the task if it merges sessions or aggregates a table, because a later update would build on the missing one.
+#[derive(Clone)]
+pub struct Refusal {
+    /// The unchanged aggregate.
+    pub aggregate: Option<Value>,
+    /// The kind of problem.
+    pub cause: Cause,
+    /// The details.
+    pub reason: String,
+}
+
+impl Refusal {
+    pub(crate) fn of(value: &Option<Value>) -> Option<&Refusal> {
+        value.as_ref()?.as_any().downcast_ref()
+    }
+}
