@@ -1,6 +1,7 @@
 //! Configuring and starting an instance.
 
 use std::fmt::Display;
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,9 +11,9 @@ use headwater_client::shared::BaseConfig;
 use headwater_client::{Runtime, Uuid};
 use headwater_runtime::sync::oneshot;
 use headwater_runtime::{RealConfig, RealGround};
-use headwater_topology::{BadRecord, Topology};
+use headwater_topology::{BadRecord, Topology, UnusableRecord};
 
-use crate::config::{BadRecords, Config, Connection, SkipListener};
+use crate::config::{BadRecords, Config, Connection, Listeners};
 use crate::error::{Error, ErrorKind, Result};
 use crate::running::Running;
 use crate::state::State;
@@ -30,8 +31,13 @@ pub trait Connect {
 impl Connect for Topology {
     fn connect(self, bootstrap_servers: &str) -> Application {
         let connection = Connection::Properties(None);
-        Application { topology: self, properties: Properties::new(), connection, skip_listener: None }
-            .set("bootstrap.servers", bootstrap_servers)
+        Application {
+            topology: self,
+            properties: Properties::new(),
+            connection,
+            listeners: Listeners::default(),
+        }
+        .set("bootstrap.servers", bootstrap_servers)
     }
 
     fn connect_with(self, base: &BaseConfig) -> Application {
@@ -39,7 +45,7 @@ impl Connect for Topology {
             topology: self,
             properties: Properties::new(),
             connection: Connection::Base(Box::new(base.clone())),
-            skip_listener: None,
+            listeners: Listeners::default(),
         }
     }
 }
@@ -51,7 +57,7 @@ pub struct Application {
     topology: Topology,
     properties: Properties,
     connection: Connection,
-    skip_listener: Option<SkipListener>,
+    listeners: Listeners,
 }
 
 /// The in-memory state and process id of a simulated machine, which outlive its instances as a state directory would.
@@ -139,7 +145,18 @@ impl Application {
     /// Calls `listener` for each record that [`BadRecords::Skip`] skips, in place of the log line. It runs on the stream thread, and
     /// again for a record that is read again after a rollback.
     pub fn on_skipped_record(self, listener: impl Fn(&BadRecord) + Send + Sync + 'static) -> Application {
-        Application { skip_listener: Some(Arc::new(listener)), ..self }
+        Application { listeners: Listeners { skipped: Some(Arc::new(listener)), ..self.listeners }, ..self }
+    }
+
+    /// Calls `handler` for each record that is unreadable, late or otherwise unusable. `Break` fails the instance. `Continue` skips the
+    /// record, and writes it to the topic of [`BadRecords::DeadLetter`] if that is set. It runs on the stream thread, and again for
+    /// a record that is read again after a rollback.
+    pub fn on_unusable_record(
+        mut self,
+        handler: impl Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync + 'static,
+    ) -> Application {
+        self.listeners.unusable = Some(Arc::new(handler));
+        self
     }
 
     /// Serves the queries of other instances on this `host:port` (`query.listener`), and advertises it unless `application.server` is
@@ -154,7 +171,7 @@ impl Application {
     /// An invalid setting, a missing topic, an unusable state directory or query address, or a cluster that cannot be reached.
     pub async fn start(self) -> Result<Running> {
         let config = Config::parse(self.topology.application_id(), self.properties, self.connection)?;
-        let config = Config { skip_listener: self.skip_listener, ..config };
+        let config = Config { listeners: self.listeners, ..config };
         let (started, has_started) = oneshot::channel();
         let threads = RealConfig { data_cores: config.threads + 1 };
         let main = move |runtime| async move {
@@ -182,7 +199,7 @@ impl Application {
     #[doc(hidden)]
     pub async fn start_simulated(self, runtime: &Runtime, state: &SimulatedState) -> Result<Running> {
         let config = Config::parse(self.topology.application_id(), self.properties, self.connection)?;
-        let config = Config { skip_listener: self.skip_listener, ..config };
+        let config = Config { listeners: self.listeners, ..config };
         let prepared =
             supervisor::prepare(runtime.clone(), self.topology, config, Some(state.0.clone())).await?;
         let instance = Arc::clone(&prepared.instance);

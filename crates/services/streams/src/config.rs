@@ -1,5 +1,6 @@
 //! The settings of an application, under Kafka Streams' names where it has them.
 
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -7,7 +8,7 @@ use std::time::Duration;
 
 use headwater_client::config::{Credentials, Properties, properties};
 use headwater_client::shared::BaseConfig;
-use headwater_topology::BadRecord;
+use headwater_topology::{BadRecord, UnusableRecord};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignment::Endpoint;
@@ -45,6 +46,16 @@ pub enum BadRecords {
 /// Is told of each record that [`BadRecords::Skip`] skips.
 pub(crate) type SkipListener = Arc<dyn Fn(&BadRecord) + Send + Sync>;
 
+/// Returns whether the application continues.
+pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync>;
+
+/// The user's functions for records that cannot be used.
+#[derive(Clone, Default)]
+pub(crate) struct Listeners {
+    pub(crate) skipped: Option<SkipListener>,
+    pub(crate) unusable: Option<UnusableHandler>,
+}
+
 /// How the clients reach the cluster.
 #[derive(Clone)]
 pub(crate) enum Connection {
@@ -66,7 +77,11 @@ pub(crate) struct Config {
     pub(crate) max_idle_ms: i64,
     pub(crate) max_poll_interval_ms: i32,
     pub(crate) bad_records: BadRecords,
-    pub(crate) skip_listener: Option<SkipListener>,
+    pub(crate) listeners: Listeners,
+    /// The source topics whose keys must hash to their partitions.
+    pub(crate) hashed_topics: Vec<String>,
+    pub(crate) checks_state: bool,
+    pub(crate) watermark_idle_timeout: Duration,
     pub(crate) topics: TopicDefaults,
     pub(crate) topology_epoch: i32,
     pub(crate) standby_replicas: Option<u16>,
@@ -176,7 +191,17 @@ impl Config {
             max_idle_ms: unread.at_least("max.task.idle.ms", -1)?.unwrap_or(0),
             max_poll_interval_ms: unread.at_least("max.poll.interval.ms", 1_000)?.unwrap_or(300_000),
             bad_records: bad_records(&mut unread)?,
-            skip_listener: None,
+            listeners: Listeners::default(),
+            hashed_topics: unread
+                .text("partition.check.topics")
+                .iter()
+                .flat_map(|it| it.split(','))
+                .map(|it| it.trim().to_owned())
+                .collect(),
+            checks_state: unread
+                .parsed("state.check.enable", "true or false", |value| value.to_lowercase().parse().ok())?
+                .unwrap_or(true),
+            watermark_idle_timeout: unread.duration("watermark.idle.timeout.ms", 5_000)?,
             topics: TopicDefaults {
                 replication_factor: unread.at_least("replication.factor", -1)?.unwrap_or(-1).max(0),
                 configs: unread.prefixed("topic."),

@@ -25,6 +25,8 @@ pub enum ErrorKind {
     Unavailable,
     /// The application has stopped.
     Stopped,
+    /// The state does not belong to the committed offsets, because those or a changelog were deleted.
+    Inconsistent,
 }
 
 /// An error of the library. `Debug` prints the same sentence as `Display`, so that `main` can return it.
@@ -32,6 +34,7 @@ pub enum ErrorKind {
 pub struct Error {
     kind: ErrorKind,
     message: String,
+    code: Option<ErrorCode>,
 }
 
 /// The result of the library's functions.
@@ -39,7 +42,7 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, message: impl Into<String>) -> Error {
-        Error { kind, message: message.into() }
+        Error { kind, message: message.into(), code: None }
     }
 
     pub(crate) fn stopped() -> Error {
@@ -48,13 +51,19 @@ impl Error {
 
     /// The same error, with what was being done in front of its message.
     pub(crate) fn context(self, context: impl fmt::Display) -> Error {
-        Error { kind: self.kind, message: format!("{context}: {}", self.message) }
+        Error { message: format!("{context}: {}", self.message), ..self }
     }
 
     /// The cause.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.kind
+    }
+
+    /// The error code, if a broker refused a request.
+    #[must_use]
+    pub fn code(&self) -> Option<ErrorCode> {
+        self.code
     }
 
     pub(crate) fn is_temporary(&self) -> bool {
@@ -103,7 +112,8 @@ impl From<headwater_client::Error> for Error {
             ClientErrorKind::Config => ErrorKind::Config,
             _ => ErrorKind::Broker,
         };
-        Error::new(kind, format!("{error:#}"))
+        let code = if let ClientErrorKind::Api(code) = error.kind() { Some(code) } else { None };
+        Error { code, ..Error::new(kind, format!("{error:#}")) }
     }
 }
 

@@ -74,6 +74,8 @@ pub(crate) struct Instance {
     pub(crate) hosts: Mutex<HostMap>,
     /// Of the input topics, once they exist.
     pub(crate) partition_counts: Mutex<BTreeMap<String, i32>>,
+    /// The id of each input partition's topic at this instance's last commit.
+    pub(crate) committed_topic_ids: Mutex<BTreeMap<TopicPartition, headwater_client::Uuid>>,
     /// Committed offsets of repartition topics, before which records have not been deleted yet.
     pub(crate) purgeable: Mutex<BTreeMap<TopicPartition, i64>>,
     /// Idle connections to the query listeners of other instances.
@@ -116,6 +118,7 @@ impl Instance {
             status: watch::channel(Status::Rebalancing).0,
             hosts: Mutex::default(),
             partition_counts: Mutex::default(),
+            committed_topic_ids: Mutex::default(),
             purgeable: Mutex::default(),
             connections: Mutex::default(),
             metrics: Mutex::default(),

@@ -68,11 +68,13 @@ pub use config::BadRecords;
 pub use error::{Error, ErrorKind, Result};
 pub use instance::Status;
 pub use machine::assignment::{Endpoint, TaskId};
+pub use machine::commit::unusable_records;
 pub use metrics::{Metrics, TaskState, TaskStatus};
 pub use query::{Location, Query, StoreReader, TableReader, WindowedValue};
 #[cfg(feature = "registry")]
 pub use registry::RegistryFormat;
 pub use running::Running;
+pub use thread::is_misplaced;
 
 /// What a program needs to build, test and run a topology.
 pub mod prelude {

@@ -82,17 +82,18 @@ pub(crate) async fn log_ranges(admin: &Admin, partitions: &[TopicPartition]) -> 
     }
 }
 
-/// Fails with a temporary error while a transaction that commits one of the offsets is open.
-pub(crate) async fn stable_offsets(
+/// With `require_stable`, fails with a temporary error while a transaction that commits one of the offsets is open.
+pub(crate) async fn committed_offsets(
     admin: &Admin,
     group: &str,
     partitions: &[TopicPartition],
+    require_stable: bool,
 ) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
     let mut offsets = BTreeMap::new();
     if partitions.is_empty() {
         return Ok(offsets);
     }
-    for (partition, committed) in admin.list_group_offsets(group, Some(partitions), true).await? {
+    for (partition, committed) in admin.list_group_offsets(group, Some(partitions), require_stable).await? {
         if let Some(committed) = committed.map_err(|error| Error::from(error).context(&partition))? {
             offsets.insert(partition, committed);
         }

@@ -1,11 +1,13 @@
 //! A query of one store partition of this instance.
 
+use std::sync::Arc;
+
 use headwater_topology::{Entry, StoreSpec};
 
 use super::wire::{Query, Request};
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
-use crate::state::{StoreId, StoreStatus};
+use crate::state::{CommittedStore, StoreId, StoreStatus};
 
 pub(super) fn spec<'a>(instance: &'a Instance, name: &str) -> Result<&'a StoreSpec> {
     let topology = &instance.topology;
@@ -19,22 +21,29 @@ pub(super) fn spec<'a>(instance: &'a Instance, name: &str) -> Result<&'a StoreSp
     })
 }
 
-pub(super) fn execute(instance: &Instance, request: &Request) -> Result<Vec<Entry>> {
-    let Request { store: name, partition, allows_standby, query } = request;
-    let spec = spec(instance, name)?;
+pub(super) fn open(
+    instance: &Instance,
+    name: &str,
+    partition: i32,
+    allows_standby: bool,
+) -> Result<Arc<CommittedStore>> {
     let unavailable = |reason| {
         Error::new(ErrorKind::Unavailable, format!("partition {partition} of store {name} {reason}"))
     };
-    let store = match instance.state.read(&StoreId { name: name.clone(), partition: *partition }) {
-        Some((store, StoreStatus::Active)) => store,
-        Some((store, StoreStatus::Standby)) if *allows_standby => store,
-        Some((_, StoreStatus::Restoring)) => return Err(unavailable("is being restored")),
-        _ => {
-            return Err(unavailable(
-                "is not active on this instance; queries of other instances need their query.listener",
-            ));
-        }
-    };
+    match instance.state.read(&StoreId { name: name.to_owned(), partition }) {
+        Some((store, StoreStatus::Active)) => Ok(store),
+        Some((store, StoreStatus::Standby)) if allows_standby => Ok(store),
+        Some((_, StoreStatus::Restoring)) => Err(unavailable("is being restored")),
+        _ => Err(unavailable(
+            "is not active on this instance; queries of other instances need their query.listener",
+        )),
+    }
+}
+
+pub(super) fn execute(instance: &Instance, request: &Request) -> Result<Vec<Entry>> {
+    let Request { store: name, partition, allows_standby, query } = request;
+    let spec = spec(instance, name)?;
+    let store = open(instance, name, *partition, *allows_standby)?;
     Ok(match query {
         Query::Get { key } => spec.get(&*store, key)?.into_iter().collect(),
         Query::Range { from, to, limit } => spec.range(&*store, from.as_deref(), to.as_deref(), *limit)?,

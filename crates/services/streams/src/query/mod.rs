@@ -13,7 +13,7 @@ use std::time::Duration;
 use headwater_records::partitioner::partition_for_key;
 use headwater_runtime::Tick;
 use headwater_runtime::sync::{Either, lock, oneshot, select2};
-use headwater_topology::{Entry, StoreSpec};
+use headwater_topology::{Entry, Page, StoreSpec};
 
 pub use typed::{TableReader, WindowedValue};
 pub use wire::Query;
@@ -103,6 +103,30 @@ impl StoreReader {
         }
         let Hosts { active, standbys } = self.hosts(partition);
         Ok(Location { partition, active, standbys })
+    }
+
+    /// Where each partition is.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`] until the input topics exist.
+    pub fn locations(&self) -> Result<Vec<Location>> {
+        let location = |partition| {
+            let Hosts { active, standbys } = self.hosts(partition);
+            Location { partition, active, standbys }
+        };
+        Ok(self.partitions(None)?.into_iter().map(location).collect())
+    }
+
+    /// About `max_bytes` of a partition of this instance. The first cursor is empty. Each page sees the commits before it.
+    ///
+    /// # Errors
+    /// [`ErrorKind::Unavailable`] if the partition is elsewhere or is being restored.
+    pub fn page(&self, partition: i32, cursor: &[u8], max_bytes: usize) -> Result<Page> {
+        if self.instance.is_stopping() {
+            return Err(Error::stopped());
+        }
+        let store = local::open(&self.instance, &self.spec.name, partition, self.allows_standby)?;
+        Ok(self.spec.page(&*store, cursor, max_bytes)?)
     }
 
     fn partitions(&self, key: Option<&[u8]>) -> Result<Vec<i32>> {

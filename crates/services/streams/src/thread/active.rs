@@ -4,21 +4,24 @@ use std::any::Any;
 use std::time::Duration;
 
 use headwater_client::admin::CommittedOffset;
-use headwater_client::consumer::Offsets;
-use headwater_client::{Consumer, TopicPartition};
+use headwater_client::consumer::{Discontinuity, DiscontinuityKind, LogPosition, Offsets};
+use headwater_client::{Consumer, TopicPartition, Uuid};
 use headwater_runtime::sync::lock;
 use headwater_runtime::{Tick, exempt};
 use headwater_topology::{
-    BadRecord, Environment, Error as TaskError, InputRecord, OutputRecord, Partitioning, Store, Task,
-    TaskConfig, TaskMetrics,
+    BadRecord, Cause, Environment, Error as TaskError, InputRecord, OutputRecord, Store, Task, TaskConfig,
+    TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
 };
 
 use super::opening::TaskInput;
 use super::output::{Deliveries, Output};
+use super::unusable;
 use crate::config::BadRecords;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
+use crate::lookup::LogRanges;
 use crate::machine::assignment::TaskId;
+use crate::machine::commit::CommitInfo;
 use crate::restore::owned_headers;
 use crate::state::{BufferedStore, StoreStatus};
 
@@ -30,7 +33,6 @@ const MAX_STEP_RECORDS: usize = 256;
 /// An input that has buffered this much is not polled, however few records it holds.
 const BUFFERED_BYTES: usize = 1 << 20;
 const UNAVAILABLE_BACKOFF: Duration = Duration::from_secs(1);
-const BAD_RECORD_EXCEPTION: &str = "org.apache.kafka.common.errors.SerializationException";
 
 struct Input {
     partition: TopicPartition,
@@ -42,15 +44,27 @@ struct Input {
     committed: Option<CommittedOffset>,
     /// Offsets that the consumer has not handed over yet.
     lag: Option<i64>,
+    info: CommitInfo,
+    /// The topic's partition count, if its keys are checked.
+    hashed_partitions: Option<i32>,
+    /// The id of the log in which the input continues, after the buffered records, at an offset that may be lower.
+    continues_in: Option<Uuid>,
 }
 
 pub(super) struct ActiveTask {
     pub(super) id: TaskId,
-    task: Task,
+    pub(super) task: Task,
     inputs: Vec<Input>,
     store_count: usize,
     deliveries: Deliveries,
     has_uncommitted_output: bool,
+    /// Whether the offsets have to be committed even if they have not changed.
+    pub(super) must_recommit: bool,
+    /// A task with state processes nothing before its first commit, so that it never has state without offsets.
+    awaits_first_commit: bool,
+    has_run: bool,
+    /// Found outside the topology, and not handled yet.
+    unusable: Vec<UnusableRecord>,
     /// Processing is suspended until then, because a format could not get its schema.
     retry_at: Tick,
     /// The record that fails the application. The commit stops before it.
@@ -89,7 +103,8 @@ impl ActiveTask {
         let mut task =
             guarded(id, || Task::new(&instance.topology, id.subtopology, id.partition, stores, task_config))?;
         let repartition_topics = &subtopology.repartition_source_topics;
-        let input = |(index, TaskInput { partition, exists, committed })| {
+        let awaits_first_commit = store_count > 0 && inputs.iter().all(|input| input.committed.is_none());
+        let input = |(index, TaskInput { partition, exists, committed, info, partition_count })| {
             if let Some(CommittedOffset { offset, metadata, .. }) = &committed {
                 task.resume(index, *offset, metadata);
             }
@@ -97,11 +112,33 @@ impl ActiveTask {
                 task.set_position(index, 0, Some(0));
             }
             let is_repartition = repartition_topics.iter().any(|topic| topic.name == partition.topic);
-            Input { partition, exists, is_repartition, is_paused: false, committed, lag: None }
+            let hashed_partitions =
+                config.hashed_topics.contains(&partition.topic).then_some(partition_count);
+            Input {
+                partition,
+                exists,
+                is_repartition,
+                is_paused: false,
+                committed,
+                lag: None,
+                info,
+                hashed_partitions,
+                continues_in: None,
+            }
         };
         let inputs = inputs.into_iter().enumerate().map(input).collect();
+        for spec in instance.topology.watermarks().iter().filter(|spec| spec.subtopology == id.subtopology) {
+            task.expect_watermarks(spec.kind);
+        }
+        if config.listeners.unusable.is_some() {
+            task.report_unusable(matches!(config.bad_records, BadRecords::DeadLetter(_)));
+        }
         Ok(ActiveTask {
             id,
+            must_recommit: true,
+            has_run: false,
+            awaits_first_commit,
+            unusable: Vec::new(),
             reported: task.metrics(),
             task,
             inputs,
@@ -119,9 +156,42 @@ impl ActiveTask {
 
     /// The consumer must have been assigned [`ActiveTask::partitions`]. Without a committed offset, `auto.offset.reset` applies.
     pub(super) fn seek(&self, consumer: &Consumer) -> Result<()> {
-        let mut committed =
-            self.inputs.iter().filter_map(|it| Some((&it.partition, it.committed.as_ref()?.offset)));
-        committed.try_for_each(|(partition, offset)| Ok(consumer.seek(partition, offset)?))
+        for input in &self.inputs {
+            if let Some(CommittedOffset { offset, .. }) = input.committed {
+                consumer.seek_to_position(
+                    &input.partition,
+                    LogPosition { topic_id: input.info.topic_id, offset, leader_epoch: -1 },
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Continues after a discontinuity, if it is in one of this task's inputs.
+    pub(super) fn resume_after(&mut self, consumer: &Consumer, discontinuity: &Discontinuity) {
+        let Some(input) = self.inputs.iter_mut().find(|it| it.partition == discontinuity.partition) else {
+            return;
+        };
+        tracing::warn!(task = %self.id, "{discontinuity}");
+        input.continues_in = Some(discontinuity.resume_at.topic_id);
+        match discontinuity.kind {
+            DiscontinuityKind::TopicRecreated | DiscontinuityKind::Truncated => {
+                consumer.resume_after(discontinuity)
+            }
+            _ => consumer.reset_position(&input.partition),
+        }
+        if discontinuity.kind == DiscontinuityKind::RecordsDeleted {
+            self.unusable.push(unusable::deleted(discontinuity));
+        }
+    }
+
+    pub(super) fn add_watermark(&mut self, kind: WatermarkKind, time: i64, ranges: &LogRanges) {
+        let ends = self
+            .inputs
+            .iter()
+            .enumerate()
+            .filter_map(|(index, input)| Some((index, ranges.get(&input.partition)?.end)));
+        self.task.add_watermark(Watermark { kind, time, end_offsets: ends.collect() });
     }
 
     pub(super) fn has_stores(&self) -> bool {
@@ -153,10 +223,18 @@ impl ActiveTask {
         inputs.map(|(index, input)| Some(input.lag? + self.task.buffered_records(index) as i64)).sum()
     }
 
-    /// Moves fetched records into the task's buffers.
-    fn fill(&mut self, consumer: &Consumer, limit: usize) -> Result<()> {
+    /// Moves fetched records into the task's buffers. The consumer reports a discontinuity of any task's input here.
+    pub(super) fn fill(&mut self, consumer: &Consumer, limit: usize) -> Result<Option<Discontinuity>> {
         for (index, input) in self.inputs.iter_mut().enumerate().filter(|(_, input)| input.exists) {
             let buffered = self.task.buffered_records(index);
+            if let Some(topic_id) = input.continues_in.take_if(|_| buffered == 0) {
+                self.task.reset_position(index);
+                input.info.topic_id = topic_id;
+                input.committed = None;
+                self.must_recommit = true;
+            } else if input.continues_in.is_some() {
+                continue;
+            }
             if input.is_paused && buffered == 0 {
                 consumer.resume(std::slice::from_ref(&input.partition))?;
                 input.is_paused = false;
@@ -166,13 +244,19 @@ impl ActiveTask {
             } else {
                 0
             };
-            let batch = consumer.poll_partition(&input.partition, room)?;
+            let batch = match consumer.poll_partition(&input.partition, room) {
+                Err(error) if error.discontinuity().is_some() => return Ok(error.discontinuity().cloned()),
+                batch => batch?,
+            };
             let Some(position) = batch.position else { continue };
             let first_offset = || batch.records.records().next().map_or(position, |record| record.offset());
             input.committed.get_or_insert_with(|| first_offset().into());
             input.lag = batch.end_offset.map(|end| (end - position).max(0));
             guarded(self.id, || {
                 for record in batch.records.records() {
+                    if let Some(count) = input.hashed_partitions {
+                        self.unusable.extend(unusable::check_partition(&record, &input.partition, count));
+                    }
                     let (key, value, headers) = (record.key(), record.value(), owned_headers(&record));
                     let (offset, timestamp) = (record.offset(), record.timestamp());
                     self.task.add(index, InputRecord { offset, timestamp, key, value, headers });
@@ -181,7 +265,7 @@ impl ActiveTask {
                 Ok(())
             })?;
         }
-        Ok(())
+        Ok(None)
     }
 
     /// The consumer does not fetch from a broker while one of its partitions has a full buffer. A task that waits for one input
@@ -204,19 +288,27 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<bool> {
-        self.fill(consumer, instance.config.buffered_records)?;
         // A commit is fenced by the offsets that it includes, so there is no output before one is known.
-        if self.inputs.iter().all(|input| input.committed.is_none()) {
+        if !self.has_offsets() || self.awaits_first_commit {
             return Ok(false);
         }
+        self.handle_unusable(instance, output).await?;
+        self.has_run = true;
         let (mut has_consumed, began) = (false, instance.runtime.now());
         // The steps double, so that slow user code is noticed early and fast code rarely reads the clock.
         let mut step = 1;
-        while began >= self.retry_at && self.has_buffered_records() && self.failed_at.is_none() {
+        while began >= self.retry_at
+            && (self.has_buffered_records() || self.task.has_due_watermark())
+            && self.failed_at.is_none()
+        {
             match guarded(self.id, || Ok(self.task.process(environment, step)))? {
                 Ok(0) => break,
                 Ok(_) => {}
-                Err(TaskError::BadRecord(record)) => self.on_bad_record(instance, record, output).await?,
+                Err(TaskError::BadRecord(record)) => {
+                    instance.metrics().bad_records += 1;
+                    self.unusable.push(UnusableRecord { cause: Cause::Unreadable, record: *record });
+                    self.handle_unusable(instance, output).await?;
+                }
                 Err(TaskError::Unavailable(reason)) => {
                     tracing::warn!(task = %self.id, reason, "cannot deserialize a record yet; retrying");
                     self.retry_at = began + UNAVAILABLE_BACKOFF;
@@ -237,59 +329,36 @@ impl ActiveTask {
         Ok(has_consumed)
     }
 
-    async fn on_bad_record(
-        &mut self,
-        instance: &Instance,
-        record: Box<BadRecord>,
-        output: &mut Output<'_>,
-    ) -> Result<()> {
-        instance.metrics().bad_records += 1;
-        let BadRecord { topic, partition, offset, reason, .. } = &*record;
-        match &instance.config.bad_records {
-            BadRecords::Fail => self.failed_at = Some(record),
-            BadRecords::Skip => match &instance.config.skip_listener {
-                Some(listener) => listener(&record),
-                None => tracing::warn!(topic, partition, offset, reason, "skipping a bad record"),
-            },
-            BadRecords::DeadLetter(dead_letter_topic) => {
-                tracing::debug!(
-                    topic,
-                    partition,
-                    offset,
-                    reason,
-                    "sending a bad record to the dead-letter topic"
-                );
-                let details = [
-                    ("exception", BAD_RECORD_EXCEPTION.to_owned()),
-                    ("message", reason.clone()),
-                    ("stacktrace", format!("{BAD_RECORD_EXCEPTION}: {reason}\n")),
-                    ("topic", topic.clone()),
-                    ("partition", partition.to_string()),
-                    ("offset", offset.to_string()),
-                ];
-                let mut headers = record.headers.clone();
-                headers.extend(
-                    details.map(|(name, text)| (format!("__streams.errors.{name}"), Some(text.into_bytes()))),
-                );
-                let dead_letter = OutputRecord {
-                    topic: dead_letter_topic,
-                    topic_id: None,
-                    changelog_of: None,
-                    partitioning: record.key.as_deref().map_or(Partitioning::Any, Partitioning::Hash),
-                    key: record.key.as_deref(),
-                    value: record.value.as_deref(),
-                    timestamp: record.timestamp,
-                    headers: &headers,
-                };
+    fn has_offsets(&self) -> bool {
+        self.inputs.iter().any(|input| input.committed.is_some())
+    }
+
+    async fn handle_unusable(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
+        for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable)) {
+            if unusable::decide(&instance.config, &found).is_break() {
+                // Any other record may have changed state, so the work before it cannot be committed.
+                if found.cause != Cause::Unreadable {
+                    return Err(Error::new(ErrorKind::BadRecord, found.to_string()));
+                }
+                self.failed_at = Some(Box::new(found.record));
+                break;
+            }
+            if let Some(first) = self.inputs.iter_mut().find(|input| input.exists) {
+                first.info.unusable_records += 1;
+            }
+            if let BadRecords::DeadLetter(topic) = &instance.config.bad_records
+                && !matches!(found.cause, Cause::Misplaced | Cause::Deleted)
+            {
                 self.has_uncommitted_output = true;
                 instance.metrics().produced_records += 1;
-                output.send(&[dead_letter], &mut self.deliveries).await?;
+                unusable::send_dead_letter(topic, found, output, &mut self.deliveries).await?;
             }
         }
         Ok(())
     }
 
     async fn send_output(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
+        self.handle_unusable(instance, output).await?;
         let records: Vec<OutputRecord<'_>> = self.task.output().collect();
         let (produced, current) = (records.len(), self.task.metrics());
         if produced > 0 {
@@ -333,11 +402,13 @@ impl ActiveTask {
     }
 
     pub(super) fn needs_commit(&self) -> bool {
-        self.has_uncommitted_output || self.task.commit_needed()
+        self.has_uncommitted_output || self.task.commit_needed() || self.must_recommit && self.has_offsets()
     }
 
     pub(super) fn requests_commit(&self) -> bool {
-        self.task.commit_requested() || self.failed_at.is_some()
+        self.task.commit_requested()
+            || self.failed_at.is_some()
+            || self.awaits_first_commit && self.has_offsets()
     }
 
     /// Flushes the caches and sends their output. Returns the offsets to commit, of which there is at least one.
@@ -347,13 +418,21 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<Offsets> {
-        guarded(self.id, || self.task.flush(environment))?;
-        self.send_output(instance, output).await?;
+        // Flushing starts the processors, which may write state or need a global table.
+        if self.has_run {
+            guarded(self.id, || self.task.flush(environment))?;
+            self.send_output(instance, output).await?;
+        }
         for it in self.task.offsets() {
             let input = &mut self.inputs[it.input];
             let bad = self.failed_at.as_ref().filter(|record| record.topic == input.partition.topic);
             let offset = bad.map_or(it.offset, |record| record.offset);
-            input.committed = Some(CommittedOffset { offset, leader_epoch: -1, metadata: it.metadata });
+            input.committed = Some(offset.into());
+        }
+        for (index, input) in self.inputs.iter_mut().enumerate() {
+            if let Some(committed) = &mut input.committed {
+                committed.metadata = self.task.offset_metadata(index, &input.info.encode());
+            }
         }
         let existing = self.inputs.iter().filter(|input| input.exists);
         Ok(existing.filter_map(|input| Some((input.partition.clone(), input.committed.clone()?))).collect())
@@ -366,6 +445,12 @@ impl ActiveTask {
         (0..self.store_count).try_for_each(|index| self.store_mut(index).commit())?;
         self.task.mark_committed();
         self.has_uncommitted_output = false;
+        if self.must_recommit && self.has_offsets() {
+            self.must_recommit = false;
+            self.awaits_first_commit = false;
+            lock(&instance.committed_topic_ids)
+                .extend(self.inputs.iter().map(|it| (it.partition.clone(), it.info.topic_id)));
+        }
         let repartitions = self.inputs.iter().filter(|input| input.is_repartition && input.exists);
         let committed = repartitions
             .filter_map(|input| Some((input.partition.clone(), input.committed.as_ref()?.offset)));

@@ -7,6 +7,8 @@
 mod active;
 mod opening;
 mod output;
+mod unusable;
+mod watermarks;
 mod worker;
 
 use std::sync::Arc;
@@ -18,10 +20,19 @@ use crate::error::Result;
 use crate::instance::Instance;
 use crate::machine::member::Member;
 use output::ThreadProducer;
+pub use unusable::is_misplaced;
 use worker::Worker;
 
 const MIN_BACKOFF: Duration = Duration::from_millis(50);
 const MAX_BACKOFF: Duration = Duration::from_secs(2);
+
+struct AbortOnDrop(headwater_runtime::TaskHandle<()>);
+
+impl Drop for AbortOnDrop {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
 
 /// Runs until the instance stops, or until an error that a retry cannot fix.
 pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {

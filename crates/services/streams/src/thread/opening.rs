@@ -9,14 +9,15 @@ use std::sync::Arc;
 
 use headwater_client::admin::CommittedOffset;
 use headwater_client::{Admin, Consumer, TopicPartition};
-use headwater_runtime::TaskHandle;
-use headwater_runtime::sync::oneshot;
-use headwater_topology::StoreSpec;
+use headwater_runtime::sync::{lock, oneshot};
+use headwater_topology::{Order, ReadStore as _, StoreSpec};
 
+use super::AbortOnDrop;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
 use crate::lookup::{self, LogRanges, Topics};
 use crate::machine::assignment::{Assignment, Role, TaskId};
+use crate::machine::commit::{CommitInfo, hash};
 use crate::metrics::TaskState;
 use crate::restore::RestoringStore;
 use crate::state::{BufferedStore, StoreId, StoreStatus};
@@ -25,6 +26,9 @@ pub(super) struct TaskInput {
     pub(super) partition: TopicPartition,
     pub(super) exists: bool,
     pub(super) committed: Option<CommittedOffset>,
+    /// For the next commit. Its topic id is the one to which `committed` belongs.
+    pub(super) info: CommitInfo,
+    pub(super) partition_count: i32,
 }
 
 /// An active task whose stores are restored.
@@ -43,6 +47,7 @@ struct RestoringTask {
 }
 
 struct Offsets {
+    cluster: i32,
     topics: Topics,
     committed: BTreeMap<TopicPartition, CommittedOffset>,
     changelogs: LogRanges,
@@ -53,14 +58,6 @@ struct Lookup {
     tasks: Vec<(TaskId, Role, Vec<BufferedStore>)>,
     result: oneshot::Receiver<Result<Offsets>>,
     _running: AbortOnDrop,
-}
-
-struct AbortOnDrop(TaskHandle<()>);
-
-impl Drop for AbortOnDrop {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
 }
 
 /// The tasks of a thread that do not process records: standbys, and active tasks that are not ready.
@@ -109,8 +106,83 @@ async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -
         }
     }
     partitions.retain(|partition| exists(&topics, partition));
-    let committed = lookup::stable_offsets(admin, instance.topology.application_id(), &partitions).await?;
-    Ok(Offsets { topics, committed, changelogs: lookup::log_ranges(admin, &changelogs).await? })
+    let committed =
+        lookup::committed_offsets(admin, instance.topology.application_id(), &partitions, true).await?;
+    let cluster = hash(&admin.describe_cluster(false).await?.cluster_id);
+    Ok(Offsets { cluster, topics, committed, changelogs: lookup::log_ranges(admin, &changelogs).await? })
+}
+
+fn inconsistent(id: TaskId, problem: &str) -> Error {
+    Error::new(ErrorKind::Inconsistent, format!("task {id} cannot continue: {problem}"))
+}
+
+impl Offsets {
+    /// Fails if the committed offset belongs to state that no longer exists.
+    fn input(&self, instance: &Instance, id: TaskId, partition: TopicPartition) -> Result<TaskInput> {
+        let topic = self.topics[&partition.topic];
+        let mut committed = self.committed.get(&partition).cloned();
+        let stored = committed.as_ref().and_then(CommitInfo::of).filter(|it| it.cluster == self.cluster);
+        let stored = stored.unwrap_or(CommitInfo {
+            cluster: self.cluster,
+            topic_id: topic.id,
+            ..CommitInfo::default()
+        });
+        let mut changelogs = Vec::new();
+        for name in store_specs(instance, id).filter_map(|spec| spec.changelog.as_ref()) {
+            let current = (hash(name), self.topics[name].id);
+            if instance.config.checks_state
+                && stored.changelogs.iter().any(|it| it.0 == current.0 && it.1 != current.1)
+            {
+                return Err(inconsistent(
+                    id,
+                    &format!("its state is lost, because the topic {name} was deleted"),
+                ));
+            }
+            changelogs.push(current);
+        }
+        // Deleting a topic deletes its committed offsets.
+        let is_source =
+            instance.topology.subtopologies()[id.subtopology].source_topics.contains(&partition.topic);
+        let is_recreated =
+            lock(&instance.committed_topic_ids).get(&partition).is_some_and(|known| *known != topic.id);
+        let exists = exists(&self.topics, &partition);
+        if exists && is_source && is_recreated {
+            committed.get_or_insert(0.into());
+        }
+        Ok(TaskInput {
+            exists,
+            committed,
+            partition,
+            info: CommitInfo { changelogs, ..stored },
+            partition_count: topic.partitions,
+        })
+    }
+}
+
+impl RestoredTask {
+    /// A task commits its offsets before its first record, so state without offsets means that they were lost.
+    pub(super) fn check_offsets(&self, instance: &Instance) -> Result<()> {
+        if !instance.config.checks_state || self.inputs.iter().any(|input| input.committed.is_some()) {
+            return Ok(());
+        }
+        let mut has_state = false;
+        for (_, store) in
+            store_specs(instance, self.id).zip(&self.stores).filter(|(spec, _)| spec.changelog.is_some())
+        {
+            store.scan(&[], None, Order::Ascending, &mut |_, _| {
+                has_state = true;
+                false
+            })?;
+        }
+        if !has_state {
+            return Ok(());
+        }
+        let input = &self.inputs[0].partition;
+        let problem = format!(
+            "it has state but no committed offset for {input}, and would process records twice; the offsets have expired or were deleted"
+        );
+        Err(inconsistent(self.id, &problem))
+    }
 }
 
 impl Opening {
@@ -198,16 +270,20 @@ impl Opening {
         let Some(result) = self.lookup.as_mut().and_then(|lookup| lookup.result.try_recv()) else {
             return Ok(());
         };
-        let Offsets { topics, mut committed, changelogs } = result.map_err(|_| Error::stopped())??;
+        let offsets = result.map_err(|_| Error::stopped())??;
         let first_new = self.restoring.len();
         for (id, role, stores) in self.lookup.take().into_iter().flat_map(|lookup| lookup.tasks) {
+            // Before the restore, which would clear the last copy of state whose changelog is lost.
+            let inputs = inputs(&self.instance, id, role)
+                .map(|partition| offsets.input(&self.instance, id, partition));
+            let inputs = inputs.collect::<Result<_>>()?;
             let restoring = |(spec, store): (&StoreSpec, BufferedStore)| {
                 let store = RestoringStore::new(
                     spec,
                     store,
                     changelog(spec, id).into_iter().collect(),
-                    &topics,
-                    &changelogs,
+                    &offsets.topics,
+                    &offsets.changelogs,
                 )?;
                 if role != Role::Active {
                     store.store.set_status(StoreStatus::Standby);
@@ -216,14 +292,8 @@ impl Opening {
             };
             let stores: Vec<_> =
                 store_specs(&self.instance, id).zip(stores).map(restoring).collect::<Result<_>>()?;
-            let input = |partition| TaskInput {
-                exists: exists(&topics, &partition),
-                committed: committed.remove(&partition),
-                partition,
-            };
             let lag: i64 = stores.iter().map(RestoringStore::lag).sum();
             tracing::info!(task = %id, ?role, offsets_to_restore = lag, "opening a task");
-            let inputs = inputs(&self.instance, id, role).map(input).collect();
             self.restoring.push(RestoringTask { id, role, stores, inputs });
         }
         self.assign_consumer();

@@ -14,6 +14,7 @@ use headwater_topology::{Environment, ReadStore};
 use super::active::ActiveTask;
 use super::opening::{Opening, RestoredTask};
 use super::output::Output;
+use super::watermarks::Watermarks;
 use crate::config::with_client_id;
 use crate::error::{Error, ErrorKind, Result};
 use crate::global;
@@ -28,6 +29,8 @@ const TICK: Duration = Duration::from_millis(250);
 const IDLING_TICK: Duration = Duration::from_millis(10);
 /// After this time the next producer or the transaction's timeout aborts the transaction.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Offsets expire by their commit time as soon as the group is empty, so idle tasks commit too. The shortest retention is a minute.
+const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);
 
 pub(super) struct Worker {
     instance: Arc<Instance>,
@@ -35,6 +38,8 @@ pub(super) struct Worker {
     admin: Admin,
     consumer: Rc<Consumer>,
     opening: Opening,
+    watermarks: Watermarks,
+    recommit_at: Tick,
     /// In the order of their next turns.
     active: VecDeque<ActiveTask>,
     /// Empty until all global tables are loaded.
@@ -66,10 +71,14 @@ impl Worker {
         };
         let admin = instance.admin(&format!("{name}-admin"))?;
         let restore_consumer = consumer(&clients.restore_consumer, "restore-consumer")?;
+        let consumer = consumer(&clients.consumer, "consumer")?;
+        consumer.report_discontinuities();
         Ok(Worker {
             instance: Arc::clone(instance),
             index,
-            consumer: Rc::new(consumer(&clients.consumer, "consumer")?),
+            consumer: Rc::new(consumer),
+            watermarks: Watermarks::new(instance, index, admin.clone()),
+            recommit_at: instance.runtime.now() + RECOMMIT_INTERVAL,
             opening: Opening::new(Arc::clone(instance), index, admin.clone(), restore_consumer),
             admin,
             active: VecDeque::new(),
@@ -100,6 +109,7 @@ impl Worker {
     }
 
     fn on_active_tasks_changed(&mut self) {
+        self.watermarks.restart();
         self.consumer.assign(self.active.iter().flat_map(ActiveTask::partitions).collect());
         self.publish_at = Tick::default();
         let config = &self.instance.config;
@@ -138,7 +148,13 @@ impl Worker {
         let commit_at = runtime.now() + instance.config.commit_interval;
         while !self.must_pause()? {
             let (fetched, restore_fetched) = (consumer.next_fetch(), restore_consumer.next_fetch());
-            let has_progressed = self.restore()? | self.run_turns(output, commit_at).await?;
+            let has_progressed = self.restore()?
+                | self.run_turns(output, commit_at).await?
+                | self.watermarks.advance(&mut self.active)?;
+            if runtime.now() >= self.recommit_at {
+                self.recommit_at = runtime.now() + RECOMMIT_INTERVAL;
+                self.active.iter_mut().for_each(|task| task.must_recommit = true);
+            }
             self.publish()?;
             let needs_commit = self.active.iter().any(ActiveTask::needs_commit);
             if self.must_commit_early() || (needs_commit && runtime.now() >= commit_at) {
@@ -194,7 +210,9 @@ impl Worker {
             return Ok(count > 0);
         }
         let first_new = self.active.len();
-        for RestoredTask { id, stores, inputs } in ready {
+        for task in ready {
+            task.check_offsets(&self.instance)?;
+            let RestoredTask { id, stores, inputs } = task;
             self.active.push_back(ActiveTask::new(&self.instance, id, stores, inputs)?);
             tracing::info!(task = %id, "task is running");
         }
@@ -220,6 +238,12 @@ impl Worker {
         let (runtime, global_stores) = (&self.instance.runtime, &as_read_stores(&self.globals)[..]);
         let mut has_consumed = false;
         for _ in 0..self.active.len() {
+            if let Some(discontinuity) =
+                self.active[0].fill(&self.consumer, self.instance.config.buffered_records)?
+            {
+                self.active.iter_mut().for_each(|task| task.resume_after(&self.consumer, &discontinuity));
+                return Ok(true);
+            }
             let environment = Environment { now_ms: runtime.wall_clock_ms(), global_stores };
             has_consumed |=
                 self.active[0].run_turn(&self.instance, &self.consumer, environment, output).await?;

@@ -1,0 +1,102 @@
+//! The policy for records that cannot be used.
+
+use std::ops::ControlFlow;
+
+use headwater_client::ConsumedRecord;
+use headwater_client::TopicPartition;
+use headwater_client::consumer::Discontinuity;
+use headwater_records::partitioner::partition_for_key;
+use headwater_topology::{BadRecord, Cause, OutputRecord, Partitioning, UnusableRecord};
+
+use super::output::{Deliveries, Output};
+use crate::config::{BadRecords, Config};
+use crate::error::Result;
+
+/// Whether Kafka's default partitioner, murmur2, would put a key into another partition.
+#[must_use]
+pub fn is_misplaced(key: &[u8], partition: i32, partition_count: i32) -> bool {
+    partition_count > 1 && partition_for_key(key, partition_count) != partition
+}
+
+fn at(partition: &TopicPartition, offset: i64, cause: Cause, reason: String) -> UnusableRecord {
+    let topic = partition.topic.clone();
+    let record = BadRecord {
+        topic,
+        partition: partition.partition.0,
+        offset,
+        timestamp: -1,
+        key: None,
+        value: None,
+        headers: Vec::new(),
+        reason,
+    };
+    UnusableRecord { cause, record }
+}
+
+pub(super) fn check_partition(
+    record: &ConsumedRecord<'_>,
+    partition: &TopicPartition,
+    count: i32,
+) -> Option<UnusableRecord> {
+    const REASON: &str = "Its key is not in the partition that murmur2 gives, so it misses the other records of that key. \
+        Clients based on librdkafka need partitioner=murmur2_random.";
+    is_misplaced(record.key()?, partition.partition.0, count)
+        .then(|| at(partition, record.offset(), Cause::Misplaced, REASON.to_owned()))
+}
+
+pub(super) fn deleted(gap: &Discontinuity) -> UnusableRecord {
+    at(&gap.partition, gap.position.offset, Cause::Deleted, format!("{gap}."))
+}
+
+/// Whether the application continues.
+pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<()> {
+    if let Some(handler) = &config.listeners.unusable {
+        return handler(unusable);
+    }
+    let BadRecord { topic, partition, offset, reason, .. } = &unusable.record;
+    match (unusable.cause, &config.bad_records, &config.listeners.skipped) {
+        (Cause::Misplaced, ..) | (Cause::Unreadable, BadRecords::Fail, _) => return ControlFlow::Break(()),
+        (Cause::Unreadable, BadRecords::Skip, Some(listener)) => listener(&unusable.record),
+        (Cause::Unreadable, BadRecords::Skip, None) => {
+            tracing::warn!(topic, partition, offset, reason, "skipping a bad record")
+        }
+        _ => tracing::debug!(topic, partition, offset, reason, "skipping a record"),
+    }
+    ControlFlow::Continue(())
+}
+
+/// Writes a record with the headers of Kafka Streams.
+pub(super) async fn send_dead_letter(
+    topic: &str,
+    unusable: UnusableRecord,
+    output: &mut Output<'_>,
+    deliveries: &mut Deliveries,
+) -> Result<()> {
+    let UnusableRecord { cause, mut record } = unusable;
+    let exception = match cause {
+        Cause::Unreadable => "org.apache.kafka.common.errors.SerializationException",
+        _ => "org.apache.kafka.streams.errors.StreamsException",
+    };
+    let details = [
+        ("exception", exception.to_owned()),
+        ("message", record.reason.clone()),
+        ("stacktrace", format!("{exception}: {}\n", record.reason)),
+        ("topic", record.topic),
+        ("partition", record.partition.to_string()),
+        ("offset", record.offset.to_string()),
+    ];
+    record
+        .headers
+        .extend(details.map(|(name, text)| (format!("__streams.errors.{name}"), Some(text.into_bytes()))));
+    let dead_letter = OutputRecord {
+        topic,
+        topic_id: None,
+        changelog_of: None,
+        partitioning: record.key.as_deref().map_or(Partitioning::Any, Partitioning::Hash),
+        key: record.key.as_deref(),
+        value: record.value.as_deref(),
+        timestamp: record.timestamp,
+        headers: &record.headers,
+    };
+    output.send(&[dead_letter], deliveries).await
+}
