@@ -119,9 +119,8 @@ impl Statement {
             Statement::Explain(statement) => return statement.relations(),
             _ => (None, None),
         };
-        let sources = query
-            .into_iter()
-            .flat_map(|query| [&query.from].into_iter().chain(query.joins.iter().map(|join| &join.relation)));
+        let sources =
+            query.into_iter().flat_map(Query::relations).filter(|relation| relation.subquery.is_none());
         target.into_iter().chain(sources.map(|relation| &relation.name)).collect()
     }
 }
@@ -189,6 +188,20 @@ pub struct Query {
     pub emit: Option<Emit>,
     pub order_by: Vec<(Expr, Direction)>,
     pub limit: Option<u64>,
+    pub offset: u64,
+}
+
+impl Query {
+    /// Its relations, and those inside its subqueries.
+    pub fn relations(&self) -> Vec<&Relation> {
+        let own = [&self.from].into_iter().chain(self.joins.iter().map(|join| &join.relation));
+        let inner = own
+            .clone()
+            .filter_map(|relation| relation.subquery.as_deref())
+            .flatten()
+            .flat_map(Query::relations);
+        own.chain(inner).collect()
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -200,12 +213,14 @@ pub enum SelectItem {
     Expr(Expr, Option<Name>),
 }
 
-/// A stream, a table or a topic after FROM or JOIN.
+/// A stream, a table, a topic or a subquery after FROM or JOIN.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Relation {
     pub name: Name,
     /// The name in the case in which it was written, as that of a topic needs.
     pub spelling: String,
+    /// The queries whose rows it has, one after the other. Without any it is the one empty row of a SELECT without FROM.
+    pub subquery: Option<std::sync::Arc<[Query]>>,
     pub alias: Option<Name>,
 }
 
@@ -214,7 +229,13 @@ pub struct Join {
     pub kind: JoinKind,
     pub relation: Relation,
     pub within: Option<Within>,
-    pub on: Expr,
+    pub condition: JoinCondition,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum JoinCondition {
+    On(Expr),
+    Using(Vec<Name>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -342,6 +363,11 @@ pub enum ExprKind {
     Struct(Vec<String>),
     /// The name is in upper case. `f(*)` has no arguments.
     Call(String),
+    /// An INTERVAL literal, which can only be added to a time or subtracted from it.
+    Interval {
+        months: i64,
+        milliseconds: i64,
+    },
     /// The parameters; the argument is the body.
     Lambda(Vec<String>),
 }

@@ -86,7 +86,9 @@ pub(crate) fn parse(text: &str, to: &Type) -> Outcome {
         Type::Decimal { precision, scale } => {
             parse_decimal(trimmed).map(|number| fit_decimal(number, precision, scale)).transpose()?
         }
-        Type::Date => temporal::parse_date(trimmed).map(Value::Date),
+        Type::Date => temporal::parse_timestamp(trimmed)
+            .and_then(|_| temporal::parse_date(trimmed.split(['T', ' ']).next()?))
+            .map(Value::Date),
         Type::Time => temporal::parse_time(trimmed).map(Value::Time),
         Type::Timestamp => temporal::parse_timestamp(trimmed).map(Value::Timestamp),
         _ => None,

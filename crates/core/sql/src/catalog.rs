@@ -8,7 +8,7 @@ use headwater_topology::Part;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{Error, Result, suggestion};
-use crate::format::FormatSpec;
+use crate::format::{Format, FormatSpec};
 use crate::plan::{PLAN_VERSION, Plan};
 use crate::types::{Field, Type};
 
@@ -95,6 +95,27 @@ pub struct TimestampColumn {
 }
 
 impl Source {
+    /// A read-only stream that is not in the catalog.
+    pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Source {
+        Source {
+            name: name.to_owned(),
+            kind: SourceKind::Stream,
+            columns,
+            topic: topic.to_owned(),
+            key_format: FormatSpec::new(Format::None),
+            value_format: FormatSpec::new(Format::Json),
+            window: None,
+            timestamp: None,
+            read_only: true,
+            statement: String::new(),
+        }
+    }
+
+    /// Whether it is a JSON topic whose columns were inferred for one query.
+    pub fn is_inferred(&self) -> bool {
+        self.statement.is_empty() && self.value_format.sampled
+    }
+
     pub fn format(&self, part: Part) -> &FormatSpec {
         if part == Part::Key { &self.key_format } else { &self.value_format }
     }
@@ -140,6 +161,20 @@ pub struct PersistentQuery {
     pub plan: Plan,
     /// The stream or table that it was created with; `None` for INSERT INTO.
     pub owner: Option<String>,
+    /// Its guarantee, unless a property or a setting of the server names one.
+    #[serde(default)]
+    pub exactly_once: bool,
+    /// Its source and sink topics when it was created. Empty in plan format 1.
+    #[serde(default)]
+    pub topics: BTreeMap<String, TopicState>,
+}
+
+/// A topic at one time.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TopicState {
+    pub id: String,
+    /// By partition.
+    pub end_offsets: Vec<i64>,
 }
 
 /// A change of the catalog, with everything that it needs, so that applying it consults neither the registry nor the cluster.
@@ -168,6 +203,14 @@ pub enum Change {
 }
 
 impl Command {
+    pub fn query_mut(&mut self) -> Option<&mut PersistentQuery> {
+        match &mut self.change {
+            Change::Create { query, .. } => query.as_deref_mut(),
+            Change::Insert(query) => Some(query),
+            _ => None,
+        }
+    }
+
     /// The query that it starts.
     pub fn query(&self) -> Option<&PersistentQuery> {
         match &self.change {
@@ -211,6 +254,13 @@ impl Catalog {
 
     pub fn types(&self) -> impl Iterator<Item = (&str, &Type)> {
         self.types.iter().map(|(name, ty)| (name.as_str(), ty))
+    }
+
+    /// The catalog in which a plan's sources are as they were when it was made.
+    pub(crate) fn as_seen_by(&self, plan: &Plan) -> Catalog {
+        let mut catalog = self.clone();
+        catalog.sources.extend(plan.sources().into_iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));
+        catalog
     }
 
     pub(crate) fn shared_types(&self) -> Arc<BTreeMap<String, Type>> {
@@ -331,7 +381,8 @@ impl Catalog {
         let read =
             query.plan.sources().into_iter().filter(|source| query.owner.as_ref() != Some(&source.name));
         let mut used = read.chain(query.plan.sink.as_ref().filter(|_| query.owner.is_none()));
-        if used.all(|source| self.source(&source.name) == Some(source))
+        let kept = self.queries.get(&query.id).map(|old| old.plan.sources()).unwrap_or_default();
+        if used.all(|source| self.source(&source.name) == Some(source) || kept.contains(&source))
             && (is_replacement || !self.queries.contains_key(&query.id))
         {
             return Ok(());

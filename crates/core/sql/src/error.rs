@@ -36,6 +36,8 @@ pub enum ErrorKind {
     Statement,
     /// A call to [`Topics`](crate::Topics) or [`Host`](crate::Host) failed.
     Unavailable,
+    /// A record does not fit the types of a [provisional](crate::Select::provisional) query.
+    Misfit,
 }
 
 impl Error {

@@ -1,9 +1,10 @@
 //! What the engine needs from the program that runs it. Calls may block.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use headwater_schema::{Schema, SchemaId};
-use headwater_topology::RawRecord;
+use headwater_topology::{Cause, RawRecord, UnusableRecord};
 
 use crate::format::WriterSchema;
 
@@ -17,6 +18,23 @@ pub trait Topics {
 
     /// At most `count` records of a topic, from which its format and columns are inferred.
     fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String>;
+
+    /// How the keys of a sample are distributed over the partitions.
+    fn key_placement(&self, topic: &str) -> Result<KeyPlacement, String>;
+
+    /// The topic of the stream `KSQL_PROCESSING_LOG`. It need not exist.
+    fn processing_log(&self) -> &str;
+}
+
+/// Whether a topic's keys are in the partitions in which joins and stores look for them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum KeyPlacement {
+    /// They are where Kafka's default partitioner puts them.
+    Murmur2,
+    /// Some are not, as with librdkafka's default partitioner or after partitions were added.
+    Other,
+    /// There are too few keys to tell.
+    Unknown,
 }
 
 /// The size of a topic.
@@ -46,6 +64,20 @@ pub trait Host: Send + Sync {
 
     /// Reports a problem with one record, after which the query goes on.
     fn log(&self, error: ProcessingError);
+
+    /// Reports a record that a push or history query cannot use. `Continue` skips it, and `Break` fails the query.
+    fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
+        self.log(record.into());
+        if record.cause == Cause::Overflow { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+    }
+
+    /// Adds a warning to the response of the statement.
+    fn warn(&self, _message: String) {}
+
+    /// Whether an expression warns if standard SQL's rules for NULL would give another result.
+    fn warns_of_null_rules(&self) -> bool {
+        false
+    }
 }
 
 /// An entry of the processing log. It does not contain the record, though the message may quote a value.
@@ -57,12 +89,23 @@ pub struct ProcessingError {
     pub topic: Option<String>,
 }
 
+impl From<&UnusableRecord> for ProcessingError {
+    fn from(unusable: &UnusableRecord) -> ProcessingError {
+        let kind = match unusable.cause {
+            Cause::Unreadable => ProcessingErrorKind::Deserialization,
+            Cause::Unwritable => ProcessingErrorKind::Serialization,
+            _ => ProcessingErrorKind::Processing,
+        };
+        ProcessingError { kind, message: unusable.to_string(), topic: Some(unusable.record.topic.clone()) }
+    }
+}
+
 /// The step in which a record failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessingErrorKind {
     /// The record is skipped.
     Deserialization,
-    /// An expression failed: its column is NULL, or its condition is false.
+    /// A record is late or overflows a sum, or an expression failed: its column is NULL, or its condition is false.
     Processing,
     /// A result does not fit the format of its topic and is skipped.
     Serialization,

@@ -7,7 +7,7 @@
 //! - a [`Select`], which a [`Run`] carries out in memory on the records that its caller reads.
 //!
 //! Invariants: applying the same commands gives the same catalog, without a registry or a broker. A stored plan keeps its meaning and
-//! the names of its state. A record never fails a query: what cannot be read, computed or written goes to [`Host::log`]. Every statement
+//! the names of its state. What becomes of a record that cannot be used is the decision of [`Host::unusable`]. Every statement
 //! is handled within the [`limits`] on a stack of 2 MiB.
 //!
 //! The crate knows no broker, HTTP, user or clock; [`Topics`] and [`Host`] stand for them. `docs/process/sql-reference.md` has the language.
@@ -34,18 +34,19 @@ use std::sync::Arc;
 pub use cast::cast;
 pub use catalog::{
     Catalog, Change, Column, ColumnRole, Command, KeyWindow, PersistentQuery, Source, SourceKind,
-    TimestampColumn,
+    TimestampColumn, TopicState,
 };
 pub use error::{Error, ErrorKind, Position, suggestion};
+pub use format::infer::TypeSurvey;
 pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, RecordReader, RecordWriter, WriterSchema, describe_bytes,
     read_json, write_json,
 };
-pub use host::{Host, ProcessingError, ProcessingErrorKind, TopicInfo, Topics};
+pub use host::{Host, KeyPlacement, ProcessingError, ProcessingErrorKind, TopicInfo, Topics};
 pub use parser::{KEYWORDS, is_complete, parse, split, substitute};
 pub use plan::{PLAN_VERSION, Plan};
 pub use planner::{Bounds, Input, Insert, NewTopic, Planned, Planner, Prepared, Select};
-pub use runtime::{Built, ResultRow, Run, TableStore};
+pub use runtime::{Built, Next, ResultRow, Run, TableStore, WriteLimits};
 pub use types::{Field, Type};
 pub use value::{JavaDouble, Row, Value};
 

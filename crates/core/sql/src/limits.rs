@@ -14,6 +14,12 @@ pub const MAX_TYPE_DEPTH: usize = 24;
 pub const MAX_COLUMNS: usize = 4_096;
 /// The streams and tables of one query.
 pub const MAX_SOURCES: usize = 16;
+/// The sources and subqueries of one statement. A query of WITH counts each time that it is used.
+pub const MAX_RELATIONS: usize = 64;
+/// Subqueries inside one another.
+pub const MAX_SUBQUERY_DEPTH: usize = 8;
+/// A duration: a thousand years.
+pub const MAX_DURATION_MS: i64 = 365_000 * crate::temporal::DAY_MS;
 /// The digits of a decimal.
 pub const MAX_PRECISION: u32 = 1_000;
 /// The hopping windows that contain one record.
@@ -26,5 +32,7 @@ pub const MAX_ELEMENTS: usize = 1 << 20;
 pub const MAX_LAMBDA_CALLS: usize = 4 << 20;
 /// The values that the functions of one expression make for one row.
 pub const MAX_EXPRESSION_BYTES: usize = 256 << 20;
+/// The key of a group, a join or a table in a persistent query. Stores on disk allow a little more.
+pub const MAX_KEY_BYTES: usize = 65_000;
 /// The records from which the columns of a JSON topic are inferred.
 pub const SAMPLE_RECORDS: usize = 200;

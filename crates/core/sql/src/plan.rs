@@ -3,6 +3,7 @@
 //! The row of a source has the columns of [`Source::row_columns`], then the pseudo columns. Each step says what it makes of it. A key
 //! travels beside the row, which also has a copy of its columns.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -13,16 +14,35 @@ use crate::expr::{Expr, joined};
 use crate::format::FormatSpec;
 use crate::types::Field;
 
-/// Rises when a release writes plans, or states of aggregates, that an earlier one would not understand.
+/// Rises when a release writes commands that an earlier one could read but would misunderstand.
 pub const PLAN_VERSION: u32 = 1;
 
 /// The plan of a persistent query. `Display` explains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
     /// Its last row has the columns of the sink's value.
+    ///
+    /// Format 2 stores it under another name, so that a server that does not know [`Options`] refuses the plan.
+    #[serde(rename = "pipeline_v2", alias = "pipeline")]
     pub(crate) pipeline: Pipeline,
     /// `None` for the query that keeps a SOURCE table.
     pub sink: Option<Source>,
+    #[serde(default)]
+    pub(crate) options: Options,
+}
+
+/// What a replacement of the query has to keep, because its internal topics depend on it. The default is plan format 1.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Options {
+    pub watermarks: bool,
+    /// Of the repartition topics, so that the sources can get more.
+    pub partitions: Option<i32>,
+    /// The source topics whose keys may be in any partition.
+    pub unhashed_topics: BTreeSet<String>,
+    /// Whether an earlier filter may have let rows into the sink that this one rejects. Each rejected update is then a tombstone.
+    pub has_replaced_filter: bool,
+    /// The RETENTION_MS of the sink topic, for the store of a window without RETENTION.
+    pub retention_ms: Option<i64>,
 }
 
 /// A source and the steps that follow it.
@@ -103,6 +123,44 @@ pub(crate) struct Aggregate {
 }
 
 impl Plan {
+    /// False for a query that was first created with plan format 1.
+    pub fn uses_watermarks(&self) -> bool {
+        self.options.watermarks
+    }
+
+    /// Whether it has a store.
+    pub fn is_stateful(&self) -> bool {
+        self.pipeline.steps.iter().any(|step| {
+            matches!(step, Step::ToTable | Step::ToFilteredTable(_) | Step::Join(_) | Step::Aggregate(_))
+        })
+    }
+
+    /// Whether some results wait for the end of their window.
+    pub fn emits_on_close(&self) -> bool {
+        self.pipeline.steps.iter().any(|step| match step {
+            Step::Aggregate(aggregate) => aggregate.emit_final,
+            Step::Join(join) => {
+                join.kind != JoinKind::Inner
+                    && matches!(join.method, JoinMethod::Streams(Within { grace_ms: Some(_), .. }))
+            }
+            _ => false,
+        })
+    }
+
+    /// The source topics whose keys have to be in the partitions that murmur2 gives.
+    pub fn hashed_topics(&self) -> Vec<&str> {
+        // Plan format 1 did not examine its sources. Any partitioner suits it, unless their keys meet those that it has hashed itself.
+        let is_foreign =
+            |step: &Step| matches!(step, Step::Join(join) if join.method == JoinMethod::ForeignKey);
+        let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)
+            || self.pipeline.steps.iter().any(is_foreign);
+        self.pipeline
+            .keyed_sources()
+            .filter(|_| self.options.watermarks || hashes)
+            .map(|source| source.topic.as_str())
+            .collect()
+    }
+
     /// What it reads, from left to right.
     pub fn sources(&self) -> Vec<&Source> {
         self.pipeline.all().map(|pipeline| &pipeline.source).collect()
@@ -110,6 +168,25 @@ impl Plan {
 }
 
 impl Pipeline {
+    /// The first step that depends on the partition of a key, or changes it.
+    fn first_keyed_step(&self) -> Option<&Step> {
+        self.steps.iter().find(|step| match step {
+            Step::Aggregate(aggregate) => !aggregate.of_table,
+            step => matches!(step, Step::Repartition { .. } | Step::Join(_)),
+        })
+    }
+
+    fn starts_with_repartition(&self) -> bool {
+        matches!(self.first_keyed_step(), Some(Step::Repartition { .. }))
+    }
+
+    /// The sources without windows that are joined or grouped in the partitions of their topics.
+    pub fn keyed_sources(&self) -> impl Iterator<Item = &Source> {
+        let keyed =
+            self.all().filter(|it| self.first_keyed_step().is_some() && !it.starts_with_repartition());
+        keyed.map(|it| &it.source).filter(|source| source.window.is_none())
+    }
+
     /// This one and the right sides of its joins, which have no joins themselves.
     pub fn all(&self) -> impl Iterator<Item = &Pipeline> {
         let joined = self
@@ -121,7 +198,10 @@ impl Pipeline {
 
     pub fn explain(&self, f: &mut fmt::Formatter<'_>, indent: &str) -> fmt::Result {
         let Source { kind, name, topic, .. } = &self.source;
-        writeln!(f, "{indent}Read {kind} {name} from topic {topic}")?;
+        match topic.as_str() {
+            "" => writeln!(f, "{indent}Read the subquery {name}")?,
+            _ => writeln!(f, "{indent}Read {kind} {name} from topic {topic}")?,
+        }
         for step in &self.steps {
             f.write_str(indent)?;
             match step {

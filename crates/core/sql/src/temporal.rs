@@ -17,6 +17,17 @@ pub(crate) fn unit_ms(word: &str) -> Option<i64> {
     })
 }
 
+/// The months and the milliseconds of a unit up to `YEAR`. One of them is zero.
+pub(crate) fn calendar_unit(word: &str) -> Option<(i64, i64)> {
+    Some(match word.to_ascii_uppercase().trim_end_matches('S') {
+        "WEEK" => (0, 7 * DAY_MS),
+        "MONTH" => (1, 0),
+        "QUARTER" => (3, 0),
+        "YEAR" => (12, 0),
+        _ => (0, unit_ms(word)?),
+    })
+}
+
 /// The year, month and day.
 pub(crate) fn civil(days: i64) -> (i64, i64, i64) {
     // Eras of 400 years that start in March put the leap day last.
@@ -76,12 +87,17 @@ pub(crate) fn parse_date(text: &str) -> Option<i32> {
 
 /// `23:59:59.999`, or a part of it from the left. Digits after the milliseconds are dropped.
 pub(crate) fn parse_time(text: &str) -> Option<i32> {
+    parse_time_of_day(text).map(|ms| (ms % DAY_MS) as i32)
+}
+
+/// `24:00` is the end of the day.
+fn parse_time_of_day(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let mut parts = whole.splitn(3, ':');
     let mut next = |end: i64| parts.next().map_or(Some(0), |part| number(part, 2)).filter(|it| *it < end);
-    let seconds = (next(24)? * 60 + next(60)?) * 60 + next(60)?;
+    let seconds = (next(25)? * 60 + next(60)?) * 60 + next(60)?;
     let nanos = number(fraction, fraction.len().min(9))? * 10_i64.pow(9 - fraction.len() as u32);
-    Some((seconds * 1_000 + nanos / 1_000_000) as i32)
+    Some(seconds * 1_000 + nanos / 1_000_000).filter(|ms| *ms <= DAY_MS)
 }
 
 /// A date, then optionally `T` or a space, a time, and `Z` or an offset. Without one it is in UTC.
@@ -97,7 +113,12 @@ pub(crate) fn parse_timestamp(text: &str) -> Option<i64> {
             minutes * if zone.starts_with('-') { -60_000 } else { 60_000 }
         }
     };
-    Some(i64::from(parse_date(date)?) * DAY_MS + i64::from(parse_time(time)?) - offset_ms)
+    Some(i64::from(parse_date(date)?) * DAY_MS + parse_time_of_day(time)? - offset_ms)
+}
+
+/// As [`parse_timestamp`], but the text must have a whole date and a time.
+pub(crate) fn parse_date_with_time(text: &str) -> Option<i64> {
+    matches!(text.as_bytes().get(10), Some(b'T' | b' ')).then(|| parse_timestamp(text))?
 }
 
 #[cfg(test)]
@@ -118,7 +139,8 @@ mod tests {
         assert_eq!(parse_timestamp("1971"), Some(365 * DAY_MS));
         assert_eq!(parse_timestamp("1970-01-01 01:00:00.5+01:00"), Some(500));
         assert_eq!(parse_timestamp("1970-01-01T00:00-0030"), Some(1_800_000));
-        for invalid in ["", "70", "1970-13", "1970-01-01T24", "1970-01-01T00:00:00.", "1970-01-01T00+é"] {
+        assert_eq!((parse_timestamp("1970-01-01T24:00"), parse_time("24:00:00")), (Some(DAY_MS), Some(0)));
+        for invalid in ["", "70", "1970-13", "1970-01-01T24:01", "1970-01-01T00:00:00.", "1970-01-01T00+é"] {
             assert_eq!(parse_timestamp(invalid), None, "{invalid}");
         }
     }

@@ -77,4 +77,7 @@ pub(crate) struct RunningQuery {
     pub sink_topic: Option<String>,
     /// Offsets of the source topics after the group's committed ones.
     pub lag: Option<i64>,
+    /// The records that it could not use, on all servers.
+    pub skipped_records: Option<u64>,
+    pub guarantee: &'static str,
 }

@@ -43,6 +43,8 @@ pub(crate) struct Entry {
 pub(crate) struct Origin {
     pub user: String,
     sequence: u64,
+    /// How often it was resumed or replaced. Either starts a query again that an error has stopped.
+    pub restarts: u64,
 }
 
 /// The result of all commands so far.
@@ -107,10 +109,14 @@ impl State {
         let Entry { sequence, user, .. } = entry;
         let ended = self.origins.extract_if(.., |id, _| self.catalog.query(id).is_none());
         self.terminated.extend(ended.map(|(id, origin)| application(origin.sequence, &id)));
+        for (id, origin) in &mut self.origins {
+            let is_resumed = matches!(&command.change, headwater_sql::Change::SetPaused(chosen, false) if chosen.as_ref().is_none_or(|it| it == id));
+            origin.restarts += u64::from(is_resumed || command.query().is_some_and(|query| query.id == *id));
+        }
         if let Some(query) = command.query() {
             self.origins
                 .entry(query.id.clone())
-                .or_insert(Origin { user: String::new(), sequence })
+                .or_insert(Origin { user: String::new(), sequence, restarts: 0 })
                 .user
                 .clone_from(&user);
         }

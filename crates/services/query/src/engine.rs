@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
+use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -11,12 +12,13 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::ErrorCode;
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
-use headwater_sql::{Host, ProcessingError, TopicInfo, Topics, WriterSchema};
-use headwater_streams::topology::RawRecord;
+use headwater_sql::{Host, KeyPlacement, ProcessingError, TopicInfo, Topics, WriterSchema};
+use headwater_streams::topology::{RawRecord, UnusableRecord};
 use tokio::runtime::Handle;
 
 use crate::server::{Call, Server, lock};
 use crate::transient;
+use crate::unusable::Diagnostics;
 
 /// The compiled schemas that one query keeps.
 const MAX_SCHEMAS: usize = 1_000;
@@ -47,6 +49,7 @@ pub(crate) fn registry_access(
 /// The host of one statement or query.
 pub(crate) struct QueryHost {
     server: Arc<Server>,
+    pub diagnostics: Mutex<Diagnostics>,
     pub query_id: String,
     authorization: Option<HeaderValue>,
     registry: OnceLock<Result<RegistryClient, String>>,
@@ -63,6 +66,7 @@ impl QueryHost {
     ) -> Arc<QueryHost> {
         Arc::new(QueryHost {
             server: Arc::clone(server),
+            diagnostics: Mutex::default(),
             query_id: query_id.to_owned(),
             authorization,
             registry: OnceLock::new(),
@@ -70,6 +74,18 @@ impl QueryHost {
             error_count: AtomicU64::new(0),
             first_error: OnceLock::new(),
         })
+    }
+
+    /// The warnings since the last call.
+    pub(crate) fn take_warnings(&self) -> Vec<String> {
+        let mut warnings = std::mem::take(&mut lock(&self.diagnostics).warnings);
+        if let (count @ 1.., Some(first)) =
+            (self.error_count.swap(0, Ordering::Relaxed), self.first_error.get())
+        {
+            let log = &self.server.processing_log.topic;
+            warnings.push(format!("Errors in records: {count}; see the topic {log}. The first: {first}"));
+        }
+        warnings
     }
 
     pub(crate) fn as_host(self: &Arc<Self>) -> Arc<dyn Host> {
@@ -150,6 +166,23 @@ impl Host for QueryHost {
         self.first_error.get_or_init(|| error.message.clone());
         self.server.processing_log.write(&self.query_id, &error);
     }
+
+    fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
+        self.log(record.into());
+        lock(&self.diagnostics).policy.decide(record.cause)
+    }
+
+    fn warn(&self, message: String) {
+        const MAX_WARNINGS: usize = 20;
+        let warnings = &mut lock(&self.diagnostics).warnings;
+        if warnings.len() < MAX_WARNINGS && !warnings.contains(&message) {
+            warnings.push(message);
+        }
+    }
+
+    fn warns_of_null_rules(&self) -> bool {
+        lock(&self.diagnostics).warns_of_null_rules
+    }
 }
 
 /// With the caller's credentials. The planner runs in `block_in_place`, where the runtime can be waited for.
@@ -181,8 +214,21 @@ impl Topics for Call {
     }
 
     fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String> {
-        let sampled = Handle::current().block_on(transient::sample(self, topic, count));
-        sampled.map_err(|it| {
+        self.wait_for(transient::sample(self, topic, count))
+    }
+
+    fn key_placement(&self, topic: &str) -> Result<KeyPlacement, String> {
+        self.wait_for(transient::key_placement(self, topic))
+    }
+
+    fn processing_log(&self) -> &str {
+        &self.server.processing_log.topic
+    }
+}
+
+impl Call {
+    fn wait_for<T>(&self, work: impl Future<Output = crate::failure::Result<T>>) -> Result<T, String> {
+        Handle::current().block_on(work).map_err(|it| {
             if it.status() == axum::http::StatusCode::FORBIDDEN { self.deny(it.message) } else { it.message }
         })
     }

@@ -103,7 +103,9 @@ impl From<headwater_client::Error> for Failure {
 impl From<headwater_sql::Error> for Failure {
     fn from(error: headwater_sql::Error) -> Failure {
         let failure = match error.kind {
-            headwater_sql::ErrorKind::Statement => Failure::statement(error.to_string()),
+            headwater_sql::ErrorKind::Statement | headwater_sql::ErrorKind::Misfit => {
+                Failure::statement(error.to_string())
+            }
             headwater_sql::ErrorKind::Unavailable => Failure::unavailable(error.to_string()),
         };
         Failure { cause: Some(Box::new(error)), ..failure }

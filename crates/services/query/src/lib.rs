@@ -8,6 +8,7 @@
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
 //! | `engine.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, the log of bad records |
+//! | `unusable.rs` | the policy for records that a query cannot use |
 //!
 //! **Invariants.** A command takes effect only on the exact catalog on which it was planned and authorized. A transient query reads
 //! with its caller's credentials, and no faster than its response is read. Only persistent queries use the services' principal for
@@ -29,6 +30,7 @@ mod settings;
 pub mod shell;
 mod statements;
 mod transient;
+mod unusable;
 
 use headwater_host::Service;
 

@@ -1,31 +1,30 @@
 //! Runs the catalog's queries. Every server runs an instance of each, and the query's streams group spreads the partitions.
 
+mod creation;
+mod launch;
+pub(crate) mod offsets;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{
-    Host as _, PersistentQuery, ProcessingError, ProcessingErrorKind, SourceKind, TableStore,
-};
-use headwater_streams::{BadRecords, Connect as _, Running};
+use headwater_sql::{PersistentQuery, TableStore};
+use headwater_streams::Running;
+use headwater_streams::topology::Cause;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::catalog::State;
-use crate::engine::QueryHost;
-use crate::failure::Result;
-use crate::properties::{self, OFFSET_RESET, STREAMS};
 use crate::server::{Server, lock};
-use crate::transient::offsets;
+pub(crate) use creation::{complete, guarantee};
+use launch::{QueryError, start};
+pub(crate) use offsets::commit_start_offsets;
 
 /// The pause before a failed query is started again doubles within this range.
 const BACKOFF: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(60);
-/// Within the host's limit for a shutdown.
-const CLOSE_TIMEOUT_MS: u64 = 8_000;
 
 /// A query on this server.
 #[derive(Clone, Default)]
@@ -34,6 +33,7 @@ pub(crate) struct Instance {
     pub table: Option<TableStore>,
     /// Why it last failed, until it runs again.
     pub error: Option<String>,
+    unusable_records: BTreeMap<Cause, u64>,
 }
 
 /// The instances by their application, from before their start until they have stopped.
@@ -49,7 +49,14 @@ impl Instances {
         change(lock(&self.0).entry(application.to_owned()).or_default());
     }
 
+    fn count_unusable(&self, application: &str, cause: Cause) {
+        if let Some(instance) = lock(&self.0).get_mut(application) {
+            *instance.unusable_records.entry(cause).or_default() += 1;
+        }
+    }
+
     pub(crate) fn write_metrics(&self, text: &mut Text) {
+        const SKIPPED: &str = "headwater_sql_query_skipped_records_total";
         const PROCESSED: &str = "headwater_sql_query_processed_records_total";
         const FAILED: &str = "headwater_sql_query_failed";
         let instances = lock(&self.0).clone();
@@ -61,6 +68,12 @@ impl Instances {
         for (query, running) in instances.iter().filter_map(|(query, it)| Some((query, it.running.as_ref()?)))
         {
             text.sample(PROCESSED, &[("query", query)], running.metrics().processed_records);
+        }
+        text.family(SKIPPED, Kind::Counter, "Records that a persistent query could not use on this server.");
+        for (query, instance) in &instances {
+            for (cause, count) in &instance.unusable_records {
+                text.sample(SKIPPED, &[("query", query), ("cause", cause.name())], *count);
+            }
         }
         text.family(
             FAILED,
@@ -77,6 +90,8 @@ struct Supervised {
     query: PersistentQuery,
     stop: CancellationToken,
     task: JoinHandle<()>,
+    /// [`Origin::restarts`](crate::catalog::Origin::restarts) at the last change of the catalog.
+    restarts: u64,
 }
 
 /// Starts and stops instances as the catalog changes.
@@ -91,8 +106,14 @@ pub(crate) async fn reconcile(
         let active = state.catalog.queries().filter(|query| !query.paused && !stop.is_cancelled());
         let wanted: BTreeMap<String, &PersistentQuery> =
             active.map(|query| (state.application(&query.id), query)).collect();
-        let outdated: Vec<_> =
-            supervised.extract_if(.., |name, it| wanted.get(name) != Some(&&it.query)).collect();
+        let restarts =
+            |query: &PersistentQuery| state.origins.get(&query.id).map_or(0, |origin| origin.restarts);
+        let is_outdated = |name: &String, it: &mut Supervised| {
+            let is_resumed = std::mem::replace(&mut it.restarts, restarts(&it.query)) != it.restarts;
+            wanted.get(name) != Some(&&it.query)
+                || is_resumed && server.persistent.get(name).is_some_and(|it| it.error.is_some())
+        };
+        let outdated: Vec<_> = supervised.extract_if(.., is_outdated).collect();
         outdated.iter().for_each(|(_, it)| it.stop.cancel());
         for (application, it) in outdated {
             // A panic has been logged, and the instance was dropped with its task.
@@ -108,7 +129,7 @@ pub(crate) async fn reconcile(
                 let stop = stop.child_token();
                 let task =
                     tokio::spawn(supervise(Arc::clone(&server), application, query.clone(), stop.clone()));
-                Supervised { query: query.clone(), stop, task }
+                Supervised { query: query.clone(), stop, task, restarts: restarts(query) }
             });
         }
         if let Some(Err(_)) = stop.run_until_cancelled(states.changed()).await {
@@ -127,10 +148,20 @@ async fn supervise(
     loop {
         let began = Instant::now();
         let Err(error) = run(&server, &application, &query, &stop).await else { return };
-        tracing::error!(query = query.id, error, "a persistent query failed; it will be started again");
-        server
-            .persistent
-            .update(&application, |it| *it = Instance { error: Some(error), ..Instance::default() });
+        tracing::error!(
+            query = query.id,
+            error = error.message,
+            restarts = !error.is_permanent,
+            "a persistent query failed"
+        );
+        server.persistent.update(&application, |it| {
+            it.running = None;
+            it.table = None;
+            it.error = Some(error.message);
+        });
+        if error.is_permanent {
+            return;
+        }
         pause = if began.elapsed() > *BACKOFF.end() { *BACKOFF.start() } else { pause };
         if stop.run_until_cancelled(tokio::time::sleep(pause)).await.is_none() {
             return;
@@ -145,11 +176,11 @@ async fn run(
     application: &str,
     query: &PersistentQuery,
     stop: &CancellationToken,
-) -> std::result::Result<(), String> {
+) -> Result<(), QueryError> {
     let Some(started) = stop.run_until_cancelled(start(server, application, query)).await else {
         return Ok(());
     };
-    let (running, table) = started.map_err(|error| error.to_string())?;
+    let (running, table) = started?;
     let running = Arc::new(running);
     server.persistent.update(application, |it| (it.running, it.table) = (Some(Arc::clone(&running)), table));
     let until_failed = async {
@@ -158,90 +189,10 @@ async fn run(
         running.until_stopped().await
     };
     if let Some(outcome) = stop.run_until_cancelled(until_failed).await {
-        return Err(outcome.err().map_or_else(|| "it has stopped".to_owned(), |error| error.to_string()));
+        return Err(outcome.err().map_or_else(|| QueryError::temporary("it has stopped"), QueryError::from));
     }
     if let Err(error) = running.close().await {
         tracing::warn!(query = query.id, %error, "a persistent query did not stop cleanly");
     }
     Ok(())
-}
-
-async fn start(
-    server: &Arc<Server>,
-    application: &str,
-    query: &PersistentQuery,
-) -> std::result::Result<(Running, Option<TableStore>), Box<dyn std::error::Error + Send + Sync>> {
-    let context = &server.context;
-    let host = QueryHost::new(server, &query.id, context.own_authorization());
-    let built = tokio::task::block_in_place(|| query.plan.build(&server.name(application), &host.as_host()))?;
-    let mut instance = built.topology.connect_with(&context.clients().config()?);
-    for (name, value) in properties::effective(context.settings(), &query.properties) {
-        // The start offsets were committed when the query was created.
-        if let Some(name) = name.strip_prefix(STREAMS).filter(|_| name != OFFSET_RESET) {
-            instance = instance.set(name, value);
-        }
-    }
-    let instance = instance
-        .state_dir(context.state_directory().await?)
-        .set("application.server", context.advertised_address())
-        .set("consumer.isolation.level", "read_committed")
-        .set("close.timeout.ms", CLOSE_TIMEOUT_MS)
-        .bad_records(BadRecords::Skip)
-        .on_skipped_record(move |record| {
-            let message =
-                format!("Partition {}, offset {}: {}", record.partition, record.offset, record.reason);
-            host.log(ProcessingError {
-                kind: ProcessingErrorKind::Deserialization,
-                message,
-                topic: Some(record.topic.clone()),
-            });
-        });
-    Ok((instance.start().await?, built.table))
-}
-
-/// Commits the end offsets of a new query's streams, unless it is to start at their beginning. So it processes exactly the records
-/// that are written after its statement, however long its group takes to start. Tables are always read from the beginning.
-pub(crate) async fn commit_start_offsets(
-    server: &Server,
-    application: &str,
-    query: &PersistentQuery,
-) -> Result<()> {
-    if properties::effective(server.context.settings(), &query.properties)
-        .get(OFFSET_RESET)
-        .is_some_and(|it| it == "earliest")
-    {
-        return Ok(());
-    }
-    let (admin, mut ends) = (server.context.clients().admin()?, Vec::new());
-    for source in query.plan.sources() {
-        if source.kind == SourceKind::Stream {
-            let partitions = offsets::partitions(&admin, &source.topic).await?;
-            let listed =
-                offsets::list(&admin, &partitions, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
-            ends.extend(partitions.into_iter().zip(listed.into_iter().map(Into::into)));
-        }
-    }
-    if ends.is_empty() {
-        Ok(())
-    } else {
-        Ok(admin.alter_group_offsets(&server.name(application), ends).await?)
-    }
-}
-
-/// The offsets of a query's source topics that its group has not committed.
-pub(crate) async fn lag(server: &Server, application: &str, query: &PersistentQuery) -> Result<i64> {
-    let (admin, group) = (server.context.clients().admin()?, server.name(application));
-    let committed =
-        admin.run(async move |admin| admin.list_group_offsets(&group, None, false).await).await??;
-    let committed: BTreeMap<_, _> =
-        committed.into_iter().filter_map(|(at, it)| Some((at, it.ok()??.offset))).collect();
-    let mut lag = 0;
-    for source in query.plan.sources() {
-        for range in offsets::ranges(&admin, &source.topic).await? {
-            lag += (range.end
-                - committed.get(&range.partition).map_or(range.start, |it| range.start.max(*it)))
-            .max(0);
-        }
-    }
-    Ok(lag)
 }

@@ -13,6 +13,7 @@ use crate::settings::ROWS;
 pub(crate) type Properties = BTreeMap<String, String>;
 
 pub(crate) const STREAMS: &str = "ksql.streams.";
+pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
 /// Switches of ksqlDB for what is always on here. Scripts set them.
 const WITHOUT_EFFECT: &[&str] = &[
@@ -23,23 +24,47 @@ const WITHOUT_EFFECT: &[&str] = &[
     "ksql.suppress.enabled",
 ];
 
+/// The beginnings of ksqlDB's tuning properties. Ignoring them is harmless, but gets a warning.
+const IGNORED: &[&str] = &[
+    "ksql.query.pull.",
+    "ksql.query.push.v2.",
+    "ksql.functions.collect_",
+    "max.poll.",
+    "fetch.",
+    "max.partition.fetch.bytes",
+    "buffered.records.per.partition",
+    "poll.ms",
+    "linger.ms",
+    "batch.size",
+    "buffer.memory",
+    "request.timeout.ms",
+    "session.timeout.ms",
+    "topology.optimization",
+];
+
+pub(crate) fn is_ignored(name: &str) -> bool {
+    let lower = name.trim().to_lowercase();
+    let bare =
+        lower.trim_start_matches(STREAMS).trim_start_matches("consumer.").trim_start_matches("producer.");
+    IGNORED.iter().any(|prefix| bare.starts_with(prefix)) && !WITHOUT_EFFECT.contains(&bare)
+}
+
 fn settable() -> impl Iterator<Item = &'static Definition> {
-    let is_settable =
-        |name: &str| ["streams.", "output.", "persistence."].iter().any(|it| name.starts_with(it));
+    let is_settable = |name: &str| {
+        ["streams.", "output.", "persistence.", "errors.", "source."].iter().any(|it| name.starts_with(it))
+    };
     ROWS.iter().filter(move |row| is_settable(row.name))
 }
 
 /// The setting of a property; `None` for one without effect.
 fn find(name: &str) -> Result<Option<&'static Definition>> {
     let lower = name.trim().to_lowercase().replace("cache.max.bytes.buffering", "statestore.cache.max.bytes");
-    let is_named = |row: &&Definition| match lower.strip_prefix("ksql.") {
-        Some(rest) => row.name == rest,
-        None => row.name.strip_prefix("streams.") == Some(&lower),
-    };
+    let full = lower.strip_prefix("ksql.").map_or_else(|| format!("streams.{lower}"), str::to_owned);
+    let is_named = |row: &&Definition| row.name == full || row.name.replace("producer.", "") == full;
     match settable().find(is_named) {
-        None if !WITHOUT_EFFECT.contains(&lower.as_str()) => Err(Failure::statement(format!(
-            "The property '{name}' cannot be set. SHOW PROPERTIES lists those that can."
-        ))),
+        None if !WITHOUT_EFFECT.contains(&lower.as_str()) && !is_ignored(name) => Err(Failure::statement(
+            format!("The property '{name}' cannot be set. SHOW PROPERTIES lists those that can."),
+        )),
         row => Ok(row),
     }
 }
@@ -78,6 +103,14 @@ pub(crate) fn all(
     })
 }
 
+/// What a new persistent query keeps. The server's settings for running queries are left out, so that a change applies to all.
+pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
+    let mut properties = effective(settings, session);
+    let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;
+    properties.retain(|name, _| !follows_server(name) || session.contains_key(name));
+    properties
+}
+
 /// The properties that have a value.
 pub(crate) fn effective(settings: &Settings, overrides: &Properties) -> Properties {
     all(settings, overrides).filter_map(|(name, value)| Some((name, value?))).collect()
@@ -94,11 +127,13 @@ mod tests {
             ("auto.offset.reset", "EARLIEST"),
             ("ksql.streams.cache.max.bytes.buffering", "0"),
             ("processing.guarantee", "exactly_once"),
+            ("ksql.streams.consumer.max.poll.records", "5"),
+            ("compression.type", "LZ4"),
             ("ksql.query.pull.table.scan.enabled", "true"),
         ] {
             set(&mut properties, name, value).expect(name);
         }
-        assert_eq!(properties.values().collect::<Vec<_>>(), ["earliest", "exactly_once_v2", "0"]);
+        assert_eq!(properties.values().collect::<Vec<_>>(), ["earliest", "exactly_once_v2", "lz4", "0"]);
         for (name, value) in [
             ("bootstrap.servers", "a:1"),
             ("ksql.service.id", "a"),

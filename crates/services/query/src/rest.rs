@@ -43,6 +43,7 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/names", get(async |call: Call| inspect::names(&call).await.map(Json)))
         .route("/queries", get(async |call: Call| inspect::running_queries(&call).await.map(Json)))
         .route(pull::STORE_PATH, post(pull::serve))
+        .route(pull::PAGE_PATH, post(pull::serve_page))
         .with_state(server)
 }
 

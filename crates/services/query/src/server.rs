@@ -83,6 +83,8 @@ impl Server {
             let log = CatalogLog::open(&self.context, &self.name("catalog")).await?;
             self.context
                 .spawn("queries", |stop| persistent::reconcile(Arc::clone(self), log.subscribe(), stop));
+            self.context
+                .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(self), log.subscribe(), stop));
             self.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(self), log.subscribe(), stop));
             Ok(log)
         };

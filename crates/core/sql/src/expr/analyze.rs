@@ -8,6 +8,7 @@ use super::{Expr, Op};
 use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
 use crate::error::{Error, Result, suggestion};
 use crate::host::Host;
+use crate::limits::MAX_OPERATORS;
 use crate::types::{Field, Type};
 use crate::{cast, temporal};
 
@@ -18,20 +19,41 @@ pub(crate) struct Analyzer<'a> {
     pub host: &'a Arc<dyn Host>,
     /// Whether SUM has a type that does not overflow. In ksqlDB it has that of its argument.
     pub widens_sums: bool,
+    /// The columns of the result, for names in HAVING and ORDER BY that the scope lacks.
+    pub aliases: Vec<(String, Expr)>,
+    /// The nodes that aliases have added, each of which copies an expression.
+    copied_nodes: usize,
     /// The parameters of the enclosing lambdas.
     pub(super) variables: Vec<(String, Type)>,
 }
 
 impl<'a> Analyzer<'a> {
     pub fn new(scope: &'a Scope, host: &'a Arc<dyn Host>) -> Analyzer<'a> {
-        Analyzer { scope, host, widens_sums: false, variables: Vec::new() }
+        Analyzer {
+            scope,
+            host,
+            widens_sums: false,
+            aliases: Vec::new(),
+            copied_nodes: 0,
+            variables: Vec::new(),
+        }
     }
 
     pub fn expr(&mut self, expr: &ast::Expr) -> Result<Expr> {
         let typed = match &expr.kind {
             ExprKind::Column { source, name } => self.column(source.as_deref(), name),
             ExprKind::Call(name) => self.call(name, &expr.args),
-            kind => self.all(&expr.args).and_then(|args| operator(kind, args).map_err(Error::new)),
+            ExprKind::Arithmetic(operator) if let Some(args) = interval_arguments(*operator, &expr.args) => {
+                self.call("ADD_INTERVAL", &args)
+            }
+            kind => self.all(&expr.args).and_then(|args| {
+                if self.scope.has_inferred_columns {
+                    inferred_operator(kind, args)
+                } else {
+                    operator(kind, args)
+                }
+                .map_err(Error::new)
+            }),
         };
         typed.map_err(|error| error.or_at(expr.position))
     }
@@ -49,15 +71,73 @@ impl<'a> Analyzer<'a> {
         boolean(self.expr(expr)?, clause).map_err(|message| Error::at(expr.position, message))
     }
 
-    fn column(&self, source: Option<&str>, name: &str) -> Result<Expr> {
+    fn column(&mut self, source: Option<&str>, name: &str) -> Result<Expr> {
         match self.variables.iter().rposition(|(variable, _)| source.is_none() && variable == name) {
             Some(index) => Ok(Expr::new(Op::Variable(index), self.variables[index].1.clone(), Vec::new())),
+            None if source.is_none()
+                && !self.scope.has_name(name)
+                && let Some((_, expr)) = self.aliases.iter().find(|it| it.0 == name) =>
+            {
+                self.copied_nodes += node_count(expr);
+                if self.copied_nodes > MAX_OPERATORS {
+                    return Err(Error::new(format!(
+                        "The aliases expand to more than {MAX_OPERATORS} operators."
+                    )));
+                }
+                Ok(expr.clone())
+            }
             None => Ok(self.scope.resolve(source, name)?.expr.clone()),
         }
     }
 }
 
 type Typed = Result<Expr, String>;
+
+fn node_count(expr: &Expr) -> usize {
+    1 + expr.args.iter().map(node_count).sum::<usize>()
+}
+
+/// The arguments of ADD_INTERVAL, if the operator adds or subtracts an INTERVAL.
+fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<ast::Expr>> {
+    let (time, sign, months, milliseconds) = match (&args[0].kind, operator, &args[1].kind) {
+        (_, Arithmetic::Add, ExprKind::Interval { months, milliseconds }) => {
+            (&args[0], 1, months, milliseconds)
+        }
+        (_, Arithmetic::Subtract, ExprKind::Interval { months, milliseconds }) => {
+            (&args[0], -1, months, milliseconds)
+        }
+        (ExprKind::Interval { months, milliseconds }, Arithmetic::Add, _) => {
+            (&args[1], 1, months, milliseconds)
+        }
+        _ => return None,
+    };
+    let number = |count: &i64| ast::Expr {
+        kind: ExprKind::Literal(Literal::BigInt(count.saturating_mul(sign))),
+        args: Vec::new(),
+        position: time.position,
+    };
+    Some(vec![time.clone(), number(months), number(milliseconds)])
+}
+
+/// As [`operator`], but a field may have the spelling of its records, and text compares as a time with a literal that is one.
+fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
+    let is_time = |arg: &Expr| matches!(&arg.op, Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some());
+    match kind {
+        ExprKind::Field(name) => {
+            return field(args[0].clone(), name)
+                .or_else(|error| field(args.remove(0), &name.to_uppercase()).map_err(|_| error));
+        }
+        ExprKind::Compare(_) | ExprKind::Between | ExprKind::In
+            if args.iter().any(is_time) && args.iter().all(|arg| arg.ty == Type::String) =>
+        {
+            let normalized =
+                |arg| Expr::new(Op::Call("NORMALIZE_TIMESTAMP".to_owned()), Type::String, vec![arg]);
+            args = args.into_iter().map(normalized).collect();
+        }
+        _ => {}
+    }
+    operator(kind, args)
+}
 
 fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
     let predicate = |op, args| Ok(Expr::new(op, Type::Boolean, args));
@@ -96,6 +176,9 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
         ExprKind::Cast(ty) => Err(format!("{} cannot be cast to {ty}.", args[0].ty)),
         ExprKind::Array | ExprKind::Map | ExprKind::Struct(_) => {
             constructor(kind, args).and_then(|expr| expr.ty.check_size().map(|()| expr))
+        }
+        ExprKind::Interval { .. } => {
+            Err("An INTERVAL can only be added to a date or timestamp, or subtracted from one.".to_owned())
         }
         ExprKind::Lambda(_) | ExprKind::Column { .. } | ExprKind::Call(_) => {
             Err("Only FILTER, TRANSFORM and REDUCE take a lambda.".to_owned())
@@ -189,13 +272,27 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>, String
                 let ms =
                     temporal::parse_timestamp(text).ok_or_else(|| cast::invalid(text, &Type::Timestamp))?;
                 *arg = Expr::literal(Literal::BigInt(ms), Type::BigInt);
+            } else if matches!(arg.ty, Type::Date | Type::Timestamp) {
+                *arg = Expr::new(
+                    Op::Call("UNIX_TIMESTAMP".to_owned()),
+                    Type::BigInt,
+                    vec![arg.clone().cast(&Type::Timestamp)],
+                );
             }
         }
     }
+    let may_have_time = |arg: &Expr| match &arg.op {
+        Op::Literal(Literal::String(text)) => temporal::parse_date_with_time(text).is_some(),
+        _ => arg.ty == Type::String,
+    };
     let mut common = Type::Null;
     for arg in &args {
         common = match (&common, &arg.ty) {
             (Type::Date, Type::Timestamp) | (Type::Timestamp, Type::Date) => Type::Timestamp,
+            // A text may have a time of day, which a conversion to DATE would drop.
+            (Type::String, Type::Date) | (Type::Date, Type::String) if args.iter().any(may_have_time) => {
+                Type::Timestamp
+            }
             (Type::String, time) | (time, Type::String) if time.is_temporal() => time.clone(),
             (known, ty) => known.common(ty).ok_or_else(|| {
                 format!("{} ({}) cannot be compared with {arg} ({ty}). Use CAST.", args[0], args[0].ty)

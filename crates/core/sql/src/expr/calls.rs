@@ -9,20 +9,31 @@ use crate::functions::{self, Body, Call, Function};
 use crate::temporal;
 use crate::types::Type;
 
+/// The names that other dialects have for some functions.
+const SYNONYMS: [(&str, &str); 7] = [
+    ("LENGTH", "LEN"),
+    ("LOWER", "LCASE"),
+    ("QUANTILE_CONT", "PERCENTILE_CONT"),
+    ("QUANTILE_DISC", "PERCENTILE_DISC"),
+    ("STDDEV", "STDDEV_SAMPLE"),
+    ("SUBSTR", "SUBSTRING"),
+    ("UPPER", "UCASE"),
+];
+
+/// The calendar functions also take a date, a text, or milliseconds such as ROWTIME.
+fn as_timestamp(expr: Expr) -> Expr {
+    match expr.ty {
+        Type::Date | Type::String => expr.cast(&Type::Timestamp),
+        Type::BigInt => Expr::new(Op::Call("FROM_UNIXTIME".to_owned()), Type::Timestamp, vec![expr]),
+        _ => expr,
+    }
+}
+
 impl Analyzer<'_> {
     pub(super) fn call(&mut self, name: &str, args: &[ast::Expr]) -> Result<Expr> {
+        let name = SYNONYMS.iter().find(|(synonym, _)| *synonym == name).map_or(name, |(_, own)| own);
         let Some(function) = functions::find(name) else {
-            const FOREIGN: [(&str, &str); 5] = [
-                ("UPPER", "UCASE"),
-                ("LOWER", "LCASE"),
-                ("LENGTH", "LEN"),
-                ("SUBSTR", "SUBSTRING"),
-                ("NOW", "UNIX_TIMESTAMP"),
-            ];
-            let hint = match FOREIGN.iter().find(|(foreign, _)| *foreign == name) {
-                Some((_, ours)) => format!(" Did you mean {ours}?"),
-                None => suggestion(name, functions::all().map(|function| function.name)),
-            };
+            let hint = suggestion(name, functions::all().map(|function| function.name));
             return Err(Error::new(format!("There is no function {name}.{hint}")));
         };
         if matches!(function.body, Body::Lambda) {
@@ -39,6 +50,8 @@ impl Analyzer<'_> {
             let expr = unit
                 .map_or_else(|| self.expr(arg), |ms| Ok(Expr::literal(Literal::BigInt(ms), Type::BigInt)))?;
             let expr = match (name, self.widens_sums, &expr.ty) {
+                ("DATE_PART" | "DATE_TRUNC", ..) if index == 1 => as_timestamp(expr),
+                ("ADD_INTERVAL", ..) if index == 0 => as_timestamp(expr),
                 ("SUM", true, Type::Integer) => expr.cast(&Type::BigInt),
                 ("SUM", true, &Type::Decimal { precision, scale }) => {
                     expr.cast(&Type::decimal(precision + 19, scale))

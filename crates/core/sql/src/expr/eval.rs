@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{Expr, Op, operators};
 use crate::ast::{Arithmetic, Comparison, Literal};
@@ -21,6 +22,8 @@ pub(crate) struct Program {
     root: Node,
     text: String,
     host: Arc<dyn Host>,
+    /// Cleared after its warning.
+    checks_null_rules: AtomicBool,
 }
 
 struct Node {
@@ -56,6 +59,8 @@ enum Kind {
     Call {
         body: Bound,
         takes_nulls: bool,
+        /// In standard SQL, `||` with a NULL is NULL.
+        is_concatenation: bool,
     },
     Filter,
     Transform,
@@ -70,6 +75,10 @@ struct Frame {
     /// Of the values that functions have made.
     bytes: usize,
     failure: Option<String>,
+    /// Whether an operator has had an operand for which standard SQL gives NULL.
+    has_met_null: bool,
+    /// Whether such an operator gives NULL.
+    is_standard: bool,
 }
 
 impl Program {
@@ -77,7 +86,12 @@ impl Program {
         const MAX_TEXT_BYTES: usize = 200;
         let mut text = expr.to_string();
         text.truncate(text.floor_char_boundary(MAX_TEXT_BYTES));
-        Ok(Program { root: compile(expr, host).map_err(Error::new)?, text, host: host.clone() })
+        Ok(Program {
+            root: compile(expr, host).map_err(Error::new)?,
+            text,
+            host: host.clone(),
+            checks_null_rules: host.warns_of_null_rules().into(),
+        })
     }
 
     pub fn all(exprs: &[Expr], host: &Arc<dyn Host>) -> Result<Vec<Program>> {
@@ -95,16 +109,31 @@ impl Program {
         if let Kind::Column(index) = self.root.kind {
             return row[index].clone();
         }
+        self.eval_checked(row, Value::eq)
+    }
+
+    /// `is_same` compares the result with that of standard SQL.
+    fn eval_checked(&self, row: &[Value], is_same: fn(&Value, &Value) -> bool) -> Value {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
         if let Some(failure) = frame.failure {
             log(&*self.host, format!("{} failed: {failure}", self.text));
         }
+        if frame.has_met_null
+            && self.checks_null_rules.load(Ordering::Relaxed)
+            && !is_same(&value, &self.root.eval(row, &mut Frame { is_standard: true, ..Frame::default() }))
+        {
+            self.checks_null_rules.store(false, Ordering::Relaxed);
+            let rules = "As in ksqlDB, a comparison with NULL is false, and || ignores NULL. Add IS NOT NULL or use COALESCE";
+            self.host
+                .warn(format!("For a NULL, {} has another result than in standard SQL. {rules}.", self.text));
+        }
         value
     }
 
     pub fn is_true(&self, row: &[Value]) -> bool {
-        matches!(self.eval(row), Value::Boolean(true))
+        let is_same = |a: &Value, b: &Value| (a.as_bool() == Some(true)) == (b.as_bool() == Some(true));
+        matches!(self.eval_checked(row, is_same), Value::Boolean(true))
     }
 }
 
@@ -144,7 +173,10 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node, String> {
         let mut frame = Frame::default();
         let value = node.eval(&[], &mut frame);
         // A large value is computed for each row, where it counts against the limit.
-        if frame.failure.is_none() && value.byte_size() <= MAX_STATEMENT_BYTES {
+        if frame.failure.is_none()
+            && !(frame.has_met_null && host.warns_of_null_rules())
+            && value.byte_size() <= MAX_STATEMENT_BYTES
+        {
             return Ok(Node { kind: Kind::Constant(value), args: Vec::new() });
         }
     }
@@ -190,16 +222,17 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Call(name) => {
             let function = functions::find(name).ok_or_else(|| format!("There is no function {name}."))?;
             let takes_nulls = function.takes_nulls;
+            let is_concatenation = name == "CONCAT";
             match (function.body, function.name) {
                 (Body::Plain(body) | Body::Table(body), _) => {
-                    Kind::Call { body: Box::new(body), takes_nulls }
+                    Kind::Call { body: Box::new(body), takes_nulls, is_concatenation }
                 }
                 (Body::Prepared(prepare), _) => {
                     let types: Vec<_> = expr.args.iter().map(|arg| arg.ty.clone()).collect();
                     let constants: Vec<_> = args.iter().map(|arg| arg.constant().cloned()).collect();
                     let body =
                         prepare(&Call { types: &types, constants: &constants, result: &expr.ty, host })?;
-                    return Ok((Kind::Call { body, takes_nulls }, false));
+                    return Ok((Kind::Call { body, takes_nulls, is_concatenation }, false));
                 }
                 (Body::Lambda, "FILTER") => Kind::Filter,
                 (Body::Lambda, "TRANSFORM") => Kind::Transform,
@@ -214,6 +247,19 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
 }
 
 impl Frame {
+    /// The result of a comparison with NULL.
+    fn unknown(&mut self) -> Option<bool> {
+        self.has_met_null = true;
+        (!self.is_standard).then_some(false)
+    }
+
+    fn compare(&mut self, operator: Comparison, left: &Value, right: &Value) -> Option<bool> {
+        if operator != Comparison::Distinct && (left.is_null() || right.is_null()) {
+            return self.unknown();
+        }
+        Some(operators::compare(operator, left, right))
+    }
+
     fn or_null(&mut self, outcome: Outcome) -> Value {
         outcome.unwrap_or_else(|failure| {
             self.failure.get_or_insert(failure);
@@ -256,6 +302,19 @@ impl Frame {
     }
 }
 
+/// OR if `decisive` is true, otherwise AND.
+fn junction(decisive: bool, operands: impl Iterator<Item = Option<bool>>) -> Option<bool> {
+    let mut result = Some(!decisive);
+    for operand in operands {
+        match operand {
+            Some(value) if value == decisive => return operand,
+            Some(_) => {}
+            None => result = None,
+        }
+    }
+    result
+}
+
 impl Node {
     fn constant(&self) -> Option<&Value> {
         if let Kind::Constant(value) = &self.kind { Some(value) } else { None }
@@ -287,13 +346,17 @@ impl Node {
                 frame.or_null(outcome)
             }
             Kind::Compare(operator) => {
-                operators::compare(*operator, &args[0].get(row, frame), &args[1].get(row, frame)).into()
+                let left = args[0].get(row, frame);
+                let right = args[1].get(row, frame);
+                frame.compare(*operator, &left, &right).into()
             }
             Kind::Cast(from, to) => {
                 let outcome = cast::cast(&args[0].get(row, frame), from, to);
                 frame.or_null(outcome)
             }
-            Kind::Call { body, takes_nulls } => self.call(body, *takes_nulls, row, frame),
+            Kind::Call { body, takes_nulls, is_concatenation } => {
+                self.call(body, *takes_nulls, *is_concatenation, row, frame)
+            }
             Kind::Case { has_operand } => self.case(*has_operand, row, frame),
             Kind::Array => Value::array(args.iter().map(|arg| arg.eval(row, frame))),
             Kind::Struct => Value::structure(args.iter().map(|arg| arg.eval(row, frame))),
@@ -307,31 +370,29 @@ impl Node {
 
     fn predicate(&self, row: &[Value], frame: &mut Frame) -> Option<bool> {
         let (first, rest) = (self.args[0].get(row, frame), &self.args[1..]);
-        let mut holds = |operator, other: &Node| operators::compare(operator, &first, &other.get(row, frame));
+        let mut holds = |operator, other: &Node| {
+            let other = other.get(row, frame);
+            frame.compare(operator, &first, &other)
+        };
         match &self.kind {
             Kind::Not => first.as_bool().map(|value| !value),
             Kind::IsNull => Some(first.is_null()),
             Kind::Between => {
-                Some(holds(Comparison::GreaterOrEqual, &rest[0]) && holds(Comparison::LessOrEqual, &rest[1]))
+                let bounds = [Comparison::GreaterOrEqual, Comparison::LessOrEqual].into_iter().zip(rest);
+                junction(false, bounds.map(|(operator, bound)| holds(operator, bound)))
             }
-            Kind::In => Some(rest.iter().any(|item| holds(Comparison::Equal, item))),
-            Kind::InSet(set) => Some(!first.is_null() && set.binary_search(&first).is_ok()),
+            Kind::In => junction(true, rest.iter().map(|item| holds(Comparison::Equal, item))),
+            Kind::InSet(set) if !first.is_null() && set.binary_search(&first).is_ok() => Some(true),
+            // NULL sorts first.
+            Kind::InSet(set) if first.is_null() || set.first().is_some_and(Value::is_null) => frame.unknown(),
+            Kind::InSet(_) => Some(false),
             Kind::Like(escape) => {
                 Some(operators::like(first.as_str()?, rest[0].get(row, frame).as_str()?, *escape))
             }
-            Kind::Junction(decisive) => {
-                let mut result = Some(!decisive);
-                for operand in
-                    [first.as_bool()].into_iter().chain(rest.iter().map(|arg| arg.get(row, frame).as_bool()))
-                {
-                    match operand {
-                        Some(value) if value == *decisive => return operand,
-                        Some(_) => {}
-                        None => result = None,
-                    }
-                }
-                result
-            }
+            Kind::Junction(decisive) => junction(
+                *decisive,
+                [first.as_bool()].into_iter().chain(rest.iter().map(|arg| arg.get(row, frame).as_bool())),
+            ),
             _ => unreachable!("eval handles the other kinds"),
         }
     }
@@ -345,12 +406,22 @@ impl Node {
         chosen.and_then(<[Node]>::last).map_or(Value::Null, |result| result.eval(row, frame))
     }
 
-    fn call(&self, body: &Bound, takes_nulls: bool, row: &[Value], frame: &mut Frame) -> Value {
+    fn call(
+        &self,
+        body: &Bound,
+        takes_nulls: bool,
+        is_concatenation: bool,
+        row: &[Value],
+        frame: &mut Frame,
+    ) -> Value {
         if frame.is_exhausted() {
             return Value::Null;
         }
-        let run = |args: &[Value]| {
-            if !takes_nulls && args.iter().any(Value::is_null) { Ok(Value::Null) } else { body(args) }
+        let takes_nulls = takes_nulls && !(is_concatenation && frame.is_standard);
+        let mut has_null = false;
+        let mut run = |args: &[Value]| {
+            has_null = args.iter().any(Value::is_null);
+            if has_null && !takes_nulls { Ok(Value::Null) } else { body(args) }
         };
         let outcome = match &self.args[..] {
             [only] => run(std::slice::from_ref(&only.get(row, frame))),
@@ -358,6 +429,7 @@ impl Node {
             [a, b, c] => run(&[a.eval(row, frame), b.eval(row, frame), c.eval(row, frame)]),
             args => run(&args.iter().map(|arg| arg.eval(row, frame)).collect::<Row>()),
         };
+        frame.has_met_null |= is_concatenation && has_null;
         let value = frame.or_null(outcome);
         frame.charge(value)
     }

@@ -85,6 +85,12 @@ impl Expr {
         if test(self) { Some(self) } else { self.args.iter().find_map(|arg| arg.find(test)) }
     }
 
+    /// Whether two evaluations for the same row can differ.
+    pub fn is_volatile(&self) -> bool {
+        const VOLATILE: [&str; 5] = ["NOW", "RANDOM", "UUID", "UNIX_DATE", "UNIX_TIMESTAMP"];
+        self.find(&|it| matches!(&it.op, Op::Call(name) if VOLATILE.contains(&name.as_str()))).is_some()
+    }
+
     /// The positions of the columns that it reads.
     pub fn columns(&self) -> Vec<usize> {
         self.as_column().into_iter().chain(self.args.iter().flat_map(Expr::columns)).collect()

@@ -50,6 +50,10 @@ pub(crate) struct Scope {
     pub entries: Vec<Entry>,
     /// The aliases of the sources.
     pub sources: Vec<String>,
+    /// The columns of USING, which a name without a source means. A later one hides an earlier one.
+    pub merged: Vec<Entry>,
+    /// Inferred names are in upper case whatever their spelling in the records, and inferred times are text.
+    pub has_inferred_columns: bool,
 }
 
 impl Scope {
@@ -62,11 +66,17 @@ impl Scope {
         {
             return Ok(bound);
         }
+        if let Some(merged) = self.merged.iter().rfind(|it| source.is_none() && it.name == name) {
+            return Ok(merged);
+        }
         let visible =
             || self.entries.iter().filter(|entry| source.is_none_or(|source| entry.source == source));
         let found: Vec<&Entry> = visible().filter(|entry| entry.name == name).collect();
         match found[..] {
             [entry] => Ok(entry),
+            [] if self.has_inferred_columns && visible().any(|entry| entry.name == name.to_uppercase()) => {
+                self.resolve(source, &name.to_uppercase())
+            }
             [] if [WINDOWSTART, WINDOWEND].contains(&name) => {
                 Err(Error::new(format!("{name} exists only for a windowed source or with a WINDOW clause.")))
             }

@@ -99,7 +99,8 @@ pub(crate) fn from_sample(
         .filter_map(|text| serde_json::from_str::<Tree>(text.trim_start_matches('\u{feff}')).ok());
     let objects: Vec<Tree> =
         trees.filter(|tree| part == Part::Value && matches!(tree, Tree::Object(_))).collect();
-    let ty = objects.iter().fold(Type::Null, |ty, tree| widen(ty, tree, 0));
+    let mut ty = Type::Null;
+    objects.iter().for_each(|tree| _ = widen(&mut ty, tree, 0));
     if let Type::Struct(fields) = upper_case(&settle(ty))
         && is_most(objects.len())
     {
@@ -114,34 +115,75 @@ pub(crate) fn from_sample(
     Ok(Some((FormatSpec::new(Format::Kafka), sole(ty))))
 }
 
-/// A type that also has the value of `tree`. STRING has any JSON.
-fn widen(ty: Type, tree: &Tree, depth: usize) -> Type {
-    match (ty, tree) {
-        (ty, Tree::Null) => ty,
+/// Finds the few values of a topic from which the same columns are inferred as from all.
+pub struct TypeSurvey(Type);
+
+impl Default for TypeSurvey {
+    fn default() -> TypeSurvey {
+        TypeSurvey(Type::Null)
+    }
+}
+
+impl TypeSurvey {
+    /// Whether a value is a JSON object that needs wider types than those before it.
+    pub fn widens(&mut self, value: &[u8]) -> bool {
+        let tree = serde_json::from_slice(value.strip_prefix("\u{feff}".as_bytes()).unwrap_or(value));
+        matches!(&tree, Ok(object @ Tree::Object(_)) if widen(&mut self.0, object, 0))
+    }
+}
+
+/// Makes a type also have the value of `tree`, and returns whether it has changed. STRING has any JSON.
+fn widen(ty: &mut Type, tree: &Tree, depth: usize) -> bool {
+    // The parser has only a double for an integer above BIGINT, such as an unsigned 64-bit id.
+    let is_long_integer = |number: f64| (i64::MAX as f64..1e38).contains(&number.abs());
+    let wider = match (&mut *ty, tree) {
+        (Type::String, _) | (_, Tree::Null) | (Type::Decimal { .. } | Type::Double, Tree::Integer(_)) => {
+            return false;
+        }
         _ if depth >= MAX_TYPE_DEPTH => Type::String,
         (Type::Null | Type::Boolean, Tree::Boolean(_)) => Type::Boolean,
         (Type::Null | Type::BigInt, Tree::Integer(_)) => Type::BigInt,
-        (Type::Null | Type::BigInt | Type::Double, Tree::Integer(_) | Tree::Double(_)) => Type::Double,
-        (Type::Null, Tree::Array(_)) => widen(Type::array(Type::Null), tree, depth),
-        (Type::Null, Tree::Object(_)) => widen(Type::Struct(Vec::new()), tree, depth),
+        (Type::Null | Type::BigInt | Type::Decimal { .. }, Tree::Double(number))
+            if is_long_integer(*number) =>
+        {
+            Type::decimal(38, 0)
+        }
+        (Type::Null | Type::BigInt | Type::Decimal { .. } | Type::Double, Tree::Double(_)) => Type::Double,
+        (Type::Null, Tree::Array(_) | Tree::Object(_)) => {
+            *ty = if matches!(tree, Tree::Array(_)) {
+                Type::array(Type::Null)
+            } else {
+                Type::Struct(Vec::new())
+            };
+            widen(ty, tree, depth);
+            return true;
+        }
         (Type::Array(item), Tree::Array(items)) => {
-            Type::array(items.iter().fold(*item, |ty, item| widen(ty, item, depth + 1)))
+            return items.iter().filter(|it| widen(item, it, depth + 1)).count() > 0;
         }
-        (Type::Struct(mut fields), Tree::Object(members)) => {
-            for (name, member) in members.iter().filter(|(name, _)| !name.is_empty()) {
-                match fields.iter().position(|field| field.name == *name) {
-                    Some(index) => {
-                        fields[index].ty =
-                            widen(std::mem::replace(&mut fields[index].ty, Type::Null), member, depth + 1)
-                    }
-                    None if fields.len() == MAX_SAMPLED_FIELDS => return Type::String,
-                    None => fields.push(Field::new(name, widen(Type::Null, member, depth + 1))),
-                }
-            }
-            Type::Struct(fields)
-        }
+        (Type::Struct(fields), Tree::Object(members)) => match widen_fields(fields, members, depth) {
+            Some(has_changed) => return has_changed,
+            None => Type::String,
+        },
         _ => Type::String,
+    };
+    std::mem::replace(ty, wider) != *ty
+}
+
+/// `None` if there are too many fields.
+fn widen_fields(fields: &mut Vec<Field>, members: &[(String, Tree)], depth: usize) -> Option<bool> {
+    let mut has_changed = false;
+    for (name, member) in members.iter().filter(|(name, _)| !name.is_empty()) {
+        let index = fields.iter().position(|field| field.name == *name).unwrap_or(fields.len());
+        if index == MAX_SAMPLED_FIELDS {
+            return None;
+        } else if index == fields.len() {
+            fields.push(Field::new(name, Type::Null));
+            has_changed = true;
+        }
+        has_changed |= widen(&mut fields[index].ty, member, depth + 1);
     }
+    Some(has_changed)
 }
 
 /// Makes STRING of what the sample left unknown.

@@ -25,6 +25,29 @@ pub(crate) fn read_row(bytes: &[u8]) -> Result<Row, String> {
     Input(bytes).list(0)
 }
 
+/// An upper bound of the bytes of some values.
+pub(crate) fn max_size(values: &[Value]) -> usize {
+    const TAG_AND_LENGTH: usize = 6;
+    let size = |value: &Value| match value {
+        Value::Null | Value::Boolean(_) => 1,
+        Value::String(text) => TAG_AND_LENGTH + text.len(),
+        Value::Bytes(bytes) => TAG_AND_LENGTH + bytes.len(),
+        Value::Decimal(number) => TAG_AND_LENGTH + 1 + number.as_bigint_and_scale().0.bits() as usize / 8,
+        Value::Array(items) | Value::Struct(items) => TAG_AND_LENGTH + max_size(items),
+        Value::Map(entries) => {
+            TAG_AND_LENGTH
+                + entries
+                    .keys()
+                    .chain(entries.values())
+                    .map(std::slice::from_ref)
+                    .map(max_size)
+                    .sum::<usize>()
+        }
+        _ => 11,
+    };
+    values.iter().map(size).sum()
+}
+
 pub(crate) fn write_varint(mut bits: u64, out: &mut Vec<u8>) {
     while bits >= 0x80 {
         out.push(bits as u8 | 0x80);
@@ -50,7 +73,7 @@ pub(crate) fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-fn write_list(values: &[Value], out: &mut Vec<u8>) {
+pub(crate) fn write_list(values: &[Value], out: &mut Vec<u8>) {
     write_long(values.len() as i64, out);
     values.iter().for_each(|value| write_value(value, out));
 }

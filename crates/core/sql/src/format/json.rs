@@ -29,7 +29,7 @@ pub enum JsonStyle {
 
 /// Reads a value of a type. Numbers may be strings, and dates and times numbers or text. Any JSON is a STRING, as its text.
 pub fn read_json(text: &str, ty: &Type) -> Outcome {
-    read(text, Seed { ty, exact: false })
+    read(text, Seed { ty, fit: Fit::Declared })
 }
 
 pub(super) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Result<S::Value, String> {
@@ -45,11 +45,30 @@ pub(super) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Res
     })
 }
 
+/// How closely a value has to match its type.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Fit {
+    Declared,
+    /// The types are inferred: a fraction in an integer is an error, and fields that are not used are not examined.
+    Sampled,
+    /// In addition, any value or member is an error that would have changed the inferred types.
+    Strict,
+}
+
+/// Whether inference from this scalar would keep the type.
+fn is_inferred_as(raw: &str, ty: &Type) -> bool {
+    match (raw.as_bytes()[0], ty) {
+        (b'n', _) | (b'"', Type::String) => true,
+        (b'"', _) | (_, Type::String) => false,
+        (_, Type::BigInt) => !raw.contains(['.', 'e', 'E']),
+        _ => true,
+    }
+}
+
 #[derive(Clone, Copy)]
 pub(super) struct Seed<'a> {
     pub ty: &'a Type,
-    /// Whether a fraction in an integer is an error.
-    pub exact: bool,
+    pub fit: Fit,
 }
 
 impl<'de> DeserializeSeed<'de> for Seed<'_> {
@@ -63,9 +82,15 @@ impl<'de> DeserializeSeed<'de> for Seed<'_> {
     }
 }
 
-fn scalar(raw: &str, Seed { ty, exact }: Seed<'_>) -> Outcome {
+fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) => Ok(Value::Null),
+        _ if fit == Fit::Strict && !is_inferred_as(raw, ty) => Err(cast::invalid(raw, ty)),
+        (_, Type::Decimal { scale: 0, .. })
+            if fit != Fit::Declared && cast::parse_decimal(raw).is_some_and(|it| !it.is_integer()) =>
+        {
+            Err(cast::invalid(raw, ty))
+        }
         (b'"', _) => {
             let text: Cow<'_, str> = if raw.contains('\\') {
                 serde_json::from_str::<String>(raw).map_err(|error| error.to_string())?.into()
@@ -78,7 +103,7 @@ fn scalar(raw: &str, Seed { ty, exact }: Seed<'_>) -> Outcome {
                 Type::Boolean => {
                     cast::parse_boolean(&text).map(Value::from).ok_or_else(|| cast::invalid(&text, ty))
                 }
-                _ if ty.is_temporal() && text.parse::<i64>().is_ok() => scalar(&text, Seed { ty, exact }),
+                _ if ty.is_temporal() && text.parse::<i64>().is_ok() => scalar(&text, Seed { ty, fit }),
                 _ => cast::parse(&text, ty),
             }
         }
@@ -90,8 +115,11 @@ fn scalar(raw: &str, Seed { ty, exact }: Seed<'_>) -> Outcome {
         (_, Type::Boolean | Type::Bytes) => Err(mismatch("a number", ty)),
         (_, Type::Double | Type::Decimal { .. }) => cast::parse(raw, ty),
         _ => {
-            let whole =
-                || raw.parse().ok().filter(|it: &f64| it.abs() < 9e18 && !(exact && it.fract() != 0.0));
+            let whole = || {
+                raw.parse()
+                    .ok()
+                    .filter(|it: &f64| it.abs() < 9e18 && !(fit != Fit::Declared && it.fract() != 0.0))
+            };
             from_number(
                 raw.parse()
                     .ok()
@@ -139,7 +167,7 @@ impl<'de> Visitor<'de> for Seed<'_> {
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
         match self.ty {
             Type::Struct(fields) => {
-                let row = Fields { fields, wanted: &[], capacity: fields.len(), exact: self.exact }
+                let row = Fields { fields, wanted: &[], capacity: fields.len(), fit: self.fit }
                     .visit_map(members)?;
                 Ok(Value::Struct(row.into()))
             }
@@ -161,7 +189,7 @@ pub(super) struct Fields<'a> {
     /// A string whose entry is false is skipped; no JSON is invalid for it. Empty if all are wanted.
     pub wanted: &'a [bool],
     pub capacity: usize,
-    pub exact: bool,
+    pub fit: Fit,
 }
 
 impl<'de> DeserializeSeed<'de> for Fields<'_> {
@@ -187,10 +215,17 @@ impl<'de> Visitor<'de> for Fields<'_> {
         let (mut row, mut hint) = (Row::with_capacity(self.capacity), 0);
         row.resize(self.fields.len(), Value::Null);
         while let Some(found) = members.next_key_seed(Member { fields: self.fields, hint })? {
+            // A query that reads all fields may be `SELECT *`.
+            if found.is_none()
+                && self.fit == Fit::Strict
+                && self.wanted.iter().take(self.fields.len()).all(|it| *it)
+            {
+                return Err(A::Error::custom("It has an unknown field."));
+            }
             hint = found.map_or(hint, |(index, _)| index + 1);
             let is_read = |&(index, is_exact): &(usize, bool)| {
-                let is_skipped =
-                    self.wanted.get(index) == Some(&false) && self.fields[index].ty == Type::String;
+                let is_skipped = self.wanted.get(index) == Some(&false)
+                    && (self.fit != Fit::Declared || self.fields[index].ty == Type::String);
                 !is_skipped && (is_exact || row[index].is_null())
             };
             let Some((index, _)) = found.filter(is_read) else {
@@ -198,7 +233,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
                 continue;
             };
             let Field { name, ty } = &self.fields[index];
-            let seed = Seed { ty, exact: self.exact };
+            let seed = Seed { ty, fit: self.fit };
             row[index] = if ty.is_nested() {
                 members.next_value_seed(seed)?
             } else {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part};
 
-use super::json::{self, Fields, Seed};
+use super::json::{self, Fields, Fit, Seed};
 use super::registry::Model;
 use super::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka, write_json,
@@ -26,6 +26,7 @@ pub(crate) struct RowReader {
     /// The columns that are not wanted may be left NULL. Empty if all are.
     wanted: Vec<bool>,
     capacity: usize,
+    fit: Fit,
 }
 
 /// The schema that is derived from the columns of PROTOBUF_NOSR, and its message.
@@ -45,6 +46,7 @@ impl RowReader {
             host: host.clone(),
             wanted: Vec::new(),
             capacity: columns.len(),
+            fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
         })
     }
@@ -56,6 +58,10 @@ impl RowReader {
             capacity: used.len().max(self.capacity + PSEUDO_COLUMNS.len()),
             ..self
         }
+    }
+
+    pub fn strict(self) -> RowReader {
+        RowReader { fit: Fit::Strict, ..self }
     }
 
     /// An empty row if there are no columns, or if the bytes represent null.
@@ -90,16 +96,14 @@ impl RowReader {
     }
 
     fn read_json(&self, bytes: &[u8]) -> Result<Row, String> {
-        let (text, exact) = (
-            std::str::from_utf8(bytes).map_err(|_| "It is not JSON, nor any text in UTF-8.")?,
-            self.spec.sampled,
-        );
+        let text = std::str::from_utf8(bytes).map_err(|_| "It is not JSON, nor any text in UTF-8.")?;
         if self.spec.unwrapped {
-            return json::read(text, Seed { ty: &self.record_type, exact }).map(|value| self.row_of(value));
+            return json::read(text, Seed { ty: &self.record_type, fit: self.fit })
+                .map(|value| self.row_of(value));
         }
         json::read(
             text,
-            Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, exact },
+            Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit },
         )
     }
 

@@ -23,7 +23,7 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
         origin: Origin::Value,
         expr: Expr::column(0, "X", Type::Integer),
     };
-    let scope = Scope { entries: vec![x], sources: Vec::new() };
+    let scope = Scope { entries: vec![x], ..Scope::default() };
     let call = Analyzer::new(&scope, host).expr(&parse_expression(function.example.0)?)?;
     let ty =
         if matches!(function.body, Body::Table(_)) { Type::array(call.ty.clone()) } else { call.ty.clone() };
@@ -35,10 +35,10 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
             emit_final: false,
             of_table: false,
         };
-        let aggregation = Aggregation::new(&aggregate, host, false)?;
+        let aggregation = Aggregation::in_memory(&aggregate, host)?;
         let mut states = aggregation.initial();
         for (x, sequence) in [Some(3), Some(1), Some(3), None].into_iter().zip(0..) {
-            aggregation.add(&mut states, &[x.into()], sequence);
+            aggregation.add(&mut states, &[x.into()], sequence)?;
         }
         aggregation.row(&[], None, &states).swap_remove(0)
     } else {

@@ -42,6 +42,10 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
     if matches!(expr, sql::Expr::Case { else_result: None, .. }) {
         args.push(Expr { kind: ExprKind::Literal(Literal::Null), args: Vec::new(), position });
     }
+    if matches!(expr, sql::Expr::ILike { .. }) {
+        let lower = |arg| Expr { kind: ExprKind::Call("LCASE".to_owned()), args: vec![arg], position };
+        args = args.into_iter().map(lower).collect();
+    }
     let mut converted = Expr { kind, args, position };
     if converted.kind == ExprKind::Compare(Comparison::Distinct) {
         return Ok(distinct(converted, expr, negated));
@@ -117,7 +121,8 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
         sql::Expr::InList { expr, list, negated } => {
             negated_if(*negated, parts(ExprKind::In, [&**expr].into_iter().chain(list)))
         }
-        sql::Expr::Like { negated, any: false, expr, pattern, escape_char } => {
+        sql::Expr::Like { negated, any: false, expr, pattern, escape_char }
+        | sql::Expr::ILike { negated, any: false, expr, pattern, escape_char } => {
             let escape = escape_char.as_ref().map(|escape| match &escape.value {
                 sql::Value::SingleQuotedString(text) => text.parse::<char>().ok(),
                 _ => None,
@@ -152,6 +157,11 @@ fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
         form::CAST => {
             parts(ExprKind::Cast(serde_json::from_str(&prefix.value).map_err(|_| unsupported())?), args)
         }
+        form::INTERVAL => {
+            let (months, milliseconds) = serde_json::from_str(&prefix.value).map_err(|_| unsupported())?;
+            parts(ExprKind::Interval { months, milliseconds }, args)
+        }
+        form::CASE => parts(ExprKind::Case { has_operand: false }, args),
         form::ARRAY => parts(ExprKind::Array, args),
         form::MAP => parts(ExprKind::Map, args),
         form::STRUCT => parts(

@@ -7,7 +7,7 @@ use super::dialect::StreamDialect;
 use super::{KEYWORDS, convert};
 use crate::ast::{Expr, ExprKind, Literal, Name};
 use crate::error::{Error, Position, Result, suggestion};
-use crate::limits::MAX_NESTING;
+use crate::limits::{MAX_DURATION_MS, MAX_NESTING};
 use crate::temporal;
 
 /// The words that are names only in quotes.
@@ -17,9 +17,6 @@ const RESERVED: &[&str] = &[
     "HAVING", "IN", "INNER", "IS", "JOIN", "LEFT", "LIKE", "LIMIT", "NOT", "NULL", "ON", "OR", "OUTER", "RIGHT", "SELECT", "THEN",
     "TRUE", "WHEN", "WHERE", "WINDOW", "WITH", "WITHIN",
 ];
-
-/// A thousand years.
-const MAX_DURATION_MS: i64 = 365_000 * temporal::DAY_MS;
 
 /// How `sqlparser` appends a position to a message.
 const AT_LINE: &str = " at Line: ";

@@ -12,9 +12,12 @@ use sqlparser::parser::{Parser, ParserError};
 use sqlparser::tokenizer::{Span, Token};
 
 use super::cursor::{Cursor, to_parser_error};
+use super::standard::cast_to;
 use crate::error::{Error, Result};
 use crate::limits::MAX_NESTING;
 use crate::types::Type;
+
+const SUBQUERY: &str = "A correlated subquery, or any subquery outside FROM,";
 
 #[derive(Debug)]
 pub(super) struct StreamDialect {
@@ -31,6 +34,10 @@ pub(super) mod form {
     pub const SUBSCRIPT: char = '[';
     /// The prefix is the type as JSON.
     pub const CAST: char = ':';
+    /// The prefix is the months and the milliseconds as JSON.
+    pub const INTERVAL: char = 'i';
+    /// WHEN, THEN and ELSE.
+    pub const CASE: char = '?';
     pub const ARRAY: char = 'a';
     /// Keys and values in turn.
     pub const MAP: char = 'm';
@@ -40,7 +47,7 @@ pub(super) mod form {
     pub const LAMBDA: char = '=';
 }
 
-fn node(form: char, prefix: impl Into<String>, span: Span, args: Vec<Expr>) -> Expr {
+pub(super) fn node(form: char, prefix: impl Into<String>, span: Span, args: Vec<Expr>) -> Expr {
     let prefix = Ident { value: prefix.into(), quote_style: Some(form), span };
     Expr::Prefixed { prefix, value: Box::new(Expr::Tuple(args)) }
 }
@@ -53,7 +60,7 @@ pub(super) fn precedence(token: &Token) -> Option<Precedence> {
         Token::Eq | Token::Neq | Token::Lt | Token::LtEq | Token::Gt | Token::GtEq => Precedence::Eq,
         Token::Word(word) => match word.keyword {
             Keyword::BETWEEN | Keyword::IN => Precedence::Between,
-            Keyword::LIKE => Precedence::Like,
+            Keyword::LIKE | Keyword::ILIKE => Precedence::Like,
             Keyword::IS => Precedence::Is,
             Keyword::AND => Precedence::And,
             Keyword::OR => Precedence::Or,
@@ -107,9 +114,11 @@ impl Cursor<'_, '_> {
                 self.word(first).is_some_and(|word| starts.iter().any(|it| it.eq_ignore_ascii_case(word)));
             if first == list || is_query && !matches!(self.peek(first + 1), Token::Comma | Token::RParen) {
                 (0..first).for_each(|_| self.advance());
-                return Err(
-                    self.expected_among("a list of values in parentheses (there are no subqueries)", &[])
-                );
+                return Err(if is_query {
+                    self.unsupported(SUBQUERY)
+                } else {
+                    self.expected_among("a list of values in parentheses", &[])
+                });
             }
         }
         Ok(())
@@ -126,6 +135,8 @@ impl Cursor<'_, '_> {
             } else if self.take_token(&Token::LBracket) {
                 expr = node(form::SUBSCRIPT, "", span, vec![expr, self.subexpr(0)?]);
                 self.expect_token(&Token::RBracket)?;
+            } else if self.take_token(&Token::DoubleColon) {
+                expr = cast_to(&self.data_type()?, span, expr);
             } else if *self.peek(0) == Token::Period {
                 return Err(Error::at(self.position(), "Use -> and not '.' for the field of a struct."));
             } else if *self.peek(0) == Token::DoubleEq {
@@ -170,10 +181,9 @@ impl Cursor<'_, '_> {
         } else if self.take("CASE") {
             self.parser.parse_case_expr().map_err(|error| self.error(error))
         } else if self.is("SELECT") {
-            Err(Error::at(
-                self.position(),
-                "There are no subqueries. Create a stream or table for the inner query.",
-            ))
+            Err(self.unsupported(SUBQUERY))
+        } else if let Some(literal) = self.typed_literal()? {
+            Ok(literal)
         } else if !matches!(self.peek(0), Token::Word(_)) || self.is_reserved() && !self.is("CAST") {
             Err(self.expected_among("an expression", &[]))
         } else if self.is("ARRAY") && *self.peek(1) == Token::LBracket {
@@ -205,9 +215,11 @@ impl Cursor<'_, '_> {
             "CAST" => {
                 let value = self.subexpr(0)?;
                 self.expect("AS")?;
-                let ty = serde_json::to_string(&self.data_type()?).expect("a type is JSON");
-                self.expect_token(end).map(|()| node(form::CAST, ty, span, vec![value]))
+                let ty = self.data_type()?;
+                self.expect_token(end).map(|()| cast_to(&ty, span, value))
             }
+            "EXTRACT" => self.extract(span),
+            "ROLLUP" | "CUBE" => Err(self.unsupported(&name)),
             "MAP" | "STRUCT" => {
                 let pairs = self.list_until(end, |cursor| {
                     let key = if name == "MAP" {
@@ -226,12 +238,21 @@ impl Cursor<'_, '_> {
                 ))
             }
             _ if self.take_token(&Token::Mul) => {
-                self.expect_token(end).map(|()| node(form::CALL, name, span, Vec::new()))
+                self.expect_token(end)?;
+                self.finish_call(&name, span, Vec::new())
             }
             "COUNT" if self.take("DISTINCT") => {
-                Ok(node(form::CALL, "COUNT_DISTINCT", span, self.list_until(end, Self::argument)?))
+                let args = self.list_until(end, Self::argument)?;
+                self.finish_call("COUNT_DISTINCT", span, args)
             }
-            _ => Ok(node(form::CALL, name, span, self.list_until(end, Self::argument)?)),
+            _ if self.is("DISTINCT") => Err(Error::at(
+                self.position(),
+                "Only COUNT takes DISTINCT. Use SELECT DISTINCT in a subquery.",
+            )),
+            _ => {
+                let args = self.list_until(end, Self::argument)?;
+                self.finish_call(&name, span, args)
+            }
         }
     }
 

@@ -8,7 +8,9 @@ mod cursor;
 mod dialect;
 mod query;
 mod script;
+mod standard;
 mod statement;
+mod subquery;
 mod types;
 
 use sqlparser::keywords::Keyword;
@@ -104,7 +106,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
 fn is_operator(token: &Token) -> bool {
     match token {
         Token::Word(word) => word.keyword == Keyword::NOT || dialect::precedence(token).is_some(),
-        Token::Arrow | Token::LBracket | Token::ShiftRight => true,
+        Token::Arrow | Token::LBracket | Token::DoubleColon | Token::ShiftRight => true,
         _ => dialect::precedence(token).is_some(),
     }
 }

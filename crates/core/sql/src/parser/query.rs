@@ -3,8 +3,10 @@
 use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
+use super::subquery::{self, Enclosing};
 use crate::ast::{
-    Direction, Emit, Expr, Join, JoinKind, Name, Query, Relation, SelectItem, Window, WindowShape, Within,
+    Direction, Emit, Expr, Join, JoinCondition, JoinKind, Name, Query, Relation, SelectItem, Window,
+    WindowShape, Within,
 };
 use crate::error::{Error, Result};
 use crate::limits::{MAX_SOURCES, MAX_WINDOWS_PER_RECORD};
@@ -24,11 +26,19 @@ const CLAUSES: [&str; 8] =
     ["WINDOW", "WHERE", "GROUP BY", "PARTITION BY", "HAVING", "EMIT", "ORDER BY", "LIMIT"];
 
 impl Cursor<'_, '_> {
-    pub(super) fn query(&mut self) -> Result<Box<Query>> {
+    /// A SELECT up to its ORDER BY.
+    pub(super) fn select(&mut self, enclosing: &Enclosing) -> Result<Query> {
         self.expect("SELECT")?;
         let (distinct, items) = (self.take("DISTINCT"), self.list(Self::select_item)?);
-        self.expect("FROM")?;
-        let (from, mut joins) = (self.relation()?, Vec::new());
+        let ends = matches!(self.peek(0), Token::EOF | Token::SemiColon | Token::RParen)
+            || ["UNION", "WHERE", "ORDER BY", "LIMIT"].iter().any(|it| self.is(it));
+        let from = if ends && !items.iter().any(|item| matches!(item, SelectItem::All(_))) {
+            subquery::relation("SUBQUERY", self.position(), Vec::new())
+        } else {
+            self.expect("FROM")?;
+            self.relation(enclosing)?
+        };
+        let mut joins = Vec::new();
         while let Some((_, kind)) = JOINS.iter().find(|(words, _)| self.take(words)) {
             if joins.len() + 1 >= MAX_SOURCES {
                 return Err(Error::at(
@@ -36,11 +46,20 @@ impl Cursor<'_, '_> {
                     format!("A query can read at most {MAX_SOURCES} sources."),
                 ));
             }
-            let (relation, within) = (self.relation()?, self.clause("WITHIN", Self::within)?);
-            self.expect("ON")?;
-            joins.push(Join { kind: *kind, relation, within, on: self.expr()? });
+            let relation = self.relation(enclosing)?;
+            let within = self.clause("WITHIN", Self::within)?;
+            let condition = if self.take("USING") {
+                JoinCondition::Using(self.parenthesized(Self::name)?)
+            } else {
+                self.expect("ON")?;
+                JoinCondition::On(self.expr()?)
+            };
+            joins.push(Join { kind: *kind, relation, within, condition });
         }
-        let query = Query {
+        if *self.peek(0) == Token::Comma || self.is("CROSS JOIN") || self.is("NATURAL JOIN") {
+            return Err(Error::at(self.position(), "A join needs JOIN … ON or JOIN … USING."));
+        }
+        Ok(Query {
             distinct,
             items,
             from,
@@ -52,14 +71,24 @@ impl Cursor<'_, '_> {
             having: self.clause("HAVING", Self::expr)?,
             emit: self
                 .clause("EMIT", |it| it.choose(&[("CHANGES", Emit::Changes), ("FINAL", Emit::Final)]))?,
-            order_by: self.clause("ORDER BY", |it| it.list(Self::sort_key))?.unwrap_or_default(),
-            limit: self.clause("LIMIT", Self::number)?,
-        };
+            order_by: Vec::new(),
+            limit: None,
+            offset: 0,
+        })
+    }
+
+    pub(super) fn order_and_limit(&mut self, query: &mut Query) -> Result<()> {
+        if let Some(operator) = ["INTERSECT", "EXCEPT"].iter().find(|it| self.is(it)) {
+            return Err(self.unsupported(operator));
+        }
+        query.order_by = self.clause("ORDER BY", |it| it.list(Self::sort_key))?.unwrap_or_default();
+        query.limit = self.clause("LIMIT", Self::number)?;
+        query.offset = self.clause("OFFSET", Self::number)?.unwrap_or(0);
         if let Some(clause) = CLAUSES.iter().find(|clause| self.is(clause)) {
             let message = format!("{clause} is out of place. The order is {}.", CLAUSES.join(", "));
             return Err(Error::at(self.position(), message));
         }
-        Ok(Box::new(query))
+        Ok(())
     }
 
     pub(super) fn clause<T>(
@@ -87,18 +116,32 @@ impl Cursor<'_, '_> {
     }
 
     fn alias(&mut self) -> Result<Option<Name>> {
-        let is_clause = self.is_reserved() || self.is("PARTITION BY") || self.is("ORDER BY");
+        // These words are not reserved, so what follows them decides.
+        const PHRASES: [&str; 8] = [
+            "PARTITION BY",
+            "ORDER BY",
+            "UNION ALL",
+            "UNION SELECT",
+            "INTERSECT SELECT",
+            "EXCEPT SELECT",
+            "CROSS JOIN",
+            "NATURAL JOIN",
+        ];
+        let is_clause = self.is_reserved()
+            || match self.peek(1) {
+                Token::LParen => self.is("USING") || self.is("UNION"),
+                Token::Number(..) => self.is("OFFSET"),
+                _ => PHRASES.iter().any(|phrase| self.is(phrase)),
+            };
         (self.take("AS") || matches!(self.peek(0), Token::Word(_)) && !is_clause)
             .then(|| self.name())
             .transpose()
     }
 
-    fn relation(&mut self) -> Result<Relation> {
+    fn relation(&mut self, enclosing: &Enclosing) -> Result<Relation> {
         if *self.peek(0) == Token::LParen {
-            return Err(Error::at(
-                self.position(),
-                "There are no subqueries. Create a stream or table for the inner query.",
-            ));
+            let relation = subquery::relation("SUBQUERY", self.position(), vec![self.subquery(enclosing)?]);
+            return Ok(Relation { alias: self.alias()?, ..relation });
         }
         if self.is_reserved() {
             self.name()?;
@@ -107,7 +150,9 @@ impl Cursor<'_, '_> {
         let spelling = self.spelling("the name of a stream, a table or a topic")?;
         position.length = position.length.max(spelling.chars().count() as u32);
         let text = if is_bare { spelling.to_uppercase() } else { spelling.clone() };
-        Ok(Relation { name: Name { text, position }, spelling, alias: self.alias()? })
+        let subquery =
+            enclosing.named.iter().rfind(|it| it.name.text == text).and_then(|it| it.subquery.clone());
+        Ok(Relation { name: Name { text, position }, spelling, subquery, alias: self.alias()? })
     }
 
     fn within(&mut self) -> Result<Within> {
@@ -166,6 +211,9 @@ impl Cursor<'_, '_> {
 
     /// The list of GROUP BY or PARTITION BY, which may be in parentheses as a whole.
     fn keys(&mut self) -> Result<Vec<Expr>> {
+        if self.is("GROUPING SETS") {
+            return Err(self.unsupported("GROUPING SETS"));
+        }
         let (start, mut depth) = (self.parser.index(), 0);
         let is_tuple = (start..).map(|index| &self.parser.token_at(index).token).find_map(|token| {
             match token {

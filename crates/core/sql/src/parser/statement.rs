@@ -51,7 +51,7 @@ const LISTINGS: [(&str, Listing); 13] = [
 
 impl Cursor<'_, '_> {
     pub(super) fn statement(&mut self) -> Result<Statement> {
-        if self.is("SELECT") {
+        if self.is("SELECT") || self.is("WITH") {
             return self.query().map(Statement::Select);
         }
         match STATEMENTS.iter().find(|(word, _)| self.take(word)) {
@@ -216,7 +216,7 @@ impl Cursor<'_, '_> {
     }
 
     fn explain(&mut self) -> Result<Statement> {
-        if ["SELECT", "CREATE", "INSERT"].iter().any(|word| self.is(word)) {
+        if ["SELECT", "WITH", "CREATE", "INSERT"].iter().any(|word| self.is(word)) {
             return Ok(Statement::Explain(Box::new(self.statement()?)));
         }
         self.spelling("a statement or the id of a query").map(Statement::ExplainQuery)

@@ -75,8 +75,12 @@ impl Planner<'_> {
         self.check_source(&source)?;
         self.check_replacement(create, &source)?;
         let is_kept = create.read_only && create.kind == SourceKind::Table && source.window.is_none();
-        let query = is_kept.then(|| {
-            let plan = Plan { pipeline: from::table_pipeline(&source, None), sink: None };
+        let query = is_kept.then(|| self.new_options(&source)).transpose()?.map(|options| {
+            let plan = Plan {
+                pipeline: from::table_pipeline(&source, from::own_encoding(&source), None),
+                sink: None,
+                options,
+            };
             Box::new(self.persistent_query(format!("CST_{}", source.name), plan, Some(&source.name), text))
         });
         let message = if create.kind == SourceKind::Stream { "Stream created" } else { "Table created" };
@@ -99,6 +103,8 @@ impl Planner<'_> {
             statement: text.to_owned(),
             properties: self.properties.clone(),
             paused: false,
+            exactly_once: false,
+            topics: Default::default(),
             plan,
             owner: owner.map(str::to_owned),
         }

@@ -1,10 +1,12 @@
 //! FROM and JOIN: the sources of a query, the columns that they bring into scope, and how their rows are keyed.
 
+use std::collections::BTreeSet;
+
 use headwater_topology::Part;
 
-use super::Planner;
 use super::create::to_columns;
 use super::query::Mode;
+use super::{Planner, Select, using};
 use crate::ast::{self, Comparison, JoinKind, Query, Relation};
 use crate::catalog::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::error::{Error, Result, suggestion};
@@ -28,6 +30,8 @@ pub(super) struct Flow {
     pub window: Option<KeyWindow>,
     /// Until a repartitioning makes the count free to choose, the topic that fixes it.
     pub fixed_by: Option<String>,
+    /// For each source from left to right, its branches if it is a subquery.
+    pub subqueries: Vec<Option<Vec<Select>>>,
 }
 
 /// One column of the key.
@@ -46,7 +50,7 @@ impl KeyColumn {
 }
 
 /// The encoding of a source's own keys. A key with a schema id in it has none, because equal keys can have different ids.
-fn own_encoding(source: &Source) -> Option<KeyEncoding> {
+pub(super) fn own_encoding(source: &Source) -> Option<KeyEncoding> {
     let mut fields = source.fields(Part::Key);
     // The name of a column counts only where it is written.
     if source.key_format.unwrapped || source.key_format.format != Format::Json {
@@ -70,8 +74,12 @@ fn bare_pipeline(source: &Source) -> Pipeline {
 
 /// Reads a table into a store whose keys have an encoding, by default the table's own. The store has all declared columns, so that
 /// a replacement of the query can select others.
-pub(super) fn table_pipeline(source: &Source, encoding: Option<KeyEncoding>) -> Pipeline {
-    let (mut pipeline, own) = (bare_pipeline(source), own_encoding(source));
+pub(super) fn table_pipeline(
+    source: &Source,
+    own: Option<KeyEncoding>,
+    encoding: Option<KeyEncoding>,
+) -> Pipeline {
+    let mut pipeline = bare_pipeline(source);
     let encoding = encoding.or(own.clone()).unwrap_or(internal_encoding(source.window));
     if own.as_ref().map(|own| &own.format) != Some(&encoding.format) {
         pipeline.steps.push(Step::Repartition { keys: None, encoding });
@@ -113,7 +121,12 @@ impl Flow {
                 expr: Expr::column(offset + index, label, ty.clone()),
             }
         });
-        let scope = Scope { entries: entries.collect(), sources: vec![alias.to_owned()] };
+        let scope = Scope {
+            entries: entries.collect(),
+            sources: vec![alias.to_owned()],
+            merged: Vec::new(),
+            has_inferred_columns: source.statement.is_empty() || source.value_format.sampled,
+        };
         let keys = scope
             .entries
             .iter()
@@ -131,12 +144,13 @@ impl Flow {
             partitioned_by,
             window: source.window,
             fixed_by,
+            subqueries: vec![None],
         }
     }
 
     /// Makes a table of a source's records.
     fn materialize(&mut self, encoding: Option<KeyEncoding>) {
-        self.pipeline = table_pipeline(&self.pipeline.source, encoding);
+        self.pipeline = table_pipeline(&self.pipeline.source, self.partitioned_by.clone(), encoding);
         if let Some(Step::Repartition { encoding, .. }) = self.pipeline.steps.first() {
             (self.partitioned_by, self.fixed_by) = (Some(encoding.clone()), None);
         }
@@ -200,16 +214,43 @@ impl On {
 }
 
 impl Planner<'_> {
-    pub(super) fn from(&self, query: &Query, mode: Mode) -> Result<Flow> {
+    /// The rows of one relation, which start at `offset` in the joined row.
+    fn flow(&self, query: &Query, relation: &Relation, offset: usize, mode: Mode) -> Result<Flow> {
+        let alias = &relation.alias.as_ref().unwrap_or(&relation.name).text;
+        let Some(queries) = &relation.subquery else {
+            let source = self.relation(relation, mode)?;
+            let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
+            // `*` has header columns where they were declared. A sink has them last, which a replacement must not change.
+            if mode != Mode::Persistent {
+                let declared = |entry: &Entry| source.columns.iter().position(|it| it.name == entry.name);
+                flow.scope.entries[..source.columns.len()]
+                    .sort_by_cached_key(|it| (it.origin == Origin::Key, declared(it)));
+            }
+            return Ok(flow);
+        };
+        if mode != Mode::History {
+            return Err(Error::new(
+                "A continuous query reads FROM streams and tables, without subqueries or UNION. Create one for the inner query.",
+            ));
+        } else if query.window.is_some() || query.joins.iter().any(|join| join.within.is_some()) {
+            return Err(Error::new(
+                "The rows of a subquery have no timestamp. Move WINDOW or WITHIN into it.",
+            ));
+        }
+        let (source, branches) = self.subquery(alias, queries)?;
+        let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
+        flow.scope.entries.retain(|entry| entry.origin == Origin::Value);
+        flow.subqueries = vec![Some(branches)];
+        Ok(flow)
+    }
+
+    pub(super) fn from(&self, query: &Query, mode: Mode, unhashed_topics: &BTreeSet<String>) -> Result<Flow> {
         let relation = |relation: &Relation, offset| {
-            let source =
-                self.relation(relation, mode).map_err(|error| error.or_at(relation.name.position))?;
-            Ok::<_, Error>(Flow::new(
-                &source,
-                &relation.alias.as_ref().unwrap_or(&relation.name).text,
-                offset,
-                !query.joins.is_empty(),
-            ))
+            let mut flow = self
+                .flow(query, relation, offset, mode)
+                .map_err(|error| error.or_at(relation.name.position))?;
+            flow.partitioned_by.take_if(|_| unhashed_topics.contains(&flow.pipeline.source.topic));
+            Ok::<_, Error>(flow)
         };
         let mut flow = relation(&query.from, 0)?;
         // A push query needs the old rows of a table only to know which of them its filter has let through.
@@ -247,6 +288,9 @@ impl Planner<'_> {
             Ok(source) => return Ok(source.clone()),
             Err(missing) => missing,
         };
+        if let Some(log) = self.processing_log(relation).filter(|_| mode != Mode::Persistent) {
+            return Ok(log);
+        }
         let names = self.topics.names().map_err(Error::unavailable)?;
         let similar = names.iter().find(|name| name.eq_ignore_ascii_case(&relation.spelling));
         let Some(topic) = names.iter().find(|name| **name == relation.spelling).or(similar) else {
@@ -284,18 +328,8 @@ impl Planner<'_> {
         if key_format.unwrapped && values.iter().any(|value| value.name == keys[0].name) {
             keys[0].name += "_1";
         }
-        Ok(Source {
-            name: topic.to_uppercase(),
-            kind: SourceKind::Stream,
-            columns: to_columns(keys, Part::Key).chain(to_columns(values, Part::Value)).collect(),
-            topic: topic.to_owned(),
-            key_format,
-            value_format,
-            window: None,
-            timestamp: None,
-            read_only: true,
-            statement: String::new(),
-        })
+        let columns = to_columns(keys, Part::Key).chain(to_columns(values, Part::Value)).collect();
+        Ok(Source { key_format, value_format, ..Source::undeclared(&topic.to_uppercase(), topic, columns) })
     }
 
     fn join(&self, left: &mut Flow, mut right: Flow, join: &ast::Join, mode: Mode) -> Result<()> {
@@ -307,11 +341,17 @@ impl Planner<'_> {
         } else if left.scope.sources.contains(alias) {
             return Err(Error::new(format!("Two sources have the name {alias}. Give one an alias.")));
         }
+        let (on, merged) = match &join.condition {
+            ast::JoinCondition::On(on) => (on.clone(), Vec::new()),
+            ast::JoinCondition::Using(names) => using::expand(names, join.kind, &left.scope, &right.scope)?,
+        };
+        left.subqueries.append(&mut right.subqueries);
+        left.scope.has_inferred_columns |= right.scope.has_inferred_columns;
         left.scope.sources.push(alias.clone());
         left.scope.entries.append(&mut right.scope.entries);
-        let (left_width, at_condition) = (left.width, |message: &str| Error::at(join.on.position, message));
+        let (left_width, at_condition) = (left.width, |message: &str| Error::at(on.position, message));
         let On { pairs, mut rest } =
-            On::new(&Analyzer::new(&left.scope, self.host).condition(&join.on, "ON")?, left_width);
+            On::new(&Analyzer::new(&left.scope, self.host).condition(&on, "ON")?, left_width);
         let (left_keys, joined_keys): (Vec<Expr>, Vec<Expr>) = pairs.into_iter().unzip();
         let right_keys: Vec<Expr> =
             joined_keys.iter().filter_map(|key| key.moved(|index| Some(index - left_width))).collect();
@@ -330,13 +370,14 @@ impl Planner<'_> {
                 "A continuous query joins on one equality. Move the other conditions to WHERE.",
             ));
         } else {
-            self.check_types(&left.scope, &join.on)?;
+            self.check_types(&left.scope, &on)?;
             let method = self.align(left, &mut right, join, [&left_keys, &joined_keys, &right_keys], mode)?;
             if method != JoinMethod::ForeignKey {
                 left.set_join_key(join.kind, [&left_keys[0], &joined_keys[0]], left_width + right.width);
             }
             method
         };
+        left.scope.merged.extend(merged);
         left.width += right.width + 1;
         let join = Join { kind: join.kind, method, right: right.pipeline, left_width, left_keys, right_keys };
         left.pipeline.steps.push(Step::Join(Box::new(join)));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_topology::Part;
 
-use super::query::{self, Mode};
+use super::query;
 use super::{Insert, Planner, Prepared, sink};
 use crate::ast::{self, Name, Properties, Query};
 use crate::catalog::{Change, ColumnRole, Source, SourceKind};
@@ -12,6 +12,7 @@ use crate::error::{Error, Result, suggestion};
 use crate::expr::analyze::{Analyzer, assign};
 use crate::expr::eval::Program;
 use crate::expr::scope::{ROWTIME, Scope};
+use crate::expr::{Expr, Op};
 use crate::plan::Plan;
 use crate::types::{Field, Type};
 use crate::value::Value;
@@ -74,6 +75,27 @@ impl Planner<'_> {
         }
     }
 
+    /// ksqlDB ignores the fields of a STRUCT literal that its column lacks.
+    fn without_unknown_fields(&self, literal: Expr, target: &Type) -> Expr {
+        let (Op::Struct, Type::Struct(given), Type::Struct(known)) = (&literal.op, &literal.ty, target)
+        else {
+            return literal;
+        };
+        let kept = given.iter().zip(literal.args).filter_map(|(field, value)| {
+            let Some(known) = known.iter().find(|it| it.name == field.name) else {
+                self.host.warn(format!(
+                    "The field {} is not inserted, because the column does not have it.",
+                    field.name
+                ));
+                return None;
+            };
+            let value = self.without_unknown_fields(value, &known.ty);
+            Some((Field::new(&field.name, value.ty.clone()), value))
+        });
+        let (fields, values) = kept.unzip();
+        Expr::new(Op::Struct, Type::Struct(fields), values)
+    }
+
     fn constant(&self, expr: &ast::Expr, column: &str, ty: &Type) -> Result<Value> {
         let value = || {
             let typed =
@@ -84,6 +106,7 @@ impl Planner<'_> {
                     _ => error,
                 })?;
             let mismatch = Error::new(format!("{column} is {ty}, but {typed} is {}.", typed.ty));
+            let typed = self.without_unknown_fields(typed, ty);
             let converted = assign(query::check_scalar(typed, "VALUES")?, ty).ok_or(mismatch)?;
             Program::new(&converted, self.host)?.try_eval(&[]).map_err(Error::new)
         };
@@ -126,7 +149,7 @@ impl Planner<'_> {
         {
             return refuse(format!("{name} has header columns, which INSERT cannot set."));
         }
-        let mut shaped = self.shape(query, Mode::Persistent)?;
+        let (mut shaped, options) = self.shape_persistent(query)?;
         if shaped.flow.kind != SourceKind::Stream || shaped.flow.window != sink.window {
             return refuse(format!("The query must give a stream with the same windows as {name}."));
         }
@@ -158,6 +181,7 @@ impl Planner<'_> {
         let plan = sink::check_loop(Plan {
             pipeline: query::finish(shaped.flow.pipeline, converted),
             sink: Some(sink.clone()),
+            options,
         })?;
         let mut query = self.persistent_query("INSERTQUERY".to_owned(), plan, None, text);
         for (property, value) in properties {

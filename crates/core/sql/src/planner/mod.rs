@@ -4,12 +4,15 @@ mod bounds;
 mod create;
 mod from;
 mod insert;
+mod persistent;
 mod projection;
 mod properties;
 mod pushdown;
 mod query;
 mod select;
 mod sink;
+mod undeclared;
+mod using;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -24,6 +27,7 @@ use crate::plan::PLAN_VERSION;
 use crate::value::Row;
 
 pub use bounds::Bounds;
+pub(crate) use pushdown::own_conditions;
 pub(crate) use query::check_scalar;
 pub(crate) use select::KeyPart;
 pub use select::{Input, Select};
@@ -100,7 +104,7 @@ impl Planner<'_> {
                 (Some(Source { kind, name, .. }), _) if create.if_not_exists => {
                     return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
                 }
-                (_, Some(query)) => self.create_as(create, query, text),
+                (_, Some(query)) => self.create_or_replace_as(create, query, text),
                 (_, None) => self.create(create, text),
             }
             .map_err(|error| error.or_at(create.name.position)),

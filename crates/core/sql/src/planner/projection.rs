@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::from::Flow;
 use super::query::Mode;
-use crate::ast::{Name, SelectItem};
+use crate::ast::{self, Name, SelectItem};
 use crate::error::{Error, Position, Result};
 use crate::expr::analyze::{self, Analyzer};
 use crate::expr::scope::{Entry, Origin, Scope, is_pseudo_column};
@@ -35,6 +35,18 @@ impl Namer<'_> {
         };
         let has_prefix = self.scope.sources.len() > 1 && !entry.source.is_empty() && (by_star || is_shared());
         if has_prefix { format!("{}_{}", entry.source, entry.name) } else { entry.name.clone() }
+    }
+
+    /// A column of USING needs no prefix.
+    fn selected(&mut self, written: &ast::Expr, typed: &Expr) -> String {
+        match &written.kind {
+            ast::ExprKind::Column { source: None, name }
+                if self.scope.merged.iter().any(|it| it.name == *name) =>
+            {
+                name.clone()
+            }
+            _ => self.expression(typed),
+        }
     }
 
     /// A field keeps its name, with a number if that is taken. Other expressions are `KSQL_COL_0` and so on.
@@ -77,7 +89,7 @@ pub(super) fn items(
             SelectItem::Expr(expr, alias) => {
                 let (typed, position) = (analyzer.expr(expr)?, expr.position);
                 let name =
-                    alias.as_ref().map_or_else(|| namer.expression(&typed), |alias| alias.text.clone());
+                    alias.as_ref().map_or_else(|| namer.selected(expr, &typed), |alias| alias.text.clone());
                 if is_pseudo_column(&name)
                     && (mode == Mode::Persistent || flow.scope.entry(&typed).is_none_or(|it| it.name != name))
                 {

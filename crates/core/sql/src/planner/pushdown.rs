@@ -32,19 +32,18 @@ pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
 
 /// `columns` are the positions of the table's row in the joined row.
 fn restrict(steps: &mut [Step], columns: Range<usize>, filter: &Expr) {
-    let own = |index: usize| columns.contains(&index).then(|| index - columns.start);
-    let is_volatile = |expr: &Expr| matches!(&expr.op, Op::Call(name) if VOLATILE.contains(&name.as_str()));
-    let conjuncts = filter.conjuncts().into_iter().filter(|it| it.find(&is_volatile).is_none());
-    let mut conjuncts: Vec<Expr> = conjuncts.filter_map(|it| it.moved(own)).collect();
-    let condition = match conjuncts.len() {
-        0 => return,
-        1 => conjuncts.remove(0),
-        _ => Expr::new(Op::And, Type::Boolean, conjuncts),
-    };
-    if let Some(step) = steps.iter_mut().find(|step| **step == Step::ToTable) {
+    if let Some(condition) = own_conditions(columns, filter)
+        && let Some(step) = steps.iter_mut().find(|step| **step == Step::ToTable)
+    {
         *step = Step::ToFilteredTable(condition);
     }
 }
 
-/// Functions whose result can differ between the two evaluations.
-const VOLATILE: [&str; 4] = ["RANDOM", "UUID", "UNIX_DATE", "UNIX_TIMESTAMP"];
+/// The conjuncts of `filter` that read only some columns of the joined row, over a row of those alone.
+pub(crate) fn own_conditions(columns: Range<usize>, filter: &Expr) -> Option<Expr> {
+    let own = |index: usize| columns.contains(&index).then(|| index - columns.start);
+
+    let conjuncts = filter.conjuncts().into_iter().filter(|it| !it.is_volatile());
+    let mut conjuncts: Vec<Expr> = conjuncts.filter_map(|it| it.moved(own)).collect();
+    if conjuncts.len() > 1 { Some(Expr::new(Op::And, Type::Boolean, conjuncts)) } else { conjuncts.pop() }
+}

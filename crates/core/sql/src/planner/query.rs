@@ -1,5 +1,7 @@
 //! The steps of a SELECT after its FROM, for all three kinds of queries.
 
+use std::collections::BTreeSet;
+
 use super::Planner;
 use super::from::{Flow, KeyColumn};
 use super::projection::{self, Item};
@@ -89,6 +91,7 @@ fn check_outside_lambdas(expr: &Expr) -> Result<()> {
 
 fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
     let rules = [
+        (query.offset > 0 && mode != Mode::History, "A continuous query has no OFFSET."),
         (query.distinct && mode != Mode::History, "A continuous query has no DISTINCT. Use GROUP BY."),
         (
             !query.order_by.is_empty() && mode != Mode::History,
@@ -125,9 +128,14 @@ fn selected<'a>(expr: &ast::Expr, items: &'a [Item]) -> Result<Option<&'a Item>>
 }
 
 impl Planner<'_> {
-    pub(super) fn shape(&self, query: &Query, mode: Mode) -> Result<Shaped> {
+    pub(super) fn shape(
+        &self,
+        query: &Query,
+        mode: Mode,
+        unhashed_topics: &BTreeSet<String>,
+    ) -> Result<Shaped> {
         check_clauses(query, mode)?;
-        let mut flow = self.from(query, mode)?;
+        let mut flow = self.from(query, mode, unhashed_topics)?;
         let input = flow.scope.clone();
         let scalar = |expr: &ast::Expr, place: &str| {
             let mut analyzer = Analyzer::new(&input, self.host);
@@ -152,6 +160,7 @@ impl Planner<'_> {
         let items =
             projection::items(&query.items, &flow, has_new_keys.then_some(&new_keys), mode, analyzer)?;
         let item = |expr, position| Item { name: String::new(), expr, position };
+        analyzer.aliases = items.iter().map(|item| (item.name.clone(), item.expr.clone())).collect();
         let (mut order, mut groups) = (Vec::new(), Vec::new());
         for (expr, direction) in &query.order_by {
             let typed =
@@ -223,7 +232,7 @@ impl Planner<'_> {
             of_table,
         };
         if mode != Mode::History {
-            check_continuous(&aggregate, &Aggregation::new(&aggregate, self.host, false)?)?;
+            check_continuous(&aggregate, &Aggregation::continuous(&aggregate, self.host, usize::MAX)?)?;
         }
         if mode != Mode::History && !of_table {
             let own = flow
@@ -246,7 +255,7 @@ impl Planner<'_> {
             WindowShape::Session { .. } => KeyWindow::Session,
         });
         let bounds = window_bounds(aggregate.keys.len() + aggregate.calls.len(), Origin::Window);
-        flow.scope = Scope { entries: bounds.into(), sources: Vec::new() };
+        flow.scope = Scope { entries: bounds.into(), ..Scope::default() };
         flow.pipeline.steps.push(Step::Aggregate(Box::new(aggregate)));
         flow.pipeline.steps.extend(having.map(|having| Step::Filter(having.expr)));
         Ok(())

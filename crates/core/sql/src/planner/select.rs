@@ -1,13 +1,15 @@
 //! Queries whose rows go to a client: push queries, and history queries, of which a pull query is the simplest.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use super::query::{self, Mode};
 use super::{Bounds, Planner};
-use crate::ast::{Direction, Query};
+use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::catalog::{Source, SourceKind};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
+use crate::functions::{self, Body};
 use crate::plan::{Pipeline, Step};
 use crate::types::{Field, Type};
 
@@ -22,12 +24,18 @@ pub struct Select {
     /// Whether its rows are updates of a table, which include tombstones.
     pub is_table: bool,
     pub limit: Option<u64>,
-    /// The joined sources in their order, then the one after FROM.
+    /// The record cache of a push aggregation, which holds updates back until [`Run::flush`](crate::Run::flush).
+    pub cache_bytes: usize,
+    /// The joined sources in their order, then the one after FROM. A subquery has its own inputs in its place.
     pub inputs: Vec<Input>,
     /// Its last row has the columns, then the expressions of ORDER BY.
     pub(crate) pipeline: Pipeline,
     pub(crate) order: Vec<Direction>,
     pub(crate) distinct: bool,
+    pub(crate) offset: u64,
+    /// In the order of the inputs, the branches of each source that is a subquery.
+    pub(crate) subqueries: Vec<Option<Vec<Select>>>,
+    pub(crate) is_provisional: bool,
     /// For each column, where a tombstone has it.
     pub(crate) key_parts: Vec<Option<KeyPart>>,
     pub(crate) is_windowed: bool,
@@ -45,12 +53,64 @@ pub(crate) enum KeyPart {
 pub struct Input {
     pub source: Source,
     pub bounds: Bounds,
+    /// Whether the query uses ROWPARTITION or ROWOFFSET, which only the topic has.
+    pub reads_positions: bool,
+}
+
+impl Select {
+    /// The same history query, but it fails with [`ErrorKind::Misfit`](crate::ErrorKind::Misfit) at a record that could change the
+    /// inferred columns.
+    #[must_use]
+    pub fn provisional(&self) -> Select {
+        Select { is_provisional: true, ..self.clone() }
+    }
+}
+
+fn has_aggregate(expr: &ast::Expr) -> bool {
+    let function = if let ExprKind::Call(name) = &expr.kind { functions::find(name) } else { None };
+    function.is_some_and(|it| matches!(it.body, Body::Aggregate(_))) || expr.args.iter().any(has_aggregate)
+}
+
+/// A push aggregation without GROUP BY, with a constant as its key.
+fn with_one_group(query: &Query) -> Option<Query> {
+    let aggregates =
+        query.items.iter().any(|item| matches!(item, SelectItem::Expr(expr, _) if has_aggregate(expr)));
+    let kind = ExprKind::Literal(Literal::String("all rows".to_owned()));
+    let key = ast::Expr { kind, args: Vec::new(), position: Default::default() };
+    (aggregates && query.emit.is_some() && query.group_by.is_empty())
+        .then(|| Query { group_by: vec![key], ..query.clone() })
 }
 
 impl Planner<'_> {
+    fn inputs(
+        &self,
+        pipeline: &Pipeline,
+        subqueries: &[Option<Vec<Select>>],
+        filter: Option<&crate::expr::Expr>,
+    ) -> Vec<Input> {
+        let joined = pipeline.steps.iter().filter_map(|step| {
+            if let Step::Join(join) = step { Some((&join.right, join.left_width)) } else { None }
+        });
+        let mut inputs = Vec::new();
+        for ((Pipeline { source, used, .. }, offset), subquery) in
+            joined.chain([(pipeline, 0)]).zip(subqueries)
+        {
+            match subquery {
+                Some(branches) => inputs.extend(branches.iter().flat_map(|branch| branch.inputs.clone())),
+                None => inputs.push(Input {
+                    source: source.clone(),
+                    bounds: Bounds::new(source, offset, filter, self.host),
+                    reads_positions: used[source.columns.len()..][1..3].contains(&true),
+                }),
+            }
+        }
+        inputs
+    }
+
     pub(super) fn select(&self, query: &Query) -> Result<Select> {
         let mode = if query.emit.is_some() { Mode::Push } else { Mode::History };
-        let query::Shaped { flow, items, order, filter } = self.shape(query, mode)?;
+        let query::Shaped { mut flow, items, order, filter } =
+            self.shape(with_one_group(query).as_ref().unwrap_or(query), mode, &BTreeSet::new())?;
         if let Some(item) = items.iter().find(|item| item.expr.ty.contains(&|ty| *ty == Type::Null)) {
             return Err(Error::at(
                 item.position,
@@ -77,22 +137,20 @@ impl Planner<'_> {
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
         let pipeline =
             query::finish(flow.pipeline, items.into_iter().chain(sort_keys).map(|item| item.expr).collect());
-        let joined = pipeline.steps.iter().filter_map(|step| {
-            if let Step::Join(join) = step { Some((&join.right, join.left_width)) } else { None }
-        });
-        let inputs = joined.chain([(&pipeline, 0)]).map(|(Pipeline { source, .. }, offset)| Input {
-            source: source.clone(),
-            bounds: Bounds::new(source, offset, filter.as_ref(), self.host),
-        });
+        flow.subqueries.rotate_left(1);
         Ok(Select {
+            cache_bytes: 0,
+            offset: query.offset,
+            is_provisional: false,
             columns,
             key_columns: (0..key_parts.len())
-                .filter(|index| matches!(key_parts[*index], Some(KeyPart::Column(_))))
+                .filter(|index| flow.kind == SourceKind::Table && key_parts[*index].is_some())
                 .collect(),
             is_push: mode == Mode::Push,
             is_table: flow.kind == SourceKind::Table,
             limit: query.limit,
-            inputs: inputs.collect(),
+            inputs: self.inputs(&pipeline, &flow.subqueries, filter.as_ref()),
+            subqueries: flow.subqueries,
             pipeline,
             order,
             distinct: query.distinct,
@@ -104,12 +162,19 @@ impl Planner<'_> {
 
 impl fmt::Display for Select {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for branch in self.subqueries.iter().flatten().flatten() {
+            writeln!(f, "Subquery")?;
+            branch.to_string().lines().try_for_each(|line| writeln!(f, "    {line}"))?;
+        }
         self.pipeline.explain(f, "")?;
         if self.distinct {
             writeln!(f, "Remove duplicates")?;
         }
         if !self.order.is_empty() {
             writeln!(f, "Sort by the last {} of these", self.order.len())?;
+        }
+        if self.offset > 0 {
+            writeln!(f, "Skip {} rows", self.offset)?;
         }
         self.limit.iter().try_for_each(|limit| writeln!(f, "Stop after {limit} rows"))
     }

@@ -4,6 +4,7 @@ use headwater_schema::Schema;
 use headwater_topology::Part;
 
 use super::create::to_columns;
+use super::persistent::replacement;
 use super::projection::Item;
 use super::properties::{With, of_part};
 use super::query::{self, Mode, Shaped};
@@ -13,8 +14,9 @@ use crate::catalog::{Change, Source, SourceKind};
 use crate::error::{Error, Result};
 use crate::expr::joined;
 use crate::format::{self, Format, FormatSpec};
-use crate::plan::{Pipeline, Plan, Step};
-use crate::runtime::default_retention_ms;
+use crate::limits::MAX_DURATION_MS;
+use crate::plan::{Options, Pipeline, Plan, Step};
+use crate::runtime::retention_ms;
 use crate::types::Field;
 
 impl Shaped {
@@ -54,7 +56,40 @@ fn fields(items: &[Item]) -> Vec<Field> {
 }
 
 impl Planner<'_> {
-    pub(super) fn create_as(&self, create: &Create, query: &Query, text: &str) -> Result<Prepared> {
+    /// The state of a replaced query has no place for columns that its sources have got since, so it may go on without those.
+    pub(super) fn create_or_replace_as(
+        &self,
+        create: &Create,
+        query: &Query,
+        text: &str,
+    ) -> Result<Prepared> {
+        self.create_as(create, query, text).or_else(|error| {
+            let Some(old) = self.catalog.materializer(&create.name.text).filter(|_| create.or_replace) else {
+                return Err(error);
+            };
+            let catalog = &self.catalog.as_seen_by(&old.plan);
+            let prepared = Planner { catalog, ..*self }.create_as(create, query, text).map_err(|_| error)?;
+            self.host.warn(
+                "The query does not read the columns that were added to its sources after it was created."
+                    .to_owned(),
+            );
+            Ok(prepared)
+        })
+    }
+
+    /// A replacement has the options of the old plan.
+    fn shape_sink(&self, query: &Query, with: With<'_>, old: Option<&Options>) -> Result<(Shaped, Options)> {
+        if let Some(options) = old {
+            return Ok((self.shape(query, Mode::Persistent, &options.unhashed_topics)?, options.clone()));
+        }
+        let (shaped, options) = self.shape_persistent(query)?;
+        let retention_ms = with
+            .number::<i64>("RETENTION_MS", -1)?
+            .map(|ms| if ms < 0 { MAX_DURATION_MS } else { ms.min(MAX_DURATION_MS) });
+        Ok((shaped, Options { retention_ms, ..options }))
+    }
+
+    fn create_as(&self, create: &Create, query: &Query, text: &str) -> Result<Prepared> {
         let (with, name) = (With::new(&create.properties)?, &create.name.text);
         if with.window()?.is_some() {
             return Err(with.error(
@@ -62,7 +97,8 @@ impl Planner<'_> {
                 "The query determines the windows of its result. Leave out WINDOW_TYPE.",
             ));
         }
-        let mut shaped = self.shape(query, Mode::Persistent)?;
+        let old = self.catalog.materializer(name).filter(|_| create.or_replace);
+        let (mut shaped, options) = self.shape_sink(query, with, old.map(|old| &old.plan.options))?;
         if shaped.flow.kind != create.kind {
             let kind = shaped.flow.kind;
             return Err(Error::new(format!(
@@ -98,17 +134,13 @@ impl Planner<'_> {
         if let (Some(topic), Some(window), None) =
             (&mut create_topic, query.window, with.text("RETENTION_MS"))
         {
-            const BROKER_DEFAULT_MS: i64 = 7 * crate::temporal::DAY_MS;
-            let retention_ms =
-                window.retention_ms.unwrap_or(default_retention_ms(&window).max(BROKER_DEFAULT_MS));
-            topic.configs.push(("retention.ms".to_owned(), retention_ms.to_string()));
+            topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
         }
         let prefix = format!("C{}AS_{name}", if create.kind == SourceKind::Stream { 'S' } else { 'T' });
-        let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()) })?;
+        let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
         let mut query = self.persistent_query(prefix, plan, Some(name), text);
-        if let Some(old) = self.catalog.materializer(name).filter(|_| create.or_replace) {
-            check_upgrade(&old.plan.pipeline, &query.plan.pipeline)?;
-            (query.id, query.paused) = (old.id.clone(), old.paused);
+        if let Some(old) = old {
+            query = replacement(old, query)?;
         }
         let message = format!("Created query with ID {}", query.id);
         let change = Change::Create {
@@ -189,22 +221,4 @@ pub(super) fn check_loop(plan: Plan) -> Result<Plan> {
         }
         None => Ok(plan),
     }
-}
-
-/// A replaced query keeps its offsets and its state, so it must read the same topics, and store the same rows under the same keys.
-fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
-    let stateful = |pipeline: &Pipeline| {
-        let steps = pipeline
-            .steps
-            .iter()
-            .filter(|step| !matches!(step, Step::Filter(_) | Step::Explode(_) | Step::Project(_)));
-        let steps: Vec<Step> = steps.cloned().collect();
-        let stores_rows = steps.iter().any(|step| !matches!(step, Step::PartitionBy { .. }));
-        (pipeline.source.topic.clone(), stores_rows.then(|| pipeline.source.columns.clone()), steps)
-    };
-    if stateful(old) != stateful(new) {
-        let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a query, or a condition on one table of an inner join, because its state would not fit";
-        return Err(Error::new(format!("{rule}. DROP it first.")));
-    }
-    Ok(())
 }

@@ -2,33 +2,51 @@
 
 use std::sync::Arc;
 
-use headwater_topology::Window;
+use headwater_topology::{Cause, Window};
 
 use crate::error::{Error, Result};
 use crate::expr::eval::{self, Program, eval_all};
 use crate::expr::{Expr, Op};
-use crate::functions::aggregate::CountDistinct;
+use crate::format::internal::max_size;
+use crate::functions::aggregate::without_limit;
 use crate::functions::{self, Aggregator, Body, Call};
 use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value};
 
+/// The states are not measured for a smaller row. The functions' limits on their values keep such rows within a record.
+const MAX_UNMEASURED_ROW_BYTES: usize = 256;
+
 pub(crate) struct Aggregation {
     calls: Vec<Compiled>,
-    host: Arc<dyn Host>,
+    max_state_bytes: usize,
+}
+
+/// Why a row was not aggregated.
+pub(crate) struct Refused {
+    pub cause: Cause,
+    pub reason: String,
+}
+
+impl From<Refused> for Error {
+    fn from(refused: Refused) -> Error {
+        Error::new(refused.reason)
+    }
 }
 
 struct Compiled {
     aggregator: Box<dyn Aggregator>,
     args: Vec<Program>,
     text: String,
+    /// Only a sum of integers or decimals can fail.
+    can_overflow: bool,
 }
 
 impl Compiled {
     fn new(call: &Expr, host: &Arc<dyn Host>, in_memory: bool) -> Result<Compiled> {
         let function = if let Op::Call(name) = &call.op { functions::find(name) } else { None };
         let aggregator = match function.map(|function| (function.name, function.body)) {
-            Some(("COUNT_DISTINCT", _)) if in_memory => Box::new(CountDistinct::EXACT),
+            Some((name, _)) if in_memory && let Some(aggregator) = without_limit(name) => aggregator,
             Some((_, Body::Aggregate(prepare))) => {
                 let types: Vec<_> = call.args.iter().map(|arg| arg.ty.clone()).collect();
                 let constants: Vec<_> = call.args.iter().map(|arg| eval::constant(arg, host)).collect();
@@ -37,7 +55,25 @@ impl Compiled {
             }
             _ => return Err(Error::new(format!("{call} is not an aggregate function."))),
         };
-        Ok(Compiled { aggregator, args: Program::all(&call.args, host)?, text: call.to_string() })
+        if !in_memory && !aggregator.is_bounded() {
+            return Err(Error::new(format!("{call} keeps all values, so only a history query can have it.")));
+        }
+        let can_overflow = function.is_some_and(|it| ["SUM", "SUM_LIST"].contains(&it.name))
+            && call.ty != crate::types::Type::Double;
+        Ok(Compiled {
+            aggregator,
+            can_overflow,
+            args: Program::all(&call.args, host)?,
+            text: call.to_string(),
+        })
+    }
+
+    fn overflow(&self, failure: String) -> Refused {
+        Refused { cause: Cause::Overflow, reason: format!("{} {failure}", self.text) }
+    }
+
+    fn subtract(&self, state: &mut Value, row: &[Value]) -> Result<(), Refused> {
+        self.with_args(row, |args| self.aggregator.subtract(state, args)).map_err(|it| self.overflow(it))
     }
 
     fn with_args<T>(&self, row: &[Value], work: impl FnOnce(&[Value]) -> T) -> T {
@@ -55,10 +91,19 @@ fn length(state: &Value) -> usize {
 }
 
 impl Aggregation {
-    /// States that are `in_memory` need not fit into a record.
-    pub fn new(aggregate: &Aggregate, host: &Arc<dyn Host>, in_memory: bool) -> Result<Aggregation> {
-        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, in_memory));
-        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, host: host.clone() })
+    /// For states that need not fit into a record.
+    pub fn in_memory(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Aggregation> {
+        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true));
+        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes: usize::MAX })
+    }
+
+    pub fn continuous(
+        aggregate: &Aggregate,
+        host: &Arc<dyn Host>,
+        max_state_bytes: usize,
+    ) -> Result<Aggregation> {
+        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, false));
+        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes })
     }
 
     /// The position of the first function that cannot aggregate a table.
@@ -70,37 +115,58 @@ impl Aggregation {
         self.calls.iter().map(|call| call.aggregator.initial()).collect()
     }
 
-    fn report(&self, call: &Compiled, outcome: Result<(), String>) {
-        if let Err(failure) = outcome {
-            eval::log(&*self.host, format!("{} skipped a row: {failure}", call.text));
-        }
-    }
-
-    /// Returns about how many bytes the states have grown by.
-    pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> usize {
+    /// Adds a row to all states or to none. Returns about how many bytes of memory they have grown by.
+    pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<usize, Refused> {
+        let is_measured = self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
+        let before = is_measured.then(|| states.to_vec());
+        self.add_to_sums(states, row, sequence)?;
         let mut grown = 0;
-        for (call, state) in self.calls.iter().zip(states) {
+        for (call, state) in self.calls.iter().zip(&mut *states).filter(|(call, _)| !call.can_overflow) {
             call.with_args(row, |args| {
                 let before = length(state);
-                self.report(call, call.aggregator.add(state, args, sequence));
+                call.aggregator.add(state, args, sequence).map_err(|it| call.overflow(it))?;
                 if length(state) > before {
                     grown += super::row_bytes(args);
                 }
-            });
+                Ok(())
+            })?;
         }
-        grown
+        if let Some(before) = before
+            && max_size(states) > self.max_state_bytes
+        {
+            states.clone_from_slice(&before);
+            let reason =
+                format!("The aggregates of its group would have more than {} bytes.", self.max_state_bytes);
+            return Err(Refused { cause: Cause::Unwritable, reason });
+        }
+        Ok(grown)
     }
 
-    pub fn subtract(&self, states: &mut [Value], row: &[Value]) {
-        for (call, state) in self.calls.iter().zip(states) {
-            self.report(call, call.with_args(row, |args| call.aggregator.subtract(state, args)));
+    /// The sums come first, because they can take the row out again if one of them overflows.
+    fn add_to_sums(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<(), Refused> {
+        let sums = || self.calls.iter().enumerate().filter(|(_, call)| call.can_overflow);
+        for (index, call) in sums() {
+            if let Err(failure) =
+                call.with_args(row, |args| call.aggregator.add(&mut states[index], args, sequence))
+            {
+                sums()
+                    .take_while(|(earlier, _)| *earlier < index)
+                    .try_for_each(|(earlier, call)| call.subtract(&mut states[earlier], row))?;
+                return Err(call.overflow(failure));
+            }
         }
+        Ok(())
     }
 
-    pub fn merge(&self, states: &mut [Value], later: &[Value]) {
-        for ((call, state), other) in self.calls.iter().zip(states).zip(later) {
-            self.report(call, call.aggregator.merge(state, other));
-        }
+    pub fn subtract(&self, states: &mut [Value], row: &[Value]) -> Result<(), Refused> {
+        self.calls.iter().zip(states).try_for_each(|(call, state)| call.subtract(state, row))
+    }
+
+    pub fn merge(&self, states: &mut [Value], later: &[Value]) -> Result<(), Refused> {
+        let mut all = self.calls.iter().zip(states).zip(later);
+        all.try_for_each(|((call, state), other)| {
+            call.aggregator.merge(state, other).map_err(|it| call.overflow(it))
+        })
     }
 
     /// The keys, the results, and the bounds of the window.

@@ -2,6 +2,7 @@
 //! A history query has all its input, so `history` runs the same steps on maps in memory, without serializing any state.
 
 pub(crate) mod aggregation;
+mod decoder;
 mod history;
 mod push;
 mod sink;
@@ -10,20 +11,20 @@ mod topology;
 
 use std::sync::Arc;
 
-use headwater_topology::InputRecord;
+use headwater_topology::{InputRecord, UnusableRecord};
 
 use crate::error::{Error, Result};
 use crate::expr::eval::Program;
-use crate::host::{Host, ProcessingError, ProcessingErrorKind};
+use crate::host::Host;
 use crate::planner::Select;
 use crate::value::{Row, Value};
 use history::History;
 use push::Push;
 
-pub use sink::TableStore;
+pub use sink::{TableStore, WriteLimits};
 pub(crate) use source::TimestampReader;
 pub use topology::Built;
-pub(crate) use topology::default_retention_ms;
+pub(crate) use topology::retention_ms;
 
 /// A row of a result.
 #[derive(Clone, Debug, PartialEq)]
@@ -31,6 +32,15 @@ pub struct ResultRow {
     pub values: Row,
     /// Whether it deletes the row of its key from a table. Its other columns are then NULL.
     pub tombstone: bool,
+}
+
+/// What a history query needs from its caller, who takes the rows and then calls [`Run::advance`] again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Next {
+    /// The records of one of [`Select::inputs`]. It asks several times for a table that does not fit into its memory.
+    Read(usize),
+    Continue,
+    End,
 }
 
 /// A [`Select`] in progress. The caller reads the records, and stops when it likes.
@@ -56,24 +66,40 @@ impl Run {
         Ok(Run { engine, remaining: select.limit.unwrap_or(u64::MAX) })
     }
 
-    /// Processes a record of one of [`Select::inputs`]. A record that cannot be read goes to the processing log.
+    /// Processes a record of one of [`Select::inputs`]. A record that cannot be read goes to [`Host::unusable`].
     ///
-    /// A history query needs its inputs one after the other, each up to [`Run::end_input`]. After an error the run is over.
+    /// A history query needs the input that [`Run::advance`] has named. After an error the run is over.
     pub fn feed(&mut self, input: usize, partition: i32, record: InputRecord<'_>) -> Result<()> {
         if self.ready() as u64 >= self.remaining {
             return Ok(());
         }
         match &mut self.engine {
             Engine::Push(push) => push.feed(input, partition, record),
-            Engine::History(history) => history.feed(input, partition, &record),
+            Engine::History(history) => history.feed(partition, &record),
         }
     }
 
-    /// Tells a history query that an input has no more records.
-    pub fn end_input(&mut self, input: usize) -> Result<()> {
+    /// Starts a history query, or continues it after the last record of an input.
+    pub fn advance(&mut self) -> Result<Next> {
         match &mut self.engine {
-            Engine::Push(_) => Ok(()),
-            Engine::History(history) => history.end_input(input),
+            Engine::Push(_) => Ok(Next::End),
+            Engine::History(history) => history.advance(),
+        }
+    }
+
+    /// Emits the updates that a push query has cached.
+    pub fn flush(&mut self) -> Result<()> {
+        match &mut self.engine {
+            Engine::Push(push) => push.flush(),
+            Engine::History(_) => Ok(()),
+        }
+    }
+
+    /// The time by which the caller merges partitions. For a push query that joins or has windows, it is the TIMESTAMP column's.
+    pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
+        match &self.engine {
+            Engine::Push(push) => push.merge_time(input, record),
+            Engine::History(_) => record.timestamp,
         }
     }
 
@@ -88,10 +114,10 @@ impl Run {
         rows
     }
 
-    /// Whether further records would change nothing. Rows may still wait for [`Run::take_rows`].
+    /// Whether further records of the input would change nothing. Rows may still wait for [`Run::take_rows`].
     pub fn is_done(&self) -> bool {
         self.ready() as u64 >= self.remaining
-            || matches!(&self.engine, Engine::History(history) if history.has_ended)
+            || matches!(&self.engine, Engine::History(history) if history.has_enough())
     }
 
     fn ready(&self) -> usize {
@@ -112,12 +138,9 @@ fn row_bytes(row: &[Value]) -> usize {
     OVERHEAD + row.iter().map(Value::byte_size).sum::<usize>()
 }
 
-fn log_unreadable(host: &dyn Host, topic: &str, message: String) {
-    host.log(ProcessingError {
-        kind: ProcessingErrorKind::Deserialization,
-        message,
-        topic: Some(topic.to_owned()),
-    });
+/// Fails unless the host skips the record.
+fn report(host: &dyn Host, record: &UnusableRecord) -> Result<()> {
+    if host.unusable(record).is_break() { Err(Error::new(record.to_string())) } else { Ok(()) }
 }
 
 /// The rows that table functions make of one: each has the next element of every array, or NULL after its last.

@@ -7,16 +7,18 @@ use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering};
 
 use headwater_topology::graph::{self, AnyFormat, AnyTopic, Formats};
 use headwater_topology::{
-    self as topology, Environment, InputRecord, MemoryStore, Order, RawRecord, ReadStore, Store, StoreError,
-    Task, TaskConfig, Topology,
+    self as topology, Cause, Environment, InputRecord, MemoryStore, Order, RawRecord, ReadStore, Store,
+    StoreError, Task, TaskConfig, Topology, UnusableRecord,
 };
 
+use super::decoder::Decoder;
 use super::source::split_key;
 use super::topology::Builder;
-use super::{ResultRow, log_unreadable, out_of_memory, row_bytes};
+use super::{ResultRow, out_of_memory, report, row_bytes};
 use crate::error::{Error, Result};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
+use crate::plan::Step;
 use crate::planner::{KeyPart, Select};
 use crate::value::{Row, Value};
 
@@ -30,6 +32,9 @@ pub(super) struct Push {
     /// By subtopology. There are several only if a table is regrouped or joined on a foreign key.
     tasks: Vec<Task>,
     topics: Vec<String>,
+    /// For each input whose TIMESTAMP column decides the order of its records.
+    time_decoders: Vec<Option<Decoder>>,
+    is_cached: bool,
     partition: Arc<AtomicI32>,
     stored_bytes: Arc<AtomicUsize>,
     max_bytes: usize,
@@ -37,6 +42,24 @@ pub(super) struct Push {
     fed: u64,
     pub rows: Vec<ResultRow>,
     row_bytes: usize,
+}
+
+/// No step depends on the wall clock.
+const ENVIRONMENT: Environment<'static> = Environment { now_ms: 0, global_stores: &[] };
+
+/// Records of internal topics, each with the task and the input that read it.
+type Internals = VecDeque<((usize, usize), RawRecord)>;
+
+fn time_decoders(select: &Select, host: &Arc<dyn Host>) -> Result<Vec<Option<Decoder>>> {
+    let depends_on_time = select.is_windowed || select.inputs.len() > 1;
+    let pipelines = select.pipeline.all().skip(1).chain([&select.pipeline]);
+    pipelines
+        .map(|it| {
+            (depends_on_time && it.source.timestamp.is_some())
+                .then(|| Decoder::new(it, false, host))
+                .transpose()
+        })
+        .collect()
 }
 
 fn failed(error: topology::Error) -> Error {
@@ -50,7 +73,7 @@ fn failed(error: topology::Error) -> Error {
 impl Push {
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Push> {
         let (partition, stored_bytes) = (Arc::new(AtomicI32::new(0)), Arc::new(AtomicUsize::new(0)));
-        let mut builder = Builder::new("push", host, Some(partition.clone()));
+        let mut builder = Builder::for_push(host, partition.clone());
         let rows = builder.pipeline(&select.pipeline)?;
         let (updates, key_parts, is_table, is_windowed) =
             (builder.updates(&rows), select.key_parts.clone(), select.is_table, select.is_windowed);
@@ -80,17 +103,20 @@ impl Push {
             ),
         );
         let topology = builder.graph.build().map_err(|error| Error::new(error.to_string()))?;
+        let aggregates = select.pipeline.steps.iter().any(|step| matches!(step, Step::Aggregate(_)));
+        let cache_bytes = if aggregates {
+            select.cache_bytes.min(max_bytes / 4) / topology.subtopologies().len()
+        } else {
+            0
+        };
         let tasks = topology.subtopologies().iter().enumerate().map(|(index, part)| {
             let stores = part.stores.iter().map(|_| {
                 Box::new(CountedStore(MemoryStore::default(), stored_bytes.clone())) as Box<dyn Store>
             });
-            Task::new(
-                &topology,
-                index,
-                0,
-                stores.collect(),
-                TaskConfig { cache_bytes: 0, max_idle_ms: -1, emit_interval_ms: 0 },
-            )
+            let config = TaskConfig { cache_bytes, max_idle_ms: -1, emit_interval_ms: 0 };
+            let mut task = Task::new(&topology, index, 0, stores.collect(), config)?;
+            task.report_unusable(false);
+            Ok(task)
         });
         Ok(Push {
             tasks: tasks.collect::<Result<_, _>>().map_err(failed)?,
@@ -100,6 +126,8 @@ impl Push {
             stored_bytes,
             max_bytes,
             host: host.clone(),
+            time_decoders: time_decoders(select, host)?,
+            is_cached: cache_bytes > 0,
             fed: 0,
             rows: Vec::new(),
             row_bytes: 0,
@@ -111,6 +139,39 @@ impl Push {
         self.fed += 1;
         let mut internal = VecDeque::new();
         self.process(self.reader(&self.topics[input]), record, &mut internal)?;
+        if !self.is_cached && self.fed.is_multiple_of(FLUSH_INTERVAL) {
+            return self.drain(internal).and_then(|()| self.flush());
+        }
+        self.drain(internal)
+    }
+
+    /// A record that cannot be read comes first, so that it holds nothing back.
+    pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
+        let Some(decoder) = &self.time_decoders[input] else { return record.timestamp };
+        decoder.key(record).and_then(|key| decoder.row(&key, 0, record)).map_or(-1, |(_, time)| time)
+    }
+
+    pub fn flush(&mut self) -> Result<()> {
+        loop {
+            let mut internal = VecDeque::new();
+            for task in 0..self.tasks.len() {
+                self.tasks[task].flush(ENVIRONMENT).map_err(failed)?;
+                self.collect(task, &mut internal)?;
+            }
+            if internal.is_empty() {
+                return Ok(());
+            }
+            self.drain(internal)?;
+        }
+    }
+
+    /// The one task reads all partitions as partition 0.
+    fn report(&self, mut unusable: UnusableRecord) -> Result<()> {
+        unusable.record.partition = self.partition.load(Ordering::Relaxed);
+        report(&*self.host, &unusable)
+    }
+
+    fn drain(&mut self, mut internal: Internals) -> Result<()> {
         while let Some((reader, RawRecord { key, value, timestamp, headers })) = internal.pop_front() {
             let record = InputRecord {
                 offset: self.fed as i64,
@@ -139,24 +200,20 @@ impl Push {
         &mut self,
         (task, input): (usize, usize),
         record: InputRecord<'_>,
-        internal: &mut VecDeque<((usize, usize), RawRecord)>,
+        internal: &mut Internals,
     ) -> Result<()> {
-        // No step depends on the wall clock.
-        let environment = Environment { now_ms: 0, global_stores: &[] };
         self.tasks[task].add(input, record);
-        match self.tasks[task].process(environment, 1) {
-            Err(error @ topology::Error::BadRecord(_)) => {
-                log_unreadable(
-                    &*self.host,
-                    &self.topology.subtopologies()[task].inputs[input],
-                    error.to_string(),
-                );
+        match self.tasks[task].process(ENVIRONMENT, 1) {
+            Err(topology::Error::BadRecord(record)) => {
+                self.report(UnusableRecord { cause: Cause::Unreadable, record: *record })?
             }
             outcome => drop(outcome.map_err(failed)?),
         }
-        if self.fed.is_multiple_of(FLUSH_INTERVAL) {
-            self.tasks[task].flush(environment).map_err(failed)?;
-        }
+        self.collect(task, internal)
+    }
+
+    fn collect(&mut self, task: usize, internal: &mut Internals) -> Result<()> {
+        self.tasks[task].take_unusable().into_iter().try_for_each(|unusable| self.report(unusable))?;
         for record in self.tasks[task].output() {
             if record.topic == RESULTS {
                 let mut values = read_row(record.value.unwrap_or_default()).map_err(Error::new)?;

@@ -3,15 +3,90 @@
 use std::sync::Arc;
 
 use headwater_topology::graph::{AnyFormat, Formats};
-use headwater_topology::{Bytes, Field, Format, FormatError, Part, RawRecord, StoreSpec, Window};
+use headwater_topology::{Bytes, Field, Format, FormatError, Header, Part, RawRecord, StoreSpec, Window};
 
 use super::source::{TimestampReader, is_null_key};
 use super::topology::TableStep;
 use crate::catalog::{KeyWindow, Source};
 use crate::error::Result;
 use crate::format::RecordWriter;
+use crate::format::internal::max_size;
 use crate::host::Host;
+use crate::limits::MAX_KEY_BYTES;
 use crate::value::{Row, Value};
+
+/// What the broker accepts. A record that it refuses would fail its whole transaction, again after each restart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct WriteLimits {
+    /// Of a record's key, value and headers in the sink topic.
+    pub sink_bytes: usize,
+    /// The same in repartition topics and changelogs.
+    pub internal_bytes: usize,
+    /// How far a timestamp may be after the current time.
+    pub max_ahead_ms: i64,
+    /// Whether the sink topic is compacted.
+    pub needs_key: bool,
+}
+
+impl WriteLimits {
+    pub const NONE: WriteLimits = WriteLimits {
+        sink_bytes: usize::MAX,
+        internal_bytes: usize::MAX,
+        max_ahead_ms: i64::MAX,
+        needs_key: false,
+    };
+
+    pub(super) fn check_timestamp(&self, timestamp: i64, host: &dyn Host) -> Result<i64, String> {
+        let limit = self.max_ahead_ms;
+        if limit < i64::MAX && timestamp > host.now_ms().saturating_add(limit) {
+            return Err(format!(
+                "The timestamp {timestamp} is more than {limit} ms ahead (message.timestamp.after.max.ms)."
+            ));
+        }
+        Ok(timestamp)
+    }
+
+    pub(super) fn check_result(
+        &self,
+        result: RawRecord,
+        headers: &[Header],
+        host: &dyn Host,
+    ) -> Result<RawRecord, String> {
+        let bytes = [&result.key, &result.value].into_iter().flatten().map(Vec::len).sum::<usize>()
+            + header_bytes(headers);
+        if bytes > self.sink_bytes {
+            return Err(format!(
+                "Its result has {bytes} bytes, but max.message.bytes and max.request.size allow {}.",
+                self.sink_bytes
+            ));
+        } else if self.needs_key && result.key.is_none() {
+            return Err("Its result has no key, but the sink topic is compacted.".to_owned());
+        }
+        self.check_timestamp(result.timestamp, host).map(|_| result)
+    }
+
+    /// For a row that is stored or repartitioned.
+    pub(super) fn check_internal(
+        &self,
+        key: &[Value],
+        row: &[Value],
+        headers: &[Header],
+    ) -> Result<(), String> {
+        let key_bytes = max_size(key);
+        if key_bytes > MAX_KEY_BYTES && *self != WriteLimits::NONE {
+            Err(format!("Its key has more than {MAX_KEY_BYTES} bytes."))
+        } else if key_bytes + max_size(row) + header_bytes(headers) > self.internal_bytes {
+            Err(format!("Its row has more than {} bytes.", self.internal_bytes))
+        } else {
+            Ok(())
+        }
+    }
+}
+
+fn header_bytes(headers: &[Header]) -> usize {
+    const LENGTHS: usize = 6;
+    headers.iter().map(|(name, value)| LENGTHS + name.len() + value.as_ref().map_or(0, Vec::len)).sum()
+}
 
 /// Serializes results before the topology's sink does, so that a row that does not fit is skipped and does not fail the task.
 pub(super) struct SinkWriter {
@@ -80,6 +155,8 @@ impl Format<Vec<u8>> for SerializedKey {
 /// The store from which pull queries read the table of a persistent query.
 #[derive(Clone)]
 pub struct TableStore {
+    /// Whether each key is in the partition of its hash. Otherwise it is where the producer of the source put it.
+    pub is_hashed: bool,
     pub(super) spec: StoreSpec,
     /// What the query does with the rows of the store.
     pub(super) steps: Vec<Arc<TableStep>>,
@@ -100,7 +177,8 @@ impl TableStore {
         self.spec.encode_key::<Row>(&columns.to_vec()).map_err(|error| error.to_string())
     }
 
-    /// An entry of the store as the record that the table's topic has for it; `None` if WHERE or HAVING leaves it out.
+    /// An entry of the store as the record that the table's topic has for it; `None` if WHERE or HAVING leaves it out, or if
+    /// the query has skipped it because it does not fit the topic's format.
     pub fn record(
         &self,
         key: &[u8],
@@ -111,6 +189,6 @@ impl TableStore {
         let key = self.spec.decode_key::<Row>(key).map_err(|error| error.to_string())?;
         let stored = self.spec.decode_value::<Row>(value).map_err(|error| error.to_string())?;
         let row = self.steps.iter().try_fold(stored, |row, step| step.apply((&key, window), &row));
-        row.map(|row| self.sink.record((&key, window), Some(&row), timestamp)).transpose()
+        Ok(row.and_then(|row| self.sink.record((&key, window), Some(&row), timestamp).ok()))
     }
 }

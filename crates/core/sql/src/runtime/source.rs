@@ -29,6 +29,10 @@ impl TopicFormat {
         Ok(TopicFormat { reader: RowReader::new(spec, columns, host)?, writer })
     }
 
+    pub fn strict(self) -> TopicFormat {
+        TopicFormat { reader: self.reader.strict(), ..self }
+    }
+
     pub fn value(Pipeline { source, used, .. }: &Pipeline, host: &Arc<dyn Host>) -> Result<TopicFormat> {
         let is_time =
             |name: &String| source.timestamp.as_ref().is_some_and(|timestamp| timestamp.column == *name);
@@ -130,9 +134,7 @@ impl TimestampReader {
             (value, _) => value.and_then(Value::as_i64).ok_or_else(|| "It is NULL.".to_owned()),
         };
         let time = time.and_then(|ms| if ms < 0 { Err("It is before 1970.".to_owned()) } else { Ok(ms) });
-        time.map_err(|reason| {
-            format!("The TIMESTAMP column {} is invalid, so the record is skipped. {reason}", self.name)
-        })
+        time.map_err(|reason| format!("The TIMESTAMP column {} is invalid. {reason}", self.name))
     }
 }
 

@@ -7,24 +7,26 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
 use headwater_topology::graph::{
-    self, Accumulator, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner, WindowedKeys, Windowing,
+    self, Accumulator, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner, Refusal, WindowedKeys,
+    Windowing,
 };
 use headwater_topology::{
-    Materialized, Part, SessionWindows, TimeWindows, Topology, Window, Windowed, Within, millis,
+    Cause, FormatError, Materialized, Part, SessionWindows, TimeWindows, Topology, Window, Windowed, Within,
+    millis,
 };
 
-use super::aggregation::Aggregation;
-use super::sink::{SinkWriter, TableStore};
+use super::aggregation::{Aggregation, Refused};
+use super::explode;
+use super::sink::{SinkWriter, TableStore, WriteLimits};
 use super::source::{Envelope, RowBuilder, TimestampReader, TopicFormat, is_null_key, key_format, split_key};
-use super::{explode, log_unreadable};
 use crate::ast::{self, JoinKind, WindowShape};
 use crate::catalog::{ColumnRole, SourceKind};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
-use crate::expr::eval::{Program, eval_all};
+use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::Internal;
-use crate::host::{Host, ProcessingError, ProcessingErrorKind};
-use crate::plan::{Aggregate, Join, JoinMethod, KeyEncoding, Pipeline, Plan, Step};
+use crate::host::Host;
+use crate::plan::{Aggregate, Join, JoinMethod, KeyEncoding, Options, Pipeline, Plan, Step};
 use crate::temporal::DAY_MS;
 use crate::value::{Row, Value};
 
@@ -37,41 +39,56 @@ pub struct Built {
 
 impl Plan {
     /// Registers the schemas of the sink if they are missing.
-    pub fn build(&self, application_id: &str, host: &Arc<dyn Host>) -> Result<Built> {
-        let mut builder = Builder::new(application_id, host, None);
+    pub fn build(&self, application_id: &str, host: &Arc<dyn Host>, limits: WriteLimits) -> Result<Built> {
+        let mut builder = Builder::new(application_id, host, self.options.clone(), limits);
+        builder.stores_timestamps = self.is_stateful();
         let rows = builder.pipeline(&self.pipeline)?;
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
         let sink = Arc::new(SinkWriter::new(target, host)?);
         if self.sink.is_some() {
             let (stream, is_windowed) = (builder.updates(&rows), rows.is_windowed);
-            let (writer, host, topic) = (sink.clone(), host.clone(), target.topic.clone());
+            let writer = sink.clone();
+            let host = host.clone();
             let serialized = builder.graph.transform(&stream, false, move |mut record, out| {
-                match writer.record(
+                let raw = writer.record(
                     split_key(record.key.as_ref(), is_windowed),
                     row(&record),
                     record.timestamp,
-                ) {
+                );
+                match raw.and_then(|raw| limits.check_result(raw, record.headers.as_slice(), &*host)) {
                     Ok(raw) => {
-                        (record.key, record.value) =
-                            (raw.key.map(graph::Value::new), raw.value.map(graph::Value::new));
+                        record.key = raw.key.map(graph::Value::new);
+                        record.value = raw.value.map(graph::Value::new);
                         record.timestamp = raw.timestamp;
-                        return out.emit(record);
+                        out.emit(record)
                     }
-                    Err(message) => host.log(ProcessingError {
-                        kind: ProcessingErrorKind::Serialization,
-                        message,
-                        topic: Some(topic.clone()),
-                    }),
+                    Err(reason) => out.refuse(&record, Cause::Unwritable, reason),
                 }
-                Ok(())
             });
             builder.graph.sink(&serialized, &AnyTopic::new(&target.topic, sink.formats()));
         }
         let topology = builder.graph.build().map_err(|error| Error::new(error.to_string()))?;
         let has_headers =
             target.columns.iter().any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
-        let spec = rows.store.filter(|_| !has_headers).and_then(|name| topology.store(&name).cloned());
-        Ok(Built { table: spec.map(|spec| TableStore { spec, steps: rows.steps, sink }), topology })
+        // Reading the store repeats these steps, and has to give what the topic has.
+        let is_volatile = self.pipeline.steps.iter().any(|step| match step {
+            Step::Filter(condition) => condition.is_volatile(),
+            Step::Project(columns) => columns.iter().any(Expr::is_volatile),
+            _ => false,
+        });
+        let spec = rows
+            .store
+            .filter(|_| !has_headers && !is_volatile)
+            .and_then(|name| topology.store(&name).cloned());
+        let is_hashed = |spec: &headwater_topology::StoreSpec| {
+            let mut sources =
+                spec.subtopology.iter().flat_map(|index| &topology.subtopologies()[*index].source_topics);
+            sources.all(|topic| self.options.watermarks && self.hashed_topics().contains(&topic.as_str()))
+        };
+        Ok(Built {
+            table: spec.map(|spec| TableStore { is_hashed: is_hashed(&spec), spec, steps: rows.steps, sink }),
+            topology,
+        })
     }
 }
 
@@ -80,8 +97,10 @@ fn grace_ms(window: &ast::Window, emit_final: bool) -> i64 {
     window.grace_ms.unwrap_or(if emit_final { 0 } else { (DAY_MS - window.shape.length_ms()).max(0) })
 }
 
-pub(crate) fn default_retention_ms(window: &ast::Window) -> i64 {
-    window.shape.length_ms() + grace_ms(window, false)
+/// How long a table keeps its windows, in its store and in its topic.
+pub(crate) fn retention_ms(window: &ast::Window) -> i64 {
+    const BROKER_DEFAULT_MS: i64 = 7 * DAY_MS;
+    window.retention_ms.unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + grace_ms(window, false)))
 }
 
 fn duration(ms: i64) -> Duration {
@@ -95,6 +114,22 @@ fn row(record: &AnyRecord) -> Option<&[Value]> {
 /// `None` if any column is NULL: such a row has no group, and no partner in a join.
 fn complete_key(keys: &[Program], row: &[Value]) -> Option<graph::Value> {
     Some(eval_all(keys, row)).filter(|key| !key.iter().any(Value::is_null)).map(graph::Value::new)
+}
+
+/// Changes the states by a row and its offset.
+type Change = fn(&Aggregation, &mut Row, &Row, i64) -> Result<(), Refused>;
+
+fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
+    let aggregation = aggregation.clone();
+    Arc::new(move |record, row, mut aggregate| {
+        if let Some((states, row)) = aggregate.as_mut().zip(row)
+            && let Err(Refused { cause, reason }) =
+                change(&aggregation, states.get_mut(), row.get(), record.offset())
+        {
+            return Some(graph::Value::new(Refusal { aggregate, cause, reason }));
+        }
+        aggregate
+    })
 }
 
 /// A step on the rows of a table, which a pull query repeats.
@@ -146,11 +181,40 @@ pub(super) struct Builder {
     /// For a push query, which processes all partitions in one task: the partition of the current record.
     local: Option<Arc<AtomicI32>>,
     names: usize,
+    plan: Options,
+    limits: WriteLimits,
+    /// Whether a source's timestamps reach a store. One that is far ahead would also close all windows.
+    stores_timestamps: bool,
 }
 
 impl Builder {
-    pub fn new(application_id: &str, host: &Arc<dyn Host>, local: Option<Arc<AtomicI32>>) -> Builder {
-        Builder { graph: Graph::new(application_id), host: host.clone(), local, names: 0 }
+    fn new(application_id: &str, host: &Arc<dyn Host>, plan: Options, limits: WriteLimits) -> Builder {
+        let mut graph = Graph::new(application_id);
+        if plan.watermarks {
+            graph.use_watermarks();
+        }
+        if let Some(count) = plan.partitions {
+            graph.default_partitions(count);
+        }
+        Builder { graph, host: host.clone(), local: None, names: 0, plan, limits, stores_timestamps: false }
+    }
+
+    pub fn for_push(host: &Arc<dyn Host>, partition: Arc<AtomicI32>) -> Builder {
+        let plan = Options { watermarks: true, ..Options::default() };
+        Builder { local: Some(partition), ..Builder::new("push", host, plan, WriteLimits::NONE) }
+    }
+
+    /// Refuses the rows that are too large for a store or an internal topic.
+    fn storable(&mut self, flow: &Flow, is_windowed: bool) -> Flow {
+        let limits = self.limits;
+        let flow = self.graph.transform(flow, false, move |record, out| {
+            let (key, _) = split_key(record.key.as_ref(), is_windowed);
+            match limits.check_internal(key, row(&record).unwrap_or_default(), record.headers.as_slice()) {
+                Ok(()) => out.emit(record),
+                Err(reason) => out.refuse(&record, Cause::Unwritable, reason),
+            }
+        });
+        with_formats(flow, None)
     }
 
     fn name(&mut self, kind: &str) -> String {
@@ -179,22 +243,24 @@ impl Builder {
         let (source, host) = (&pipeline.source, self.host.clone());
         let key =
             key_format(TopicFormat::key(&source.key_format, source.fields(Part::Key), &host)?, source.window);
-        let mut topic = AnyTopic::new(
+        let topic = AnyTopic::new(
             &source.topic,
             Formats { key, value: AnyFormat::new(TopicFormat::value(pipeline, &host)?) },
         );
-        let (is_windowed, is_table, name) =
-            (source.window.is_some(), source.kind == SourceKind::Table, source.topic.clone());
-        if let Some(reader) = TimestampReader::new(source)? {
-            topic.extractor = Some(Arc::new(move |record, _| {
-                let value = row(record).filter(|row| !row.is_empty());
-                let time =
-                    reader.read(split_key(record.key.as_ref(), is_windowed).0, value, record.timestamp);
-                time.map_err(|message| log_unreadable(&*host, &name, message)).unwrap_or(-1)
-            }));
-        }
-        let (stream, builder, local) =
-            (self.graph.stream(&topic), RowBuilder::new(pipeline), self.local.clone());
+        let is_windowed = source.window.is_some();
+        let is_table = source.kind == SourceKind::Table;
+        let reader = TimestampReader::new(source)?;
+        let limits = if self.stores_timestamps { self.limits } else { WriteLimits::NONE };
+        let read_timestamp = move |record: &AnyRecord| {
+            let (key, _) = split_key(record.key.as_ref(), is_windowed);
+            let value = row(record).filter(|row| !row.is_empty());
+            let time =
+                reader.as_ref().map_or(Ok(record.timestamp), |it| it.read(key, value, record.timestamp));
+            time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::Invalid)
+        };
+        let stream = self.graph.stream_with_timestamps(&topic, Arc::new(read_timestamp));
+        let builder = RowBuilder::new(pipeline);
+        let local = self.local.clone();
         let flow = self.graph.transform(&stream, false, move |mut record, out| {
             record.key.take_if(|key| is_null_key(split_key(Some(key), is_windowed).0));
             let mut value = record.value.take().filter(|value| !builder.is_null(value.get::<Row>()));
@@ -269,14 +335,15 @@ impl Builder {
     }
 
     fn table(&mut self, rows: &Rows, condition: Option<&Expr>) -> Result<Rows> {
+        let input = self.storable(&rows.flow, rows.is_windowed);
         let name = self.name("table");
         let options = self.options(&name);
         let flow = match condition.map(|it| Program::new(it, &self.host)).transpose()? {
             Some(condition) => {
                 let keep = move |_: &graph::Value, row: &graph::Value| condition.is_true(row.get::<Row>());
-                self.graph.to_filtered_table(&rows.flow, options, Arc::new(keep))
+                self.graph.to_filtered_table(&input, options, Arc::new(keep))
             }
-            None => self.graph.to_table(&rows.flow, options),
+            None => self.graph.to_table(&input, options),
         };
         Ok(Rows::table(flow, rows.is_windowed, name))
     }
@@ -284,7 +351,7 @@ impl Builder {
     fn table_step(&mut self, mut rows: Rows, step: TableStep) -> Rows {
         let (step, is_windowed) = (Arc::new(step), rows.is_windowed);
         rows.steps.push(step.clone());
-        let flow = if matches!(*step, TableStep::Filter(_)) {
+        let flow = if matches!(*step, TableStep::Filter(_)) && !self.plan.has_replaced_filter {
             self.graph.filter_table(
                 &rows.flow,
                 Arc::new(
@@ -347,13 +414,40 @@ impl Builder {
                 out.emit(record)
             });
         }
-        let (flow, name) = (with_formats(flow, Some(format)), self.name("key"));
+        let flow = with_formats(self.storable(&flow, window.is_some()), Some(format));
+        let name = self.name("key");
         let flow = if self.local.is_some() { flow } else { self.graph.repartition(&flow, &name, None) };
         Ok(Rows::stream(flow, window.is_some()))
     }
 
+    /// The two sides of a join. If its result depends on which record comes first, they are aligned after a repartition.
+    fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
+        let is_lookup = join.method == JoinMethod::StreamTable;
+        // The last step of a table stores its rows.
+        let (before, after) = join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
+        let source = self.source(&join.right)?;
+        let right = before.iter().try_fold(source, |rows, step| self.step(rows, step))?;
+        if left.is_table {
+            return Ok([left.flow.clone(), right.flow]);
+        }
+        let mut flows = [&right, left].map(|side| self.storable(&side.flow, side.is_windowed));
+        let is_eager = matches!(join.method, JoinMethod::Streams(ast::Within { grace_ms: None, .. }))
+            && join.kind != JoinKind::Inner;
+        if is_lookup || is_eager {
+            flows = self.graph.align(
+                flows.each_ref(),
+                is_lookup,
+                Materialized::new(&format!("align-{}", self.names)),
+            );
+        }
+        let [flow, left] = flows;
+        Ok([left, after.iter().try_fold(Rows { flow, ..right }, |rows, step| self.step(rows, step))?.flow])
+    }
+
     fn join(&mut self, left: &Rows, join: &Join) -> Result<Rows> {
-        let (right, name, is_windowed) = (self.pipeline(&join.right)?, self.name("join"), left.is_windowed);
+        let is_windowed = left.is_windowed;
+        let [left, right] = self.join_inputs(left, join)?;
+        let name = self.name("join");
         let (widths, is_swapped, options) =
             ([join.left_width, join.right.used.len()], join.kind == JoinKind::Right, self.options(&name));
         let joiner: Joiner = Arc::new(move |key, first, second| {
@@ -368,7 +462,7 @@ impl Builder {
             joined.push(split_key(key, is_windowed).0.first().cloned().unwrap_or_default());
             Some(graph::Value::new(joined))
         });
-        let sides = if is_swapped { [&right.flow, &left.flow] } else { [&left.flow, &right.flow] };
+        let sides = if is_swapped { [&right, &left] } else { [&left, &right] };
         let kind = match join.kind {
             JoinKind::Inner => graph::JoinKind::Inner,
             JoinKind::Left | JoinKind::Right => graph::JoinKind::Left,
@@ -394,10 +488,8 @@ impl Builder {
             }
             JoinMethod::Tables => self.graph.join_tables(sides, kind, joiner),
             JoinMethod::ForeignKey => {
-                let keys = Program::all(&join.left_keys, &self.host)?;
-                let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
-                    complete_key(&keys, row.get::<Row>())
-                });
+                let key_of = self.key_of_table_row(&join.left_keys)?;
+                let select = Arc::new(move |_: &graph::Value, row: &graph::Value| key_of(row));
                 self.graph.join_on_foreign_key(sides, options.clone(), kind, select, joiner)
             }
             JoinMethod::InMemory { .. } => {
@@ -409,33 +501,45 @@ impl Builder {
         Ok(Rows::table(table, is_windowed, name))
     }
 
+    /// The new key of a table's row. A row whose key is too large is left out both when it is added and when it is removed.
+    fn key_of_table_row(
+        &self,
+        keys: &[Expr],
+    ) -> Result<impl Fn(&graph::Value) -> Option<graph::Value> + use<>> {
+        let keys = Program::all(keys, &self.host)?;
+        let limits = self.limits;
+        let host = self.host.clone();
+        Ok(move |row: &graph::Value| {
+            let key = complete_key(&keys, row.get::<Row>())?;
+            let checked = limits.check_internal(key.get::<Row>(), &[], &[]);
+            checked
+                .map_err(|reason| eval::log(&*host, format!("A row of a table is left out. {reason}")))
+                .ok()
+                .map(|()| key)
+        })
+    }
+
     fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
-        let (aggregation, name) =
-            (Arc::new(Aggregation::new(aggregate, &self.host, false)?), self.name("aggregate"));
-        let accumulator = |change: fn(&Aggregation, &mut Row, &Row, i64)| -> Accumulator {
-            let aggregation = aggregation.clone();
-            Arc::new(move |record, row, mut states| {
-                if let Some((states, row)) = states.as_mut().zip(row) {
-                    change(&aggregation, states.get_mut(), row.get(), record.offset());
-                }
-                states
-            })
-        };
-        let add = accumulator(|aggregation, states, row, offset| _ = aggregation.add(states, row, offset));
+        // The rest of a record is for its key and the names of its fields.
+        let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
+        let aggregation = Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
+        let name = self.name("aggregate");
+        let add = accumulator(&aggregation, |it, states, row, offset| it.add(states, row, offset).map(drop));
         let (initial, format, mut store) =
             (aggregation.initial(), Some(AnyFormat::new(Internal)), self.options(&name));
         let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
         let flow = if aggregate.of_table {
-            let keys = Program::all(&aggregate.keys, &self.host)?;
-            let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
-                Some((complete_key(&keys, row.get::<Row>())?, row.clone()))
-            });
+            let key_of = self.key_of_table_row(&aggregate.keys)?;
+            let select =
+                Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
             let regrouped =
                 self.graph.regroup(&rows.flow, &name, AnyFormat::new(Internal), format.clone(), select);
-            let subtract = accumulator(|aggregation, states, row, _| aggregation.subtract(states, row));
+            let subtract =
+                accumulator(&aggregation, |aggregation, states, row, _| aggregation.subtract(states, row));
             self.graph.aggregate_table(&regrouped, store, format, init, [add, subtract])
         } else {
-            let input = self.graph.transform(&rows.flow, false, |record, out| {
+            let input = self.storable(&rows.flow, false);
+            let input = self.graph.transform(&input, false, |record, out| {
                 let is_complete = record.value.is_some()
                     && !split_key(record.key.as_ref(), false).0.iter().any(Value::is_null);
                 if is_complete { out.emit(record) } else { Ok(()) }
@@ -452,12 +556,17 @@ impl Builder {
                         TimeWindows::hopping(length, duration(advance_ms)).grace(grace).into(),
                     ),
                     WindowShape::Session { .. } => {
-                        let merge =
-                            accumulator(|aggregation, states, later, _| aggregation.merge(states, later));
+                        let merge = accumulator(&aggregation, |aggregation, states, later, _| {
+                            aggregation.merge(states, later)
+                        });
                         Windowing::Sessions(SessionWindows::with_gap(length).grace(grace), merge)
                     }
                 };
-                store = store.retention(duration(window.retention_ms.unwrap_or(0)).max(length + grace));
+                let serves_queries = self.plan.watermarks && self.local.is_none() && !aggregate.emit_final;
+                let default_ms =
+                    serves_queries.then(|| self.plan.retention_ms.unwrap_or(retention_ms(window)));
+                let kept_ms = window.retention_ms.or(default_ms).unwrap_or(0);
+                store = store.retention(duration(kept_ms).max(length + grace));
                 windows = Some((windowing, WindowedKeys::of::<Row>()));
             }
             let (inputs, emit_on_close) = (vec![(input, add)], aggregate.emit_final);

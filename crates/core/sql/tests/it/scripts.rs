@@ -14,7 +14,7 @@ use std::path::Path;
 use headwater_schema::{Schema, SchemaType};
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    ColumnRole, Error, JsonStyle, KeyWindow, Planned, RecordReader, Run, Select, Source, Value,
+    ColumnRole, Error, JsonStyle, KeyWindow, Next, Planned, RecordReader, Run, Select, Source, Value,
     describe_bytes, parse, split, write_json,
 };
 use headwater_testkit::script;
@@ -108,9 +108,12 @@ impl Session {
             self.pushes.push((select, run, positions));
             return Ok(lines);
         }
-        for input in 0..select.inputs.len() {
-            feed(&self.world, &select, &mut run, input, 0)?;
-            run.end_input(input)?;
+        while let next = run.advance()?
+            && next != Next::End
+        {
+            if let Next::Read(input) = next {
+                feed(&self.world, &select, &mut run, input, 0)?;
+            }
         }
         lines.extend(rows(&select, &mut run));
         assert!(run.is_done());
@@ -338,6 +341,16 @@ fn formats() {
 #[test]
 fn history() {
     check("history");
+}
+
+#[test]
+fn standard() {
+    check("standard");
+}
+
+#[test]
+fn stored_plans_of_version_2() {
+    check("stored-plans-2");
 }
 
 #[test]

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
 use headwater_sql::{
-    Catalog, Command, Error, Host, Planned, Planner, Prepared, ProcessingError, RecordWriter, Select,
-    TableStore, TopicInfo, Topics, WriterSchema, parse,
+    Catalog, Command, Error, Host, KeyPlacement, Planned, Planner, Prepared, ProcessingError, RecordWriter,
+    Select, TableStore, TopicInfo, Topics, WriteLimits, WriterSchema, parse,
 };
 use headwater_topology::{RawRecord, TestDriver};
 
@@ -87,6 +87,14 @@ pub enum Outcome {
 }
 
 impl Topics for World {
+    fn key_placement(&self, _: &str) -> Result<KeyPlacement, String> {
+        Ok(KeyPlacement::Murmur2)
+    }
+
+    fn processing_log(&self) -> &str {
+        "log"
+    }
+
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String> {
         Ok(self.topics.get(topic).map(|topic| TopicInfo { partitions: topic.partitions.max(1), replicas: 1 }))
     }
@@ -148,7 +156,7 @@ impl World {
         self.catalog.apply(&command)?;
 
         if let Some(query) = command.query() {
-            let built = query.plan.build("app", &self.host)?;
+            let built = query.plan.build("app", &self.host, WriteLimits::NONE)?;
             let running = Running {
                 driver: TestDriver::without_cache(built.topology),
                 table: built.table,
@@ -176,6 +184,11 @@ impl World {
                         self.registry.log.lock().expect("not poisoned").push(error.to_string());
                     }
                     outcome => outcome.map_err(|error| Error::new(format!("The query failed: {error}")))?,
+                }
+                if let Some(unusable) =
+                    driver.take_unusable().iter().find(|it| self.host.unusable(it).is_break())
+                {
+                    return Err(Error::new(format!("The query failed: {unusable}")));
                 }
                 if let Some(sink) = &query.plan.sink {
                     waiting.extend(

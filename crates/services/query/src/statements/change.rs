@@ -16,6 +16,7 @@ use crate::catalog::{Entry, State};
 use crate::engine::{random, registry_access};
 use crate::failure::{Failure, Result};
 use crate::server::path_segment;
+use crate::unusable::{check_dead_letter_topic, dead_letter_topic};
 use crate::{cleanup, persistent};
 
 /// How often a statement is planned while commands of other servers come first.
@@ -54,7 +55,7 @@ impl Execution<'_> {
         let turn = log.turn.lock().await;
         for _ in 0..MAX_ATTEMPTS {
             let state = log.complete().await?;
-            let prepared = match self.plan(&state, self.statement).await? {
+            let mut prepared = match self.plan(&state, self.statement).await? {
                 Planned::Command(prepared) => prepared,
                 Planned::Nothing(message) => return Ok(warning(message)),
                 Planned::Insert(_) | Planned::Select(_) => unreachable!("`run` takes these statements"),
@@ -63,6 +64,12 @@ impl Execution<'_> {
             after.apply(&prepared.command)?;
             self.authorize(&state, &after, &prepared).await?;
             self.prepare(&state, &after, &prepared).await?;
+            if let Some(query) =
+                prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())
+            {
+                persistent::complete(&self.call.server, &state.application(&query.id), query, &*self.host)
+                    .await?;
+            }
             let entry = Entry {
                 sequence: state.sequence(),
                 nonce: random(),
@@ -99,6 +106,7 @@ impl Execution<'_> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
         for query in differing(&state.catalog, after).into_iter().chain(differing(after, &state.catalog)) {
+            needed.extend(dead_letter_topic(&query.properties).map(|topic| (AclOperation::Write, topic)));
             needed.extend(
                 query.plan.sources().into_iter().map(|source| (AclOperation::Read, source.topic.as_str())),
             );
@@ -133,6 +141,9 @@ impl Execution<'_> {
 
     /// What has to exist before the command takes effect. It stays if the command then fails.
     async fn prepare(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
+        if let Some(query) = prepared.command.query() {
+            check_dead_letter_topic(self.call, query).await?;
+        }
         for (subject, schema) in &prepared.schemas {
             tokio::task::block_in_place(|| self.host.register_schema(subject, schema))
                 .map_err(Failure::statement)?;

@@ -34,7 +34,7 @@ fn schema(ty: &Type) -> Value {
     info
 }
 
-/// `typeText` is an addition to ksqlDB's fields, as are `lag` and `createdBy` below.
+/// `typeText` is an addition to ksqlDB's fields, as are `lag`, `skippedRecords`, `guarantee` and `createdBy` below.
 fn field(field: &Field) -> Value {
     json!({"name": field.name, "schema": schema(&field.ty), "typeText": field.ty.to_string()})
 }
@@ -91,18 +91,22 @@ fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery 
             .collect(),
         sink_topic: query.plan.sink.as_ref().map(|sink| sink.topic.clone()),
         lag: None,
+        skipped_records: None,
+        guarantee: persistent::guarantee(&call.server, query),
     }
 }
 
 async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> Vec<RunningQuery> {
     let (deadline, mut all) = (tokio::time::Instant::now() + LAG_TIMEOUT, Vec::new());
     for query in queries {
-        let lag = tokio::time::timeout_at(
+        let progress = tokio::time::timeout_at(
             deadline,
-            persistent::lag(&call.server, &state.application(&query.id), query),
+            persistent::offsets::progress(&call.server, &state.application(&query.id), query),
         )
         .await;
-        all.push(RunningQuery { lag: lag.ok().and_then(Result::ok), ..running(call, state, query) });
+        let (lag, skipped_records) =
+            progress.ok().and_then(Result::ok).map(|it| (it.lag, it.skipped_records)).unzip();
+        all.push(RunningQuery { lag, skipped_records, ..running(call, state, query) });
     }
     all
 }
@@ -119,6 +123,7 @@ fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> Value {
         "id": query.id, "queryString": query.statement, "queryType": "PERSISTENT", "state": running.state,
         "statusCount": {running.state: 1}, "sinks": sinks, "sinkKafkaTopics": running.sink_topic.as_slice(),
         "lag": running.lag, "createdBy": running.created_by,
+        "skippedRecords": running.skipped_records,
     })
 }
 
@@ -142,6 +147,8 @@ fn query_description(call: &Call, query: &PersistentQuery, running: &RunningQuer
         json!({call.server.context.advertised_address().to_string(): running.state});
     description["state"] = running.state.into();
     description["consumerGroupId"] = running.group.as_str().into();
+    description["skippedRecords"] = running.skipped_records.into();
+    description["guarantee"] = running.guarantee.into();
     description["lag"] = running.lag.into();
     description["createdBy"] = running.created_by.as_str().into();
     description

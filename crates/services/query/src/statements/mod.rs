@@ -20,7 +20,7 @@ use crate::engine::{QueryHost, random};
 use crate::failure::{Failure, QUERY_ENDPOINT, Result};
 use crate::properties::{self, Properties};
 use crate::server::Call;
-use crate::transient::Query;
+use crate::transient::{Query, Survey};
 
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
@@ -31,6 +31,8 @@ pub(crate) struct Session {
     pub properties: Properties,
     /// By their names in lower case.
     pub variables: BTreeMap<String, String>,
+    /// For the response of the next statement that has one.
+    warnings: Vec<String>,
 }
 
 impl Session {
@@ -38,10 +40,16 @@ impl Session {
         let text = |value: Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let mut session = Session::default();
         for (name, value) in properties.into_iter().filter(|(_, value)| !value.is_null()) {
-            properties::set(&mut session.properties, &name, &text(value))?;
+            session.set(&name, &text(value))?;
         }
         variables.into_iter().try_for_each(|(name, value)| session.define(&name, text(value)))?;
         Ok(session)
+    }
+
+    fn set(&mut self, name: &str, value: &str) -> Result<()> {
+        self.warnings
+            .extend(properties::is_ignored(name).then(|| format!("The property '{name}' is ignored.")));
+        properties::set(&mut self.properties, name, value)
     }
 
     fn define(&mut self, name: &str, value: String) -> Result<()> {
@@ -108,9 +116,19 @@ pub(crate) async fn execute(
     let execution =
         Execution { call, text: &text, statement: &statement, properties: session.properties.clone(), host };
     let mut executed = execution.run(&state, session).await.map_err(located)?;
+    session.warnings.extend(execution.host.take_warnings());
+    match &executed {
+        Executed::Query(query) => session.warnings.drain(..).for_each(|warning| query.warn(warning)),
+        Executed::Nothing if accepted == Accepted::All && !session.warnings.is_empty() => {
+            executed = Executed::Entity(warning(std::mem::take(&mut session.warnings).join("\n")))
+        }
+        _ => {}
+    }
     if let Executed::Entity(Value::Object(entity)) = &mut executed {
         entity.entry("statementText").or_insert(text.into());
-        entity.entry("warnings").or_insert(json!([]));
+        entity
+            .entry("warnings")
+            .or_insert(session.warnings.drain(..).map(|message| json!({"message": message})).collect());
     }
     Ok(executed)
 }
@@ -120,15 +138,12 @@ fn warning(message: impl Into<String>) -> Value {
 }
 
 impl Execution<'_> {
-    /// The plan keeps the session's properties of the Streams library, but not the server's: a changed setting applies to all queries.
     async fn plan(&self, state: &State, statement: &Statement) -> Result<Planned> {
         // The planner's errors name columns and types.
         for source in statement.relations().iter().filter_map(|name| state.catalog.source(&name.text)) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
         }
-        let mut properties = properties::effective(self.call.server.context.settings(), &self.properties);
-        properties
-            .retain(|name, _| !name.starts_with(properties::STREAMS) || self.properties.contains_key(name));
+        let properties = properties::stored(self.call.server.context.settings(), &self.properties);
         let planner = Planner {
             catalog: &state.catalog,
             topics: self.call,
@@ -150,7 +165,7 @@ impl Execution<'_> {
                 None => warning(format!("The variable {name} is not defined.")),
             },
             Statement::Set { name, value } => {
-                return properties::set(&mut session.properties, name, value).map(|()| Executed::Nothing);
+                return session.set(name, value).map(|()| Executed::Nothing);
             }
             Statement::Unset(name) => {
                 return properties::unset(&mut session.properties, name).map(|()| Executed::Nothing);
@@ -209,12 +224,26 @@ impl Execution<'_> {
     }
 
     async fn select_or_insert(&self, state: &State) -> Result<Executed> {
-        match self.plan(state, self.statement).await? {
+        let mut survey = Survey::new(state, self.statement);
+        let planned = match self.plan(state, self.statement).await {
+            Err(failure) => {
+                Planned::Select(survey.plan_after(failure, self.call, &self.host, self.text).await?)
+            }
+            Ok(planned) => planned,
+        };
+        match planned {
             Planned::Select(select) => {
                 let properties = properties::effective(self.call.server.context.settings(), &self.properties);
-                let query =
-                    Query::select(self.call, state, Arc::clone(&self.host), self.text, select, &properties)
-                        .await?;
+                let query = Query::select(
+                    self.call,
+                    state,
+                    Arc::clone(&self.host),
+                    self.text,
+                    select,
+                    survey,
+                    &properties,
+                )
+                .await?;
                 Ok(Executed::Query(Box::new(query)))
             }
             Planned::Insert(row) => {

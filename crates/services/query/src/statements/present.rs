@@ -22,7 +22,7 @@ const FIELDS: Columns = &[("COLUMN", "/name"), ("TYPE", "/typeText"), ("ROLE", "
 const LISTS: &[(&str, &str, Columns)] = &[
     ("streams", "streams", SOURCES),
     ("tables", "tables", SOURCES),
-    ("queries", "queries", &[("ID", "/id"), ("TYPE", "/queryType"), ("STATE", "/state"), ("LAG", "/lag"), ("SINK", "/sinks/0"), ("STATEMENT", "/queryString")]),
+    ("queries", "queries", &[("ID", "/id"), ("TYPE", "/queryType"), ("STATE", "/state"), ("LAG", "/lag"), ("SINK", "/sinks/0"), ("STATEMENT", "/queryString"), ("SKIPPED", "/skippedRecords")]),
     ("properties", "properties", &[("NAME", "/name"), ("VALUE", "/value")]),
     ("variables", "variables", &[("NAME", "/name"), ("VALUE", "/value")]),
     ("function_names", "functions", &[("NAME", "/name"), ("FAMILY", "/category")]),
@@ -127,6 +127,8 @@ fn query(output: &mut Output, query: &Value) {
             ("State", of("state")),
             ("Error", joined(&query["queryErrors"], "errorMessage")),
             ("Lag", of("lag")),
+            ("Skipped records", of("skippedRecords")),
+            ("Guarantee", of("guarantee")),
             ("Created by", of("createdBy")),
             ("Group", of("consumerGroupId")),
             ("Statement", of("statementText")),
@@ -138,6 +140,7 @@ fn query(output: &mut Output, query: &Value) {
 }
 
 pub(crate) fn present(entity: &Value, output: &mut Output) {
+    items(&entity["warnings"]).iter().for_each(|warning| message(output, text(&warning["message"])));
     let kind = entity["@type"].as_str().unwrap_or_default();
     if let Some((_, field, columns)) = LISTS.iter().find(|(known, ..)| *known == kind) {
         return list(output, columns, &entity[field]);

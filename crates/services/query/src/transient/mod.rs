@@ -3,32 +3,37 @@
 //! [`Query::select`] and [`Query::print`] do all that can refuse a query, so that a refusal has an HTTP status, and fix the offsets.
 
 mod active;
+mod history;
 pub(crate) mod offsets;
 mod output;
 pub(crate) mod pull;
+mod push;
 mod scan;
+mod survey;
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use headwater_client::shared::ConsumerRecord;
 use headwater_host::AclOperation;
-use headwater_sql::{Field, ResultRow, Run, Select, SourceKind, Type, Value, describe_bytes};
-use headwater_streams::topology::{InputRecord, RawRecord};
+use headwater_sql::{Field, Host as _, ResultRow, Run, Select, Type, Value, describe_bytes};
+use headwater_streams::topology::InputRecord;
 use tokio::task::block_in_place;
 
-use crate::api::ScriptEvent;
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::properties::{OFFSET_RESET, Properties};
-use crate::server::Call;
+use crate::properties::Properties;
+use crate::server::{Call, lock};
+use crate::unusable::Policy;
 pub(crate) use active::Active;
 use active::{Cost, Ticket};
+use history::{History, Read};
 use offsets::Range;
 pub(crate) use output::{Layout, Output};
+use push::Push;
 use scan::Scan;
-pub(crate) use scan::sample;
+pub(crate) use scan::{key_placement, sample};
+pub(crate) use survey::Survey;
 
 /// A query pauses to send its rows when they take this much memory.
 const MAX_ROW_BYTES: usize = 1 << 20;
@@ -41,20 +46,9 @@ pub(crate) struct Query {
 }
 
 enum Work {
-    Select { select: Box<Select>, run: Box<Run>, reads: Vec<Read> },
+    Push(Box<Push>),
+    History(Box<History>),
     Print { ranges: Vec<Range>, interval: u64, limit: u64 },
-}
-
-/// Where the records of one input come from.
-enum Read {
-    Topic(Vec<Range>),
-    Store(Vec<(i32, RawRecord)>),
-}
-
-impl Read {
-    fn ranges(&self) -> &[Range] {
-        if let Read::Topic(ranges) = self { ranges } else { &[] }
-    }
 }
 
 fn length(ranges: &[Range]) -> u64 {
@@ -72,39 +66,34 @@ impl Query {
         host: Arc<QueryHost>,
         text: &str,
         select: Box<Select>,
+        survey: Survey,
         properties: &Properties,
     ) -> Result<Query> {
         for input in &select.inputs {
             call.require(AclOperation::Read, &input.source.topic).await?;
         }
-        let (admin, reset) =
-            (call.caller.clients().admin()?, properties.get(OFFSET_RESET).map(String::as_str));
-        let (mut reads, mut cost) = (Vec::new(), if select.is_push { Cost::Push } else { Cost::Lookup });
-        for input in &select.inputs {
-            let is_table = input.source.kind == SourceKind::Table;
-            if select.is_push {
-                let mut ranges = offsets::ranges(&admin, &input.source.topic).await?;
-                if if is_table {
-                    reset == Some("latest") && select.inputs.len() == 1
-                } else {
-                    reset != Some("earliest")
-                } {
-                    skip_to_end(&mut ranges);
-                }
-                reads.push(Read::Topic(ranges));
-            } else if is_table && let Some(records) = pull::fetch(call, state, input).await {
-                reads.push(Read::Store(records));
-            } else {
-                let keys = input.bounds.keys.as_ref().filter(|_| is_table).map_or(0, Vec::len);
-                call.server.lookups.scanned.fetch_add(keys as u64, Ordering::Relaxed);
-                reads.push(Read::Topic(offsets::narrowed(&admin, &input.source.topic, &input.bounds).await?));
-                cost = Cost::Scan;
+        lock(&host.diagnostics).policy = Policy::of(properties);
+        let (work, cost) = if select.is_push {
+            (Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)), Cost::Push)
+        } else {
+            lock(&host.diagnostics).warns_of_null_rules = true;
+            let mut reads = Vec::new();
+            for input in &select.inputs {
+                reads.push(Read::choose(call, state, input, &host).await?);
             }
-        }
+            let cost = if reads.iter().all(|read| matches!(read, Read::Found(_))) {
+                Cost::Lookup
+            } else {
+                Cost::Scan
+            };
+            (Work::History(Box::new(History { select, reads, survey })), cost)
+        };
         let ticket = call.server.transient.admit(call, &host.query_id, text, cost).await?;
-        let max_bytes = call.server.context.settings().size("query.max.bytes");
-        let run = Box::new(block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?);
-        Ok(Query { ticket, host, work: Work::Select { select, run, reads } })
+        Ok(Query { ticket, host, work })
+    }
+
+    pub(crate) fn warn(&self, message: String) {
+        self.host.warn(message);
     }
 
     pub(crate) async fn print(
@@ -131,21 +120,16 @@ impl Query {
 
     /// Writes the header and the rows, and returns how the query ended, in ksqlDB's words.
     pub(crate) async fn run(self, call: &Call, output: &mut Output) -> Result<&'static str> {
-        let Query { ticket, host, work } = self;
+        let Query { ticket, mut host, work } = self;
         let closed = output.until_closed();
         let rows = async {
             match work {
                 Work::Print { ranges, interval, limit } => {
                     print(call, &ticket.id, &host, ranges, (interval, limit), output).await
                 }
-                Work::Select { select, mut run, reads } => {
-                    output.header(&ticket.id, &select.columns, &select.key_columns, select.is_push).await;
-                    match select.is_push {
-                        true => {
-                            follow(call, &select, &mut run, reads, output).await.map(|()| "Limit Reached")
-                        }
-                        false => complete(call, &mut run, reads, output).await.map(|()| "Query Completed"),
-                    }
+                Work::Push(push) => push.run(call, &host, output).await.map(|()| "Limit Reached"),
+                Work::History(history) => {
+                    history.run(call, &mut host, output).await.map(|()| "Query Completed")
                 }
             }
         };
@@ -159,131 +143,49 @@ impl Query {
                 false => return Err(Failure::statement("The query was terminated.")),
             },
         };
-        output.event(&ScriptEvent::End(ending.to_owned()));
-        if let Some(first) = host.first_error.get() {
-            let (count, log) = (host.error_count.load(Ordering::Relaxed), &call.server.processing_log.topic);
-            output.event(&ScriptEvent::Message(format!(
-                "Errors in records: {count}; see the topic {log}. The first: {first}"
-            )));
-        }
+        output.warn(host.take_warnings());
+        output.end_result(ending);
         Ok(ending)
     }
 }
 
-fn feed(run: &mut Run, input: usize, record: &ConsumerRecord) -> Result<()> {
-    let (key, value, headers) = (record.key.as_deref(), record.value.as_deref(), record.headers.clone());
-    Ok(run.feed(
-        input,
-        record.partition,
-        InputRecord { offset: record.offset, timestamp: record.timestamp, key, value, headers },
-    )?)
-}
-
-/// Passes a scan's records to `feed` and sends the rows, until the scan or the query ends. `progress` has the offsets before this scan,
-/// and those of all.
-async fn pump(
-    mut scan: Scan,
-    run: &mut Run,
-    feed: impl Fn(&mut Run, &ConsumerRecord) -> Result<()> + Sync,
-    progress: Option<(u64, u64)>,
-    output: &mut Output,
-) -> Result<()> {
-    while !run.is_done()
-        && let Some(records) = scan.next().await?
-    {
-        let mut records = records.iter();
-        while records.len() > 0 && !run.is_done() {
-            let (mut rows, mut bytes) = (Vec::new(), 0);
-            block_in_place(|| {
-                while bytes < MAX_ROW_BYTES
-                    && !run.is_done()
-                    && let Some(record) = records.next()
-                {
-                    feed(run, record)?;
-                    let taken = run.take_rows();
-                    bytes += taken.iter().flat_map(|row| &row.values).map(Value::byte_size).sum::<usize>();
-                    rows.extend(taken);
-                }
-                Ok::<_, Failure>(())
-            })?;
-            output.rows(rows).await;
-        }
-        if let Some((before, total)) = progress {
-            output.progress(before + scan.offsets_read(), total);
-        }
-        output.rows(Vec::new()).await;
+fn input_record(record: &ConsumerRecord) -> InputRecord<'_> {
+    InputRecord {
+        offset: record.offset,
+        timestamp: record.timestamp,
+        key: record.key.as_deref(),
+        value: record.value.as_deref(),
+        headers: record.headers.clone(),
     }
-    Ok(())
 }
 
-/// A pull or history query: each input to its end.
-async fn complete(call: &Call, run: &mut Run, reads: Vec<Read>, output: &mut Output) -> Result<()> {
-    let (mut before, total) = (0, reads.iter().map(|read| length(read.ranges())).sum());
-    for (input, read) in reads.into_iter().enumerate() {
-        let offsets = length(read.ranges());
-        match read {
-            Read::Topic(ranges) => {
-                let scan = Scan::open(call, ranges, false).await?;
-                pump(scan, run, |run, record| feed(run, input, record), Some((before, total)), output)
-                    .await?;
-            }
-            Read::Store(records) => block_in_place(|| {
-                records.into_iter().zip(0..).try_for_each(
-                    |((partition, RawRecord { key, value, timestamp, headers }), offset)| {
-                        run.feed(
-                            input,
-                            partition,
-                            InputRecord {
-                                offset,
-                                timestamp,
-                                key: key.as_deref(),
-                                value: value.as_deref(),
-                                headers,
-                            },
-                        )
-                    },
-                )
-            })?,
-        }
-        before += offsets;
-        block_in_place(|| run.end_input(input))?;
-        output.rows(run.take_rows()).await;
-    }
-    Ok(())
+fn row_bytes(rows: &[ResultRow]) -> usize {
+    rows.iter().flat_map(|row| &row.values).map(Value::byte_size).sum()
 }
 
-/// A push query. Tables that are joined are loaded first, so that the first records find their rows.
-async fn follow(
-    call: &Call,
-    select: &Select,
+/// Feeds records until their rows have to be sent. `None` if there are no records left, or the query needs no more.
+fn feed_some(
     run: &mut Run,
-    mut reads: Vec<Read>,
-    output: &mut Output,
-) -> Result<()> {
-    for (input, read) in reads.iter_mut().enumerate() {
-        if let Read::Topic(ranges) = read
-            && select.inputs.len() > 1
-            && select.inputs[input].source.kind == SourceKind::Table
+    records: &mut std::slice::Iter<'_, ConsumerRecord>,
+    feed: impl Fn(&mut Run, &ConsumerRecord) -> std::result::Result<(), headwater_sql::Error>,
+) -> Result<Option<Vec<ResultRow>>> {
+    if records.len() == 0 || run.is_done() {
+        return Ok(None);
+    }
+    block_in_place(|| {
+        let mut rows = Vec::new();
+        let mut bytes = 0;
+        while bytes < MAX_ROW_BYTES
+            && !run.is_done()
+            && let Some(record) = records.next()
         {
-            let scan = Scan::open(call, ranges.clone(), false).await?;
-            pump(scan, run, |run, record| feed(run, input, record), None, output).await?;
-            skip_to_end(ranges);
+            feed(run, record)?;
+            let taken = run.take_rows();
+            bytes += row_bytes(&taken);
+            rows.extend(taken);
         }
-    }
-    let ranges: Vec<Range> = reads.iter().flat_map(Read::ranges).cloned().collect();
-    // Two inputs can have the same topic, with different starts.
-    let feed_readers = |run: &mut Run, record: &ConsumerRecord| {
-        let is_read = |read: &Read| {
-            let range = read.ranges().get(record.partition as usize);
-            range.is_some_and(|range| range.partition.topic == *record.topic && record.offset >= range.start)
-        };
-        reads
-            .iter()
-            .enumerate()
-            .filter(|(_, read)| is_read(read))
-            .try_for_each(|(input, _)| feed(run, input, record))
-    };
-    pump(Scan::open(call, ranges, true).await?, run, feed_readers, None, output).await
+        Ok(Some(rows))
+    })
 }
 
 async fn print(

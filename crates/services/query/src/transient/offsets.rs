@@ -3,9 +3,11 @@
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
-use headwater_sql::Bounds;
+use headwater_sql::{Bounds, Source, SourceKind};
 
-use crate::failure::{Failure, Result};
+use crate::catalog::State;
+use crate::failure::{BAD_STATEMENT, Failure, Result};
+use crate::server::Call;
 
 /// A part of a partition; `end` is exclusive.
 #[derive(Clone, Debug)]
@@ -55,9 +57,37 @@ pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range
         .collect())
 }
 
-/// The committed records that can be within the bounds. A latest time does not end a range: producers set timestamps in any order.
-pub(super) async fn narrowed(admin: &SharedAdmin, topic: &str, bounds: &Bounds) -> Result<Vec<Range>> {
-    let mut ranges = ranges(admin, topic).await?;
+/// The committed records of a stream or table. Those that a table's topic had before its query are not part of it.
+pub(super) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
+    let admin = call.caller.clients().admin()?;
+    let mut ranges = match ranges(&admin, &source.topic).await {
+        // Its first entry creates it.
+        Err(failure) if failure.code == BAD_STATEMENT && source.topic == call.server.processing_log.topic => {
+            Vec::new()
+        }
+        ranges => ranges?,
+    };
+    let query = state
+        .catalog
+        .materializer(&source.name)
+        .filter(|it| it.plan.sink.is_some() && source.kind == SourceKind::Table);
+    if let Some(before) = query.and_then(|query| query.topics.get(&source.topic))
+        && admin.describe_topic(&source.topic).await?.id.to_string() == before.id
+    {
+        ranges
+            .iter_mut()
+            .zip(&before.end_offsets)
+            .for_each(|(range, end)| range.start = range.start.max(*end).min(range.end));
+    }
+    Ok(ranges)
+}
+
+/// The parts of the ranges that can be within the bounds. A latest time does not end a range: producers set timestamps in any order.
+pub(super) async fn narrowed(
+    admin: &SharedAdmin,
+    mut ranges: Vec<Range>,
+    bounds: &Bounds,
+) -> Result<Vec<Range>> {
     ranges.retain(|range| {
         let index = range.partition.partition.0;
         bounds.partition.contains(&index.into())

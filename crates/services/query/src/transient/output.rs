@@ -9,6 +9,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use headwater_sql::{Field, JsonStyle, ResultRow, write_json};
+use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -39,6 +40,25 @@ pub(crate) enum Layout {
     Script,
 }
 
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ArraysHeader<'a> {
+    column_names: Vec<String>,
+    column_types: Vec<String>,
+    query_id: &'a str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+}
+
+/// The last item of a response that has succeeded.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Ending<'a> {
+    final_message: &'a str,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
+}
+
 struct Pieces(mpsc::Receiver<Vec<u8>>);
 
 impl futures_core::Stream for Pieces {
@@ -58,6 +78,8 @@ pub(crate) struct Output {
     columns: Vec<Field>,
     is_live: bool,
     has_items: bool,
+    /// Those that have not been written.
+    warnings: Vec<String>,
     last_write: Instant,
 }
 
@@ -80,6 +102,7 @@ impl Output {
             columns: Vec::new(),
             is_live: false,
             has_items: false,
+            warnings: Vec::new(),
             last_write: Instant::now(),
         };
         (output, (headers, Body::from_stream(Pieces(receiver))).into_response())
@@ -141,6 +164,34 @@ impl Output {
         }
     }
 
+    /// Adds warnings to the header of `/query-stream` if that has not been written, and otherwise to the end of the result.
+    pub(super) fn warn(&mut self, warnings: Vec<String>) {
+        self.warnings.extend(warnings);
+    }
+
+    /// Only a script's response can have warnings between its rows. Returns whether any were written.
+    pub(super) fn warn_while_live(&mut self, take: impl FnOnce() -> Vec<String>) -> bool {
+        if self.layout == Layout::Script {
+            self.warn(take());
+        }
+        self.write_script_warnings()
+    }
+
+    fn write_script_warnings(&mut self) -> bool {
+        let has_any = self.layout == Layout::Script && !self.warnings.is_empty();
+        if has_any {
+            std::mem::take(&mut self.warnings)
+                .into_iter()
+                .for_each(|it| self.event(&ScriptEvent::Message(it)));
+        }
+        has_any
+    }
+
+    pub(super) fn end_result(&mut self, ending: &str) {
+        self.event(&ScriptEvent::End(ending.to_owned()));
+        self.write_script_warnings();
+    }
+
     /// A row of a listing in a script's response.
     pub(crate) fn listed_row(&mut self, cells: &[Value]) {
         self.json(&cells);
@@ -165,7 +216,8 @@ impl Output {
                 self.json(&json!({"header": {"queryId": query_id, "schema": schema}}));
             }
             Layout::Arrays { .. } => {
-                self.json(&json!({"queryId": query_id, "columnNames": names, "columnTypes": types}))
+                let warnings = std::mem::take(&mut self.warnings);
+                self.json(&ArraysHeader { column_names: names, column_types: types, query_id, warnings })
             }
             Layout::Text => {}
             Layout::Script => {
@@ -228,10 +280,15 @@ impl Output {
 
     /// Ends the response of `/query` or `/query-stream`.
     pub(crate) async fn finish(mut self, outcome: Result<&str, Failure>) {
+        let warnings = std::mem::take(&mut self.warnings);
+        // Clients of `/query-stream` take an object after the header for an error. That suits only a result that should be complete.
+        let has_ending = match self.layout {
+            Layout::Objects { .. } => self.is_live || !warnings.is_empty(),
+            Layout::Arrays { .. } => !self.is_live && !warnings.is_empty(),
+            _ => false,
+        };
         match (self.layout, outcome) {
-            (Layout::Objects { .. }, Ok(message)) if self.is_live => {
-                self.json(&json!({"finalMessage": message}))
-            }
+            (_, Ok(final_message)) if has_ending => self.json(&Ending { final_message, warnings }),
             (Layout::Objects { .. }, Err(failure)) => self.json(&json!({"errorMessage": failure.to_json()})),
             (Layout::Text, Err(failure)) => _ = writeln!(self.buffer, "{}", failure.message),
             (_, Err(failure)) => self.json(&failure.to_json()),

@@ -1,4 +1,4 @@
-//! Reads the rows of given keys from the store of the query that maintains their table, on this server or on the one that has the key.
+//! Reads a table from the store of the query that maintains it, on this server or on the one that has the partition.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -8,8 +8,9 @@ use axum::http::Method;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_host::AclOperation;
 use headwater_sql::{Input, TableStore};
-use headwater_streams::topology::RawRecord;
-use headwater_streams::{Query, StoreReader};
+use headwater_streams::topology::{Entry, RawRecord};
+use headwater_streams::{Location, Query, StoreReader};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -17,9 +18,13 @@ use crate::catalog::State;
 use crate::failure::{Failure, Result};
 use crate::server::Call;
 
-/// The resource at which a server reads its own stores for another.
+/// The resources at which a server reads its own stores for another.
 pub(crate) const STORE_PATH: &str = "/ksql/store";
+pub(crate) const PAGE_PATH: &str = "/ksql/store/page";
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
+const PAGE_BYTES: usize = 256 << 10;
+/// More searches for a key in a partition that may have it cost more than a scan.
+const MAX_SEARCHES: usize = 10_000;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Lookup {
@@ -29,78 +34,223 @@ pub(crate) struct Lookup {
     /// The range of window starts.
     from_ms: i64,
     to_ms: i64,
+    /// By default that of the key's hash.
+    #[serde(default)]
+    partition: Option<i32>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct PageRequest {
+    table: String,
+    partition: i32,
+    cursor: Vec<u8>,
+    max_bytes: usize,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Page<R> {
+    records: Vec<R>,
+    next: Option<Vec<u8>>,
 }
 
 /// The key and the value in Base64, and the timestamp.
 type WireRecord = (Option<String>, Option<String>, i64);
 
-fn store_of(call: &Call, state: &State, table: &str) -> Option<(StoreReader, TableStore)> {
-    let instance = call.server.persistent.get(&state.application(&state.catalog.materializer(table)?.id))?;
-    let table = instance.table?;
-    Some((instance.running?.store(table.name()).ok()?, table))
+fn to_wire(records: Vec<RawRecord>) -> Vec<WireRecord> {
+    let encode = |bytes: Option<Vec<u8>>| bytes.map(|bytes| BASE64_STANDARD.encode(bytes));
+    records.into_iter().map(|it| (encode(it.key), encode(it.value), it.timestamp)).collect()
 }
 
-/// `None` if the key's partition is not active here.
-async fn read_here(store: &StoreReader, table: &TableStore, lookup: &Lookup) -> Option<Vec<RawRecord>> {
-    let key = BASE64_STANDARD.decode(&lookup.key).ok()?;
-    let query = match table.is_windowed() {
-        true => Query::Windows { key: Some(key), from_ms: lookup.from_ms.max(0), to_ms: lookup.to_ms.max(0) },
-        false => Query::Get { key },
+fn from_wire(records: Vec<WireRecord>) -> Option<Vec<RawRecord>> {
+    let decode = |text: Option<String>| text.map(|text| BASE64_STANDARD.decode(text)).transpose().ok();
+    let record = |(key, value, timestamp)| {
+        Some(RawRecord { key: decode(key)?, value: decode(value)?, timestamp, headers: Vec::new() })
     };
-    let entries = store.clone().local().query(query).await.ok()?;
-    let records =
-        entries.iter().filter_map(|it| table.record(&it.key, it.window, &it.value, it.timestamp).transpose());
-    tokio::task::block_in_place(|| records.collect::<std::result::Result<_, _>>().ok())
+    records.into_iter().map(record).collect()
 }
 
-async fn forward(call: &Call, host: &str, port: u16, lookup: &Lookup) -> Option<Vec<RawRecord>> {
-    let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
-    let url = format!("{}://{host}:{port}{STORE_PATH}", call.server.context.scheme());
-    let (_, body) = tokio::time::timeout(FORWARD_TIMEOUT, call.send(Method::POST, &url, Some(json!(lookup))))
+async fn forward<T: DeserializeOwned>(
+    call: &Call,
+    to: &Location,
+    path: &str,
+    request: serde_json::Value,
+) -> Option<T> {
+    let owner = to.active.as_ref()?;
+    let host = if owner.host.contains(':') { format!("[{}]", owner.host) } else { owner.host.clone() };
+    let url = format!("{}://{host}:{}{path}", call.server.context.scheme(), owner.port);
+    let (_, body) = tokio::time::timeout(FORWARD_TIMEOUT, call.send(Method::POST, &url, Some(request)))
         .await
         .ok()?
         .ok()?;
-    let decode = |text: Option<String>| text.map(|text| BASE64_STANDARD.decode(text)).transpose().ok();
-    let record = |(key, value, timestamp): WireRecord| {
-        Some(RawRecord { key: decode(key)?, value: decode(value)?, timestamp, headers: Vec::new() })
-    };
-    serde_json::from_value::<Vec<WireRecord>>(body).ok()?.into_iter().map(record).collect()
+    serde_json::from_value(body).ok()
 }
 
-/// The records of the input's keys, each with its partition. `None` if a store is not available, for example while its query is paused,
-/// restoring or moving: the table's topic has the same rows.
-pub(super) async fn fetch(call: &Call, state: &State, input: &Input) -> Option<Vec<(i32, RawRecord)>> {
-    let mut keys = input.bounds.keys.clone()?;
-    keys.sort();
-    keys.dedup();
-    let (store, table) = store_of(call, state, &input.source.name)?;
-    let (counters, mut found) = (&call.server.lookups, Vec::new());
-    for key in keys {
-        let key = tokio::task::block_in_place(|| table.key(&key)).ok()?;
-        let (from_ms, to_ms) = input.bounds.window_start.clone().into_inner();
-        let lookup =
-            Lookup { table: input.source.name.clone(), key: BASE64_STANDARD.encode(&key), from_ms, to_ms };
-        let location = store.locate(&key).ok()?;
-        let (records, counter) = match read_here(&store, &table, &lookup).await {
-            Some(records) => (records, &counters.local),
-            None => {
-                let owner = location.active?;
-                (forward(call, &owner.host, owner.port, &lookup).await?, &counters.forwarded)
-            }
-        };
-        counter.fetch_add(1, Ordering::Relaxed);
-        found.extend(records.into_iter().map(|record| (location.partition, record)));
+/// A table whose query runs on this server. Its methods return `None` if a partition is being restored or moved.
+#[derive(Clone)]
+pub(super) struct Table {
+    name: String,
+    reader: StoreReader,
+    store: TableStore,
+}
+
+impl Table {
+    pub(super) fn of(call: &Call, state: &State, name: &str) -> Option<Table> {
+        let instance =
+            call.server.persistent.get(&state.application(&state.catalog.materializer(name)?.id))?;
+        let store = instance.table?;
+        Some(Table {
+            name: name.to_owned(),
+            reader: instance.running?.store(store.name()).ok()?.local(),
+            store,
+        })
     }
-    Some(found)
+
+    fn records(&self, entries: &[Entry]) -> Option<Vec<RawRecord>> {
+        let records = entries
+            .iter()
+            .filter_map(|it| self.store.record(&it.key, it.window, &it.value, it.timestamp).transpose());
+        tokio::task::block_in_place(|| records.collect::<std::result::Result<_, _>>().ok())
+    }
+
+    async fn find_here(&self, lookup: &Lookup) -> Option<Vec<RawRecord>> {
+        let key = BASE64_STANDARD.decode(&lookup.key).ok()?;
+        let query = match self.store.is_windowed() {
+            true => {
+                Query::Windows { key: Some(key), from_ms: lookup.from_ms.max(0), to_ms: lookup.to_ms.max(0) }
+            }
+            false => Query::Get { key },
+        };
+        let reader = lookup.partition.into_iter().fold(self.reader.clone(), StoreReader::partition);
+        self.records(&reader.query(query).await.ok()?)
+    }
+
+    /// The records of the input's keys, each with its partition. Also `None` if several partitions have a key, because only the topic
+    /// shows which row is the last.
+    pub(super) async fn find(&self, call: &Call, input: &Input) -> Option<Vec<(i32, RawRecord)>> {
+        let mut keys = input.bounds.keys.clone()?;
+        keys.sort();
+        keys.dedup();
+        let (from_ms, to_ms) = input.bounds.window_start.clone().into_inner();
+        let mut found = Vec::new();
+        for key in &keys {
+            let key = tokio::task::block_in_place(|| self.store.key(key)).ok()?;
+            let locations = match self.store.is_hashed {
+                true => vec![self.reader.locate(&key).ok()?],
+                false => self.reader.locations().ok().filter(|all| all.len() * keys.len() <= MAX_SEARCHES)?,
+            };
+            let before = found.len();
+            let mut counter = &call.server.lookups.local;
+            for location in locations {
+                let lookup = Lookup {
+                    table: self.name.clone(),
+                    key: BASE64_STANDARD.encode(&key),
+                    from_ms,
+                    to_ms,
+                    partition: Some(location.partition),
+                };
+                let records = match self.find_here(&lookup).await {
+                    Some(records) => records,
+                    None => {
+                        counter = &call.server.lookups.forwarded;
+                        from_wire(forward(call, &location, STORE_PATH, json!(lookup)).await?)?
+                    }
+                };
+                if found.len() > before && !records.is_empty() {
+                    return None;
+                }
+                found.extend(records.into_iter().map(|record| (location.partition, record)));
+            }
+            counter.fetch_add(1, Ordering::Relaxed);
+        }
+        Some(found)
+    }
+
+    fn page_here(&self, request: &PageRequest) -> Option<Page<RawRecord>> {
+        let page = tokio::task::block_in_place(|| {
+            self.reader.page(request.partition, &request.cursor, request.max_bytes.min(PAGE_BYTES))
+        })
+        .ok()?;
+        Some(Page { records: self.records(&page.entries)?, next: page.next })
+    }
+
+    async fn page(
+        &self,
+        call: &Call,
+        location: &Location,
+        cursor: Vec<u8>,
+        max_bytes: usize,
+    ) -> Option<Page<RawRecord>> {
+        let request =
+            PageRequest { table: self.name.clone(), partition: location.partition, cursor, max_bytes };
+        if let Some(page) = self.page_here(&request) {
+            return Some(page);
+        }
+        let Page { records, next } = forward(call, location, PAGE_PATH, json!(request)).await?;
+        Some(Page { records: from_wire(records)?, next })
+    }
+
+    pub(super) async fn scan(self, call: &Call) -> Option<StoreScan> {
+        let remaining = self.reader.locations().ok()?;
+        for location in &remaining {
+            self.page(call, location, Vec::new(), 0).await?;
+        }
+        Some(StoreScan { table: self, remaining, cursor: Vec::new() })
+    }
 }
 
-/// Serves [`STORE_PATH`]. The other server passes its caller's credentials on.
-pub(crate) async fn serve(call: Call, Json(lookup): Json<Lookup>) -> Result<Json<Vec<WireRecord>>> {
-    let absent = || Failure::unavailable("The key's partition is not active on this server.");
+/// Reads all partitions of a store.
+#[derive(Clone)]
+pub(super) struct StoreScan {
+    table: Table,
+    remaining: Vec<Location>,
+    /// In the last of `remaining`.
+    cursor: Vec<u8>,
+}
+
+impl StoreScan {
+    /// The next records with their partition; `None` at the end.
+    pub(super) async fn next(&mut self, call: &Call) -> Result<Option<(i32, Vec<RawRecord>)>> {
+        let Some(location) = self.remaining.last() else { return Ok(None) };
+        let partition = location.partition;
+        let page = self.table.page(call, location, std::mem::take(&mut self.cursor), PAGE_BYTES).await;
+        let moved = || {
+            Failure::unavailable(format!(
+                "Partition {partition} of the table {} has moved during the query. Try again.",
+                self.table.name
+            ))
+        };
+        let Page { records, next } = page.ok_or_else(moved)?;
+        match next {
+            Some(cursor) => self.cursor = cursor,
+            None => _ = self.remaining.pop(),
+        }
+        Ok(Some((partition, records)))
+    }
+}
+
+fn absent() -> Failure {
+    Failure::unavailable("The partition is not active on this server.")
+}
+
+/// The other server passes its caller's credentials on.
+async fn authorized_table(call: &Call, name: &str) -> Result<Table> {
     let state = call.server.catalog().await?.current();
-    call.require(AclOperation::Read, &state.catalog.source(&lookup.table).ok_or_else(absent)?.topic).await?;
-    let (store, table) = store_of(&call, &state, &lookup.table).ok_or_else(absent)?;
-    let records = read_here(&store, &table, &lookup).await.ok_or_else(absent)?;
-    let encode = |bytes: Option<Vec<u8>>| bytes.map(|bytes| BASE64_STANDARD.encode(bytes));
-    Ok(Json(records.into_iter().map(|it| (encode(it.key), encode(it.value), it.timestamp)).collect()))
+    call.require(AclOperation::Read, &state.catalog.source(name).ok_or_else(absent)?.topic).await?;
+    Table::of(call, &state, name).ok_or_else(absent)
+}
+
+/// Serves [`STORE_PATH`].
+pub(crate) async fn serve(call: Call, Json(lookup): Json<Lookup>) -> Result<Json<Vec<WireRecord>>> {
+    let table = authorized_table(&call, &lookup.table).await?;
+    Ok(Json(to_wire(table.find_here(&lookup).await.ok_or_else(absent)?)))
+}
+
+/// Serves [`PAGE_PATH`].
+pub(crate) async fn serve_page(
+    call: Call,
+    Json(request): Json<PageRequest>,
+) -> Result<Json<Page<WireRecord>>> {
+    let Page { records, next } =
+        authorized_table(&call, &request.table).await?.page_here(&request).ok_or_else(absent)?;
+    Ok(Json(Page { records: to_wire(records), next }))
 }

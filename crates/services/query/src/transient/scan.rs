@@ -1,14 +1,15 @@
 //! Reads ranges of partitions with a caller's credentials, merged in the order of their timestamps.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::IsolationLevel;
-use headwater_client::consumer::ResetPolicy;
-use headwater_client::shared::{ConsumerRecord, SharedConsumer};
+use headwater_client::consumer::{Discontinuity, DiscontinuityKind, ResetPolicy};
+use headwater_client::shared::{ConsumerRecord, SharedAdmin, SharedConsumer};
 use headwater_host::AclOperation;
+use headwater_sql::KeyPlacement;
 use headwater_streams::topology::RawRecord;
 use tokio::time::Instant;
 
@@ -24,6 +25,12 @@ const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 const SAMPLED_PARTITIONS: usize = 16;
+/// How often a scan that follows its topics looks for new partitions.
+const DISCOVERY_INTERVAL: Duration = Duration::from_secs(3);
+/// The offsets at each end of a partition whose keys are examined.
+const PLACEMENT_OFFSETS: i64 = 100;
+/// Fewer distinct keys may be in the partitions of murmur2 by chance.
+const MIN_PLACEMENT_KEYS: usize = 20;
 
 struct Part {
     range: Range,
@@ -34,6 +41,10 @@ struct Part {
 }
 
 impl Part {
+    fn new(range: Range) -> Part {
+        Part { position: range.start, range, queue: VecDeque::new(), is_paused: false }
+    }
+
     fn lags(&self) -> bool {
         self.position < self.range.end
     }
@@ -46,6 +57,10 @@ impl Part {
 
 pub(super) struct Scan {
     consumer: SharedConsumer,
+    admin: SharedAdmin,
+    /// Those whose new partitions it follows.
+    pub topics: BTreeSet<String>,
+    discover_at: Instant,
     parts: BTreeMap<TopicPartition, Part>,
     /// Whether it goes on after the ends of the ranges.
     follows: bool,
@@ -61,19 +76,9 @@ fn size(record: &ConsumerRecord) -> usize {
 }
 
 impl Scan {
-    /// Of several ranges of one partition, the earliest start counts.
     pub(super) async fn open(call: &Call, ranges: Vec<Range>, follows: bool) -> Result<Scan> {
-        let mut parts: BTreeMap<TopicPartition, Part> = BTreeMap::new();
-        for range in ranges {
-            if (follows || range.start < range.end)
-                && parts.get(&range.partition).is_none_or(|it| range.start < it.position)
-            {
-                parts.insert(
-                    range.partition.clone(),
-                    Part { position: range.start, range, queue: VecDeque::new(), is_paused: false },
-                );
-            }
-        }
+        let ranges = ranges.into_iter().filter(|range| follows || range.start < range.end);
+        let parts: BTreeMap<_, _> = ranges.map(|range| (range.partition.clone(), Part::new(range))).collect();
         let builder = call.caller.clients().config()?.consumer().client_id("headwater-sql");
         let builder = builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
         let builder = builder.max_poll_records(POLL_RECORDS).set("allow.auto.create.topics", false);
@@ -82,11 +87,21 @@ impl Scan {
             .set("fetch.max.bytes", 4 << 20)
             .set("fetch.max.wait.ms", if follows { 250 } else { 20 })
             .build()?;
+        consumer.report_discontinuities().await?;
         consumer.assign(parts.keys().cloned().collect()).await?;
         for (partition, part) in &parts {
             consumer.seek(partition, part.position).await?;
         }
-        Ok(Scan { consumer, parts, follows, buffered_bytes: 0, stalled: Duration::ZERO })
+        Ok(Scan {
+            consumer,
+            admin: call.caller.clients().admin()?,
+            topics: parts.keys().map(|it| it.topic.clone()).collect(),
+            discover_at: Instant::now() + DISCOVERY_INTERVAL,
+            parts,
+            follows,
+            buffered_bytes: 0,
+            stalled: Duration::ZERO,
+        })
     }
 
     /// How many offsets of the ranges have been fetched.
@@ -96,21 +111,66 @@ impl Scan {
 
     /// The next records, which may be none; `None` at the end.
     pub(super) async fn next(&mut self) -> Result<Option<Vec<ConsumerRecord>>> {
+        Ok(self.fill().await?.then(|| self.merge(|record| record.timestamp)))
+    }
+
+    /// Whether all records that existed at the start, and all that were fetched, have been taken.
+    pub(super) fn has_caught_up(&self) -> bool {
+        self.buffered_bytes == 0 && !self.parts.values().any(Part::lags)
+    }
+
+    async fn discover(&mut self) -> Result<()> {
+        self.discover_at = Instant::now() + DISCOVERY_INTERVAL;
+        let before = self.parts.len();
+        for topic in &self.topics {
+            // After a failure, as for a topic that does not exist at the moment, the next attempt finds them.
+            for partition in offsets::partitions(&self.admin, topic).await.unwrap_or_default() {
+                self.parts
+                    .entry(partition.clone())
+                    .or_insert_with(|| Part::new(Range { partition, start: 0, end: 0 }));
+            }
+        }
+        if self.parts.len() > before {
+            self.consumer.assign(self.parts.keys().cloned().collect()).await?;
+        }
+        Ok(())
+    }
+
+    /// A result that has an end must not mix the records of two logs.
+    async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
+        if discontinuity.kind != DiscontinuityKind::RecordsDeleted {
+            if !self.follows {
+                return Err(Failure::unavailable(format!("{discontinuity}.")));
+            }
+            self.parts
+                .entry(discontinuity.partition.clone())
+                .and_modify(|part| part.range.end = part.range.start);
+        }
+        Ok(self.consumer.resume_after(discontinuity).await?)
+    }
+
+    /// Fetches what [`Scan::merge`] needs. Returns false at the end.
+    pub(super) async fn fill(&mut self) -> Result<bool> {
+        if self.follows && Instant::now() >= self.discover_at {
+            self.discover().await?;
+        }
         if self.buffered_bytes <= MAX_BUFFERED_BYTES {
             match (self.parts.values().any(Part::lags), self.follows) {
-                (false, false) if self.buffered_bytes == 0 => return Ok(None),
+                (false, false) if self.buffered_bytes == 0 => return Ok(false),
+                (false, true) if self.parts.is_empty() => tokio::time::sleep(FOLLOW_TIMEOUT).await,
                 (false, true) if self.buffered_bytes == 0 => self.fetch(FOLLOW_TIMEOUT).await?,
                 (true, _) if self.parts.values().any(Part::blocks) => self.fetch(POLL_TIMEOUT).await?,
                 _ => {}
             }
         }
-        Ok(Some(self.merge()))
+        Ok(true)
     }
 
     async fn fetch(&mut self, timeout: Duration) -> Result<()> {
         let (mut paused, mut resumed) = (Vec::new(), Vec::new());
         for (partition, part) in &mut self.parts {
-            let has_enough = part.queue.len() >= POLL_RECORDS || !part.lags() && !self.follows;
+            let wanted = if self.buffered_bytes > MAX_BUFFERED_BYTES / 2 { 1 } else { POLL_RECORDS };
+            let has_enough = part.queue.len() >= wanted || !part.lags() && !self.follows;
             if std::mem::replace(&mut part.is_paused, has_enough) != has_enough {
                 if has_enough { &mut paused } else { &mut resumed }.push(partition.clone());
             }
@@ -122,7 +182,14 @@ impl Scan {
             self.consumer.resume(&resumed).await?;
         }
         let (began, read_before) = (Instant::now(), self.offsets_read());
-        for (partition, records) in self.consumer.poll(timeout).await?.by_partition() {
+        let polled = match self.consumer.poll(timeout).await {
+            Ok(polled) => polled,
+            Err(error) => {
+                let discontinuity = error.discontinuity().cloned().ok_or(error)?;
+                return self.resume_after(&discontinuity).await;
+            }
+        };
+        for (partition, records) in polled.by_partition() {
             let Some(part) = self.parts.get_mut(&partition) else { continue };
             let wanted = records.into_iter().filter(|record| self.follows || record.offset < part.range.end);
             part.queue.extend(wanted.inspect(|record| self.buffered_bytes += size(record)));
@@ -143,10 +210,11 @@ impl Scan {
         }
     }
 
-    fn merge(&mut self) -> Vec<ConsumerRecord> {
+    /// The records that no record still to be fetched precedes.
+    pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&ConsumerRecord) -> T) -> Vec<ConsumerRecord> {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head =
-            |index: usize, part: &Part| part.queue.front().map(|record| Reverse((record.timestamp, index)));
+            |index: usize, part: &Part| part.queue.front().map(|record| Reverse((order(record), index)));
         let mut heads: BinaryHeap<_> =
             parts.iter().enumerate().filter_map(|(index, part)| head(index, part)).collect();
         let (mut is_blocked, mut records) = (parts.iter().any(|part| part.blocks()), Vec::new());
@@ -199,4 +267,42 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
         }
     }
     Ok(sampled)
+}
+
+/// Examines the keys of the oldest and the newest records.
+pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlacement> {
+    // EXPLAIN needs no READ, and CREATE is refused later.
+    if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {
+        return Ok(KeyPlacement::Unknown);
+    }
+    let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
+    let count = whole.len() as i32;
+    if count == 1 {
+        return Ok(KeyPlacement::Murmur2);
+    }
+    whole.retain(|range| range.start < range.end);
+    whole.truncate(SAMPLED_PARTITIONS);
+    let oldest = whole
+        .iter()
+        .map(|it| Range { end: it.end.min(it.start + PLACEMENT_OFFSETS), ..it.clone() })
+        .collect();
+    let newest = whole
+        .iter()
+        .map(|it| Range { start: it.start.max(it.end - PLACEMENT_OFFSETS), ..it.clone() })
+        .collect();
+    let mut keys = BTreeSet::new();
+    for ranges in [oldest, newest] {
+        let mut scan = Scan::open(call, ranges, false).await?;
+        while let Some(records) = scan.next().await? {
+            for (key, partition) in records.into_iter().filter_map(|it| Some((it.key?, it.partition))) {
+                if headwater_streams::is_misplaced(&key, partition, count) {
+                    return Ok(KeyPlacement::Other);
+                }
+                if keys.len() < MIN_PLACEMENT_KEYS {
+                    keys.insert(key);
+                }
+            }
+        }
+    }
+    Ok(if keys.len() < MIN_PLACEMENT_KEYS { KeyPlacement::Unknown } else { KeyPlacement::Murmur2 })
 }

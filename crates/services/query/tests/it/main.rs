@@ -2,8 +2,12 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod assumptions;
+mod backlog;
 mod persistent;
 mod rest;
 mod security;
 mod support;
+mod tables;
 mod transient;
+mod unusable;

@@ -81,6 +81,11 @@ fn two_servers_share_the_catalog_and_the_keys_and_one_takes_over() {
         let is_routed = lookups(&first, "forwarded") > before.1 && lookups(&first, "scanned") == before.2;
         (rows, lookups(&first, "local") > before.0, is_routed)
     });
+    assert_eq!(
+        first.client().rows("SELECT SUM(total) FROM sales;"),
+        "[8]",
+        "a scan reads the stores of both"
+    );
     drop(second);
     produce(&broker, items.map(|item| order(item, 1)));
     eventually(["[2]"; 8].join(" "), || first.client().rows(&all));

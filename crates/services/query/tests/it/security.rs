@@ -84,6 +84,13 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
         (&ann, "SELECT * FROM salaries EMIT CHANGES;", "on topic salaries"),
         (&ann, "SELECT sun FROM salaries;", "DESCRIBE on topic salaries"),
         (&ann, "INSERT INTO salaries VALUES ('text');", "DESCRIBE on topic salaries"),
+        (&ann, "SELECT * FROM (SELECT sun FROM salaries);", "DESCRIBE on topic salaries"),
+        (&ann, "SELECT total FROM ann_own UNION ALL SELECT total FROM ann_other;", "READ on topic ANN_OTHER"),
+        (
+            &ann,
+            "SET 'ksql.errors.dead.letter.topic' = 'salaries'; CREATE STREAM ann_d AS SELECT * FROM orders;",
+            "WRITE on topic salaries",
+        ),
         (&ann, "PRINT salaries;", "READ on topic salaries"),
         (&ann, "DESCRIBE salaries;", "DESCRIBE on topic salaries"),
         (&ann, "CREATE STREAM ann_copy AS SELECT * FROM salaries;", "on topic salaries"),

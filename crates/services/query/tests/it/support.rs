@@ -213,3 +213,73 @@ pub const ORDERS: &str = "CREATE STREAM orders (item STRING KEY, count INT) WITH
 pub fn order(item: &str, count: i32) -> Record {
     Record::new("orders", json!({"count": count}).to_string()).with_key(item)
 }
+
+/// A broker and one server, on which queries start at the earliest offset.
+pub struct Fixture {
+    pub server: Server,
+    pub broker: TestBroker,
+}
+
+impl Fixture {
+    pub fn start(topics: &[(&str, i32)]) -> Fixture {
+        Fixture::with_settings(topics, &[])
+    }
+
+    pub fn with_settings(topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Fixture {
+        let broker =
+            topics.iter().fold(broker(), |it, (name, count)| it.topic(name, *count)).start().unwrap();
+        let options = options(&broker).set("headwater.sql.streams.auto.offset.reset", "earliest");
+        let options = settings.iter().fold(options, |it, (name, value)| it.set(name, value));
+        Fixture { server: Server::open(&options), broker }
+    }
+
+    #[track_caller]
+    pub fn run(&self, statements: &str) -> Value {
+        self.server.client().run(statements)
+    }
+
+    #[track_caller]
+    pub fn rows(&self, query: &str) -> String {
+        self.server.client().rows(query)
+    }
+
+    #[track_caller]
+    pub fn await_rows(&self, query: &str, expected: &str) {
+        eventually(expected, || self.rows(query));
+    }
+
+    pub fn produce(&self, records: impl IntoIterator<Item = Record>) {
+        produce(&self.broker, records);
+    }
+
+    /// The description of the persistent query that writes to a stream or table.
+    pub fn query(&self, sink: &str) -> Value {
+        let all = self.run("SHOW QUERIES EXTENDED;");
+        all[0]["queryDescriptions"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .find(|it| it["sinks"][0] == sink)
+            .unwrap()
+            .clone()
+    }
+
+    #[track_caller]
+    pub fn await_error(&self, sink: &str, part: &str) {
+        eventually(part, || {
+            let errors = self.query(sink)["queryErrors"].to_string();
+            if errors.contains(part) { part.to_owned() } else { errors }
+        });
+    }
+
+    /// Pauses all queries and waits until they have stopped.
+    pub fn pause(&self) {
+        self.run("PAUSE ALL;");
+        let metrics = || self.server.client().send("GET", "/metrics", String::new()).text();
+        eventually(false, || metrics().contains("headwater_sql_query_failed{"));
+    }
+}
+
+pub fn record(topic: &str, partition: i64, value: Value) -> Record {
+    Record { partition: Some(partition as i32), ..Record::new(topic, value.to_string()) }
+}

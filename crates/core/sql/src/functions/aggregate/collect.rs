@@ -9,7 +9,7 @@ use crate::types::Type;
 use crate::value::Value;
 
 /// The values that a state keeps, since it has to fit into one record of a changelog.
-const MAX_VALUES: usize = 1_000;
+pub(super) const MAX_VALUES: usize = 1_000;
 /// The `k` of TOPK and the `count` of LATEST_BY_OFFSET.
 const MAX_COUNT: i64 = 10_000;
 
@@ -29,6 +29,7 @@ fn constant_count(call: &Call<'_>, index: usize) -> Result<usize, String> {
 
 pub(super) struct Collect {
     pub distinct: bool,
+    pub max_values: usize,
 }
 
 impl Aggregator for Collect {
@@ -37,7 +38,7 @@ impl Aggregator for Collect {
     }
 
     fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
-        if slice(state).len() < MAX_VALUES && !(self.distinct && slice(state).contains(&args[0])) {
+        if slice(state).len() < self.max_values && !(self.distinct && slice(state).contains(&args[0])) {
             items(state).push(args[0].clone());
         }
         Ok(())
@@ -77,7 +78,8 @@ fn merge_tallies(state: &mut Value, other: &Value, max_values: usize) -> Result<
     counts.try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), max_values))
 }
 
-pub(super) struct Histogram;
+/// With its limit on distinct values.
+pub(super) struct Histogram(pub usize);
 
 impl Aggregator for Histogram {
     fn initial(&self) -> Value {
@@ -85,7 +87,7 @@ impl Aggregator for Histogram {
     }
 
     fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
-        tally(state, &args[0], i64::from(!args[0].is_null()), MAX_VALUES)
+        tally(state, &args[0], i64::from(!args[0].is_null()), self.0)
     }
 
     fn can_subtract(&self) -> bool {
@@ -93,11 +95,11 @@ impl Aggregator for Histogram {
     }
 
     fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
-        tally(state, &args[0], -1, MAX_VALUES)
+        tally(state, &args[0], -1, self.0)
     }
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
-        merge_tallies(state, other, MAX_VALUES)
+        merge_tallies(state, other, self.0)
     }
 }
 

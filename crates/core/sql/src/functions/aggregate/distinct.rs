@@ -10,7 +10,10 @@ use crate::value::Value;
 const INDEX_BITS: u32 = 14;
 const REGISTERS: usize = 1 << INDEX_BITS;
 
-/// The state is a map whose keys are the values, or the bytes of the registers.
+/// A bounded set keeps only the hash of a larger value.
+const MAX_KEPT_BYTES: usize = 64;
+
+/// The state is a map whose keys are the values, or the bytes of the registers. A key that is a hash maps to TRUE.
 pub(crate) struct CountDistinct {
     max_exact: usize,
 }
@@ -20,12 +23,23 @@ impl CountDistinct {
     pub const EXACT: CountDistinct = CountDistinct { max_exact: usize::MAX };
 
     fn insert(&self, state: &mut Value, value: &Value) {
-        if let Value::Map(set) = state
-            && (set.len() < self.max_exact || set.contains_key(value))
-        {
-            Arc::make_mut(set).insert(value.clone(), Value::Null);
+        let is_large =
+            self.max_exact < usize::MAX && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
+        // A set of plan format 1 has large values themselves.
+        if is_large && !state.as_map().is_some_and(|set| set.contains_key(value)) {
+            self.insert_entry(state, &Value::BigInt(hash(value).cast_signed()), &true.into());
         } else {
-            observe(registers(state), value);
+            self.insert_entry(state, value, &Value::Null);
+        }
+    }
+
+    fn insert_entry(&self, state: &mut Value, key: &Value, is_hash: &Value) {
+        if let Value::Map(set) = state
+            && (set.len() < self.max_exact || set.contains_key(key))
+        {
+            Arc::make_mut(set).insert(key.clone(), is_hash.clone());
+        } else {
+            observe(registers(state), key, is_hash);
         }
     }
 }
@@ -34,14 +48,14 @@ impl CountDistinct {
 fn registers(state: &mut Value) -> &mut [u8] {
     if let Value::Map(set) = state {
         let mut registers = vec![0; REGISTERS];
-        set.keys().for_each(|value| observe(&mut registers, value));
+        set.iter().for_each(|(key, is_hash)| observe(&mut registers, key, is_hash));
         *state = registers.into();
     }
     let Value::Bytes(registers) = state else { unreachable!("the state is a set or a sketch") };
     Arc::make_mut(registers)
 }
 
-fn observe(registers: &mut [u8], value: &Value) {
+fn hash(value: &Value) -> u64 {
     let mut bytes = Vec::new();
     internal::write_value(value, &mut bytes);
     // FNV-1a, with the finalizer of MurmurHash3 to spread it over the high bits.
@@ -51,7 +65,11 @@ fn observe(registers: &mut [u8], value: &Value) {
     for factor in [0xff51_afd7_ed55_8ccd, 0xc4ce_b9fe_1a85_ec53] {
         hash = (hash ^ hash >> 33).wrapping_mul(factor);
     }
-    hash ^= hash >> 33;
+    hash ^ hash >> 33
+}
+
+fn observe(registers: &mut [u8], key: &Value, is_hash: &Value) {
+    let hash = key.as_i64().filter(|_| !is_hash.is_null()).map_or_else(|| hash(key), i64::cast_unsigned);
     let register = &mut registers[(hash >> (64 - INDEX_BITS)) as usize];
     *register = (*register).max((hash << INDEX_BITS | 1 << (INDEX_BITS - 1)).leading_zeros() as u8 + 1);
 }
@@ -71,7 +89,13 @@ impl Aggregator for CountDistinct {
             Some(other) => {
                 registers(state).iter_mut().zip(other).for_each(|(ours, theirs)| *ours = *theirs.max(ours))
             }
-            None => other.as_map().into_iter().flatten().for_each(|(value, _)| self.insert(state, value)),
+            None => other.as_map().into_iter().flatten().for_each(|(key, is_hash)| {
+                if is_hash.is_null() {
+                    self.insert(state, key)
+                } else {
+                    self.insert_entry(state, key, is_hash)
+                }
+            }),
         }
         Ok(())
     }

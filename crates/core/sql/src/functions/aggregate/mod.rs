@@ -3,6 +3,7 @@
 mod collect;
 mod distinct;
 mod numeric;
+mod unbounded;
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -10,10 +11,12 @@ use std::sync::Arc;
 use super::{Body, Call, Function};
 use crate::types::{Field, Type};
 use crate::value::Value;
-use collect::{Attribute, ByOffset, Collect, Histogram, TopK};
+use collect::{Attribute, ByOffset, Collect, Histogram, MAX_VALUES, TopK};
+use distinct::CountDistinct;
 use numeric::{Count, Extreme, Moments, Statistic, Sum};
+use unbounded::Percentile;
 
-pub(crate) use distinct::CountDistinct;
+pub(crate) use unbounded::without_limit;
 
 /// An aggregate function at one place in a query. Its methods also get NULL arguments.
 pub trait Aggregator: Send + Sync {
@@ -22,6 +25,11 @@ pub trait Aggregator: Send + Sync {
 
     /// `sequence` ascends with the rows of a group. After an error the state is unchanged.
     fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), String>;
+
+    /// Whether its state has a limit, which a continuous query needs.
+    fn is_bounded(&self) -> bool {
+        true
+    }
 
     /// Whether it can take a row out again, which the aggregation of a table needs.
     fn can_subtract(&self) -> bool {
@@ -84,16 +92,16 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "COLLECT_LIST",
         &["(x T) ARRAY<T>"],
-        "The first 1,000 values, in their order.",
+        "The values in their order; in a continuous query the first 1,000.",
         ("COLLECT_LIST(x)", "[3, 1, 3, null]"),
-        Body::Aggregate(|_| boxed(Collect { distinct: false })),
+        Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: false })),
     ),
     Function::new(
         "COLLECT_SET",
         &["(x T) ARRAY<T>"],
-        "The first 1,000 distinct values, in their order. Not for tables.",
+        "The distinct values in their order; in a continuous query the first 1,000. Not for tables.",
         ("COLLECT_SET(x)", "[3, 1, null]"),
-        Body::Aggregate(|_| boxed(Collect { distinct: true })),
+        Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: true })),
     ),
     Function::new(
         "CORRELATION",
@@ -127,9 +135,9 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "HISTOGRAM",
         &["(x STRING) MAP<STRING, BIGINT>"],
-        "How often each of the first 1,000 distinct values occurs.",
+        "How often each value occurs; in a continuous query each of the first 1,000.",
         ("HISTOGRAM(CAST(x AS STRING))", "{1=1, 3=2}"),
-        Body::Aggregate(|_| boxed(Histogram)),
+        Body::Aggregate(|_| boxed(Histogram(MAX_VALUES))),
     ),
     Function::new(
         "LATEST_BY_OFFSET",
@@ -145,14 +153,15 @@ pub(super) const ROWS: &[Function] = &[
         ("MAX(x)", "3"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Greater)))),
     ),
-    Function::new(
+    Function::new("MEDIAN", &["(x DOUBLE) DOUBLE"], "PERCENTILE_CONT at 0.5. Only in history queries.", ("MEDIAN(x)", "3.0"), Body::Aggregate(|call| boxed(Percentile::new(call, true)?))), Function::new(
         "MIN",
         &["(x T) T"],
         "The smallest value. Not for tables.",
         ("MIN(x)", "1"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Less)))),
     ),
-    Function::new(
+    Function::new("PERCENTILE_CONT", &["(x DOUBLE, fraction DOUBLE) DOUBLE"], "The exact percentile, interpolated between two values. Only in history queries.", ("PERCENTILE_CONT(x, 0.25)", "2.0"), Body::Aggregate(|call| boxed(Percentile::new(call, true)?))),
+Function::new("PERCENTILE_DISC", &["(x T, fraction DOUBLE) T"], "The first value at or above a percentile. Only in history queries.", ("PERCENTILE_DISC(0.25) WITHIN GROUP (ORDER BY x)", "1"), Body::Aggregate(|call| boxed(Percentile::new(call, false)?))), Function::new(
         "STDDEV_SAMP",
         NUMBER,
         "As in ksqlDB, a continuous query gets the sample *variance*; use STDDEV_SAMPLE. A history query gets the deviation.",

@@ -47,19 +47,27 @@ pub(super) struct Sum(pub Type);
 
 impl Sum {
     fn change(&self, state: &mut Value, value: &Value, sign: i32) -> Result<(), String> {
+        let overflow = || format!("overflows {}. CAST its argument to a wider type.", self.0);
         *state = match (&*state, value, &self.0) {
             (_, Value::Array(items), _) => {
-                return items.iter().try_for_each(|item| self.change(state, item, sign));
+                let mut sum = state.clone();
+                items.iter().try_for_each(|item| self.change(&mut sum, item, sign))?;
+                sum
             }
             (Value::Integer(sum), Value::Integer(number), _) => {
-                sum.wrapping_add(number.wrapping_mul(sign)).into()
+                if sign < 0 { sum.checked_sub(*number) } else { sum.checked_add(*number) }
+                    .ok_or_else(overflow)?
+                    .into()
             }
             (Value::BigInt(sum), Value::BigInt(number), _) => {
-                sum.wrapping_add(number.wrapping_mul(sign.into())).into()
+                if sign < 0 { sum.checked_sub(*number) } else { sum.checked_add(*number) }
+                    .ok_or_else(overflow)?
+                    .into()
             }
             (Value::Double(sum), Value::Double(number), _) => (sum + number * f64::from(sign)).into(),
             (Value::Decimal(sum), Value::Decimal(number), &Type::Decimal { precision, scale }) => {
-                fit_decimal(if sign < 0 { &**sum - &**number } else { &**sum + &**number }, precision, scale)?
+                fit_decimal(if sign < 0 { &**sum - &**number } else { &**sum + &**number }, precision, scale)
+                    .map_err(|_| overflow())?
             }
             _ => return Ok(()),
         };

@@ -3,6 +3,7 @@
 //! A body receives arguments of the types in its signatures, and NULL only if its row says so. The accessors here rely on that.
 
 mod bytes;
+mod calendar;
 mod collections;
 mod json;
 mod math;
@@ -26,6 +27,7 @@ pub(super) const FAMILIES: &[(&str, &[Function])] = &[
     ("Arrays and maps", collections::ROWS),
     ("JSON", json::ROWS),
     ("Dates and times", time::ROWS),
+    ("Calendar", calendar::ROWS),
     ("URLs", url::ROWS),
 ];
 

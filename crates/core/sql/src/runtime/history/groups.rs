@@ -33,7 +33,7 @@ const NO_WINDOW: Window = Window { start: 0, end: 0 };
 impl Groups {
     pub fn new(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Groups> {
         let (keys, aggregation) =
-            (Program::all(&aggregate.keys, host)?, Aggregation::new(aggregate, host, true)?);
+            (Program::all(&aggregate.keys, host)?, Aggregation::in_memory(aggregate, host)?);
         let (shape, mut groups) = (aggregate.window.map(|window| window.shape), BTreeMap::new());
         if keys.is_empty() && shape.is_none() {
             groups.insert(Row::new(), vec![(NO_WINDOW, aggregation.initial())]);
@@ -42,7 +42,7 @@ impl Groups {
     }
 
     /// Returns the bytes that the groups have grown by.
-    pub fn add(&mut self, row: &[Value], timestamp: i64) -> usize {
+    pub fn add(&mut self, row: &[Value], timestamp: i64) -> Result<usize> {
         self.key.clear();
         self.key.extend(self.keys.iter().map(|key| key.eval(row)));
         self.sequence += 1;
@@ -54,7 +54,7 @@ impl Groups {
                 self.groups.entry(self.key.clone()).or_insert_with(|| Vec::with_capacity(1))
             }
         };
-        let mut add = |windows: &mut Windows, window: Window| {
+        let mut add = |windows: &mut Windows, window: Window| -> Result<()> {
             let index = windows.binary_search_by_key(&window.start, |(known, _)| known.start).unwrap_or_else(
                 |index| {
                     windows.insert(index, (window, aggregation.initial()));
@@ -62,24 +62,25 @@ impl Groups {
                     index
                 },
             );
-            grown += aggregation.add(&mut windows[index].1, row, sequence);
+            grown += aggregation.add(&mut windows[index].1, row, sequence)?;
+            Ok(())
         };
         let mut add_fixed = |windows: &mut Windows, size_ms: i64, advance_ms: i64| {
             let first = timestamp.saturating_sub(size_ms - advance_ms).max(0) / advance_ms * advance_ms;
-            let starts = (first..=timestamp).step_by(advance_ms as usize);
-            starts.for_each(|start| add(windows, Window { start, end: start.saturating_add(size_ms) }));
+            let mut starts = (first..=timestamp).step_by(advance_ms as usize);
+            starts.try_for_each(|start| add(windows, Window { start, end: start.saturating_add(size_ms) }))
         };
         match self.shape {
             Some(WindowShape::Tumbling { size_ms }) => add_fixed(windows, size_ms, size_ms),
             Some(WindowShape::Hopping { size_ms, advance_ms }) => add_fixed(windows, size_ms, advance_ms),
             Some(WindowShape::Session { gap_ms }) => {
-                let session = extend_session(windows, timestamp, gap_ms, aggregation);
-                add(windows, session);
+                let session = extend_session(windows, timestamp, gap_ms, aggregation)?;
+                add(windows, session)
             }
             None => add(windows, NO_WINDOW),
-        }
+        }?;
         self.bytes += grown;
-        grown
+        Ok(grown)
     }
 
     /// The rows of the result, by key and window.
@@ -94,20 +95,25 @@ impl Groups {
 }
 
 /// Makes one session of those within the gap of a time, which can be two. Returns the session of that time.
-fn extend_session(sessions: &mut Windows, time: i64, gap_ms: i64, aggregation: &Aggregation) -> Window {
+fn extend_session(
+    sessions: &mut Windows,
+    time: i64,
+    gap_ms: i64,
+    aggregation: &Aggregation,
+) -> Result<Window> {
     let index = sessions.partition_point(|(session, _)| session.end.saturating_add(gap_ms) < time);
     let is_near = |sessions: &Windows, index: usize| {
         sessions.get(index).is_some_and(|(it, _)| it.start.saturating_sub(gap_ms) <= time)
     };
     if !is_near(sessions, index) {
-        return Window { start: time, end: time };
+        return Ok(Window { start: time, end: time });
     }
     if is_near(sessions, index + 1) {
         let (later, states) = sessions.remove(index + 1);
         sessions[index].0.end = later.end;
-        aggregation.merge(&mut sessions[index].1, &states);
+        aggregation.merge(&mut sessions[index].1, &states)?;
     }
     let session = &mut sessions[index].0;
     *session = Window { start: session.start.min(time), end: session.end.max(time) };
-    *session
+    Ok(*session)
 }

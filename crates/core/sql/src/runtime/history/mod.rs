@@ -3,35 +3,47 @@
 //! The order of the records does not matter: none is late, and a table is its last value of each key.
 
 mod groups;
+mod input;
 mod join;
 mod output;
+mod table;
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
-use headwater_topology::{
-    Field, Format, FormatError, InputRecord, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
-};
+use headwater_topology::InputRecord;
 
-use super::source::{Envelope, RowBuilder, TimestampReader, TopicFormat, is_null_key};
-use super::{ResultRow, explode, log_unreadable, out_of_memory, row_bytes};
-use crate::catalog::{KeyWindow, SourceKind};
-use crate::error::{Error, Result};
+use super::{Next, ResultRow, explode, out_of_memory};
+use crate::ast::JoinKind;
+use crate::catalog::SourceKind;
+use crate::error::Result;
+use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all};
+use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::host::Host;
-use crate::plan::{Pipeline, Step};
-use crate::planner::Select;
-use crate::value::Row;
+use crate::plan::{Join, Pipeline, Step};
+use crate::planner::{Select, own_conditions};
+use crate::value::{Row, Value};
 use groups::Groups;
+use input::{Shared, TopicInput};
 use join::Lookup;
 use output::Output;
 
 pub(super) struct History {
-    inputs: Vec<Input>,
+    /// Those that have not ended.
+    inputs: VecDeque<Input>,
+    ended_inputs: usize,
     stages: Vec<Stage>,
     output: Output,
-    host: Arc<dyn Host>,
-    pub has_ended: bool,
+}
+
+enum Input {
+    Topic(Box<TopicInput>),
+    /// The branches that have not ended.
+    Subquery(VecDeque<History>),
+    /// The one row of a SELECT without FROM.
+    Unit,
 }
 
 enum Stage {
@@ -43,108 +55,79 @@ enum Stage {
 }
 
 /// The estimated memory of a query.
+#[derive(Clone)]
 struct Memory {
-    used: usize,
+    used: Arc<AtomicUsize>,
     max: usize,
 }
 
 impl Memory {
-    fn add(&mut self, bytes: usize) -> Result<()> {
-        self.used += bytes;
-        if self.used > self.max { Err(out_of_memory(self.max)) } else { Ok(()) }
-    }
-
-    fn release(&mut self, bytes: usize) {
-        self.used = self.used.saturating_sub(bytes);
-    }
-}
-
-type Key = (Row, Option<Window>);
-
-enum KeyFormat {
-    Plain(Box<TopicFormat>),
-    Windowed(Box<dyn Format<Windowed<Row>>>),
-}
-
-struct Input {
-    topic: String,
-    key: KeyFormat,
-    value: TopicFormat,
-    builder: RowBuilder,
-    timestamp: Option<TimestampReader>,
-    /// For a table, the last row of each key with its timestamp.
-    table: Option<BTreeMap<Key, (Row, i64)>>,
-    /// The only keys that WHERE lets through, sorted.
-    wanted_keys: Option<Vec<Row>>,
-}
-
-impl Input {
-    fn new(pipeline: &Pipeline, wanted_keys: Option<Vec<Row>>, host: &Arc<dyn Host>) -> Result<Input> {
-        let source = &pipeline.source;
-        let key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
-        Ok(Input {
-            topic: source.topic.clone(),
-            key: match source.window.map(KeyWindow::size_ms) {
-                None => KeyFormat::Plain(Box::new(key)),
-                Some(Some(size_ms)) => {
-                    KeyFormat::Windowed(Box::new(TimeWindowed::new(key, millis(size_ms as u64))))
-                }
-                Some(None) => KeyFormat::Windowed(Box::new(SessionWindowed(key))),
-            },
-            value: TopicFormat::value(pipeline, host)?,
-            builder: RowBuilder::new(pipeline),
-            timestamp: TimestampReader::new(source)?,
-            table: (source.kind == SourceKind::Table).then(BTreeMap::new),
-            wanted_keys,
-        })
-    }
-
-    /// The key, the row unless the value is null, and the timestamp.
-    fn decode(
-        &self,
-        partition: i32,
-        record: &InputRecord<'_>,
-    ) -> Result<(Key, Option<Row>, i64), FormatError> {
-        let field = |part| Field { topic: &self.topic, part, headers: &record.headers };
-        let (key, window) = match (&self.key, record.key) {
-            (_, None) => (Row::new(), None),
-            (KeyFormat::Plain(format), Some(bytes)) => (format.decode(field(Part::Key), bytes)?, None),
-            (KeyFormat::Windowed(format), Some(bytes)) => {
-                format.decode(field(Part::Key), bytes).map(|it| (it.key, Some(it.window)))?
-            }
-        };
-        let is_wanted = self.wanted_keys.as_ref().is_none_or(|keys| keys.binary_search(&key).is_ok());
-        let row = record
-            .value
-            .filter(|_| is_wanted)
-            .map(|bytes| self.value.decode(field(Part::Value), bytes))
-            .transpose()?;
-        let mut row = row.filter(|row| !self.builder.is_null(row));
-        let timestamp =
-            self.timestamp.as_ref().map(|reader| reader.read(&key, row.as_deref(), record.timestamp));
-        let timestamp = timestamp.transpose().map_err(FormatError::Invalid)?.unwrap_or(record.timestamp);
-        if let Some(row) = &mut row {
-            self.builder.complete(
-                row,
-                &Envelope {
-                    key: (&key, window),
-                    headers: &record.headers,
-                    timestamp,
-                    partition,
-                    offset: record.offset,
-                },
-            );
+    fn add(&self, bytes: usize) -> Result<()> {
+        if self.used.fetch_add(bytes, Ordering::Relaxed) + bytes > self.max {
+            Err(out_of_memory(self.max))
+        } else {
+            Ok(())
         }
-        Ok(((key, window), row, timestamp))
     }
+
+    fn release(&self, bytes: usize) {
+        self.used.store(self.used.load(Ordering::Relaxed).saturating_sub(bytes), Ordering::Relaxed);
+    }
+
+    fn free(&self) -> usize {
+        self.max.saturating_sub(self.used.load(Ordering::Relaxed))
+    }
+}
+
+/// Each source in the order of the inputs. One that is held in memory has the part of WHERE that applies before the joins.
+fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
+    let joins: Vec<&Join> = pipeline
+        .steps
+        .iter()
+        .filter_map(|step| if let Step::Join(join) = step { Some(&**join) } else { None })
+        .collect();
+    // An outer join would put NULLs in place of a removed row, and those may satisfy the condition.
+    let keeps_left = joins.iter().all(|join| matches!(join.kind, JoinKind::Inner | JoinKind::Left));
+    let condition = |source: &Pipeline, offset: usize, applies: bool| match pipeline.steps.get(joins.len()) {
+        Some(Step::Filter(filter)) if applies && keeps_left => {
+            own_conditions(offset..offset + source.used.len(), filter)
+        }
+        _ => None,
+    };
+    let joined = joins
+        .iter()
+        .map(|join| (&join.right, condition(&join.right, join.left_width, join.kind == JoinKind::Inner)));
+    joined.chain([(pipeline, condition(pipeline, 0, pipeline.source.kind == SourceKind::Table))]).collect()
 }
 
 impl History {
-    pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<History> {
-        let pipelines = select.pipeline.all().skip(1).chain([&select.pipeline]);
-        let inputs = pipelines
-            .zip(&select.inputs)
-            .map(|(pipeline, input)| Input::new(pipeline, input.bounds.keys.clone(), host));
+    pub fn new(root: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<History> {
+        History::of(
+            root,
+            &mut Shared {
+                root,
+                host,
+                memory: Memory { used: Arc::default(), max: max_bytes },
+                next_input: 0,
+            },
+        )
+    }
+
+    fn of(select: &Select, shared: &mut Shared<'_>) -> Result<History> {
+        let host = shared.host;
+        let mut inputs = VecDeque::new();
+        for ((pipeline, filter), subquery) in sources(&select.pipeline).into_iter().zip(&select.subqueries) {
+            inputs.push_back(match subquery.as_deref() {
+                Some([]) => Input::Unit,
+                Some(branches) => {
+                    Input::Subquery(branches.iter().map(|it| History::of(it, shared)).collect::<Result<_>>()?)
+                }
+                None => {
+                    let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
+                    Input::Topic(Box::new(TopicInput::new(pipeline, filter, shared)?))
+                }
+            });
+        }
         let stages = select.pipeline.steps.iter().map(|step| match step {
             Step::Filter(condition) => Program::new(condition, host).map(Stage::Filter),
             Step::Explode(calls) => Program::all(calls, host).map(Stage::Explode),
@@ -158,59 +141,94 @@ impl History {
                 unreachable!("a history query has no partitions")
             }
         });
-        let (inputs, stages) = (inputs.collect::<Result<_>>()?, stages.collect::<Result<_>>()?);
         Ok(History {
             inputs,
-            stages,
-            output: Output::new(select, max_bytes),
-            host: host.clone(),
-            has_ended: false,
+            ended_inputs: 0,
+            stages: stages.collect::<Result<_>>()?,
+            output: Output::new(select, shared.memory.clone()),
         })
     }
 
-    pub fn feed(&mut self, index: usize, partition: i32, record: &InputRecord<'_>) -> Result<()> {
-        let input = &mut self.inputs[index];
-        match (input.decode(partition, record), &mut input.table) {
-            (Err(FormatError::Unavailable(reason)), _) => return Err(Error::unavailable(reason)),
-            (Err(FormatError::Invalid(reason)), _) => {
-                let (topic, offset) = (&input.topic, record.offset);
-                log_unreadable(
-                    &*self.host,
-                    topic,
-                    format!("The record at offset {offset} of {topic}-{partition} cannot be read: {reason}"),
-                );
+    /// Takes a record of the input that [`History::advance`] has named.
+    pub fn feed(&mut self, partition: i32, record: &InputRecord<'_>) -> Result<()> {
+        match self.inputs.front_mut() {
+            Some(Input::Topic(input)) => {
+                input.feed(partition, record)?.map_or(Ok(()), |(row, timestamp)| self.accept(row, timestamp))
             }
-            (Ok((key, row, timestamp)), Some(table)) if !is_null_key(&key.0) => {
-                let (key_bytes, memory) = (row_bytes(&key.0), &mut self.output.memory);
-                memory.add(row.as_ref().map_or(0, |row| key_bytes + row_bytes(row)))?;
-                let old = match row {
-                    Some(row) => table.insert(key, (row, timestamp)),
-                    None => table.remove(&key),
-                };
-                memory.release(old.map_or(0, |(row, _)| key_bytes + row_bytes(&row)));
+            Some(Input::Subquery(branches)) => {
+                branches[0].feed(partition, record)?;
+                branches[0].take_rows().into_iter().try_for_each(|row| self.accept_result(row.values))
             }
-            (Ok((_, Some(row), timestamp)), None) => return self.accept(index, row, timestamp),
-            (Ok(_), _) => {}
+            Some(Input::Unit) | None => Ok(()),
         }
-        Ok(())
+    }
+
+    /// Whether further records of the current input would change nothing.
+    pub fn has_enough(&self) -> bool {
+        self.output.is_full()
+            || match self.inputs.front() {
+                Some(Input::Subquery(branches)) => branches.front().is_none_or(History::has_enough),
+                input => input.is_none(),
+            }
     }
 
     /// The joins are the first stages, in the order of the inputs.
-    fn accept(&mut self, input: usize, row: Row, timestamp: i64) -> Result<()> {
-        match self.stages.get_mut(input) {
+    fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
+        match self.stages.get_mut(self.ended_inputs) {
             Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),
             _ => pass(&mut self.stages, &mut self.output, row, timestamp),
         }
     }
 
-    pub fn end_input(&mut self, input: usize) -> Result<()> {
-        for ((key, _), (row, timestamp)) in self.inputs[input].table.take().into_iter().flatten() {
-            self.output.memory.release(row_bytes(&key) + row_bytes(&row));
-            self.accept(input, row, timestamp)?;
+    fn accept_result(&mut self, mut row: Row) -> Result<()> {
+        row.resize(row.len() + PSEUDO_COLUMNS.len(), Value::Null);
+        self.accept(row, 0)
+    }
+
+    pub fn advance(&mut self) -> Result<Next> {
+        match self.inputs.front_mut().filter(|_| !self.output.is_full()) {
+            None => return Ok(Next::End),
+            Some(Input::Unit) => self.accept_result(Row::new())?,
+            Some(Input::Subquery(branches)) => {
+                if let Some(branch) = branches.front_mut() {
+                    let mut next = branch.advance()?;
+                    let rows = branch.take_rows();
+                    if next == Next::End {
+                        branches.pop_front();
+                        next = Next::Continue;
+                    }
+                    return rows
+                        .into_iter()
+                        .try_for_each(|row| self.accept_result(row.values))
+                        .map(|()| next);
+                }
+            }
+            Some(Input::Topic(input)) => {
+                if !std::mem::replace(&mut input.is_requested, true) {
+                    return Ok(Next::Read(input.index));
+                }
+                if let Some(table) = &mut input.table {
+                    let batch = table.take_batch()?;
+                    if !batch.is_empty() {
+                        return batch
+                            .into_iter()
+                            .try_for_each(|(row, timestamp)| self.accept(row, timestamp))
+                            .map(|()| Next::Continue);
+                    } else if table.start_next_pass() {
+                        return Ok(Next::Read(input.index));
+                    }
+                }
+            }
         }
-        if input + 1 < self.inputs.len() || std::mem::replace(&mut self.has_ended, true) {
-            return Ok(());
+        self.inputs.pop_front();
+        self.ended_inputs += 1;
+        if self.inputs.is_empty() {
+            self.finish()?;
         }
+        Ok(Next::Continue)
+    }
+
+    fn finish(&mut self) -> Result<()> {
         let mut stages = &mut self.stages[..];
         while let Some((stage, rest)) = stages.split_first_mut() {
             match stage {
@@ -248,7 +266,7 @@ fn pass(stages: &mut [Stage], output: &mut Output, row: Row, timestamp: i64) -> 
         Stage::Join(lookup) => {
             lookup.join(&row, timestamp, |row, timestamp| pass(rest, output, row, timestamp))
         }
-        Stage::Aggregate(groups) => output.memory.add(groups.add(&row, timestamp)),
+        Stage::Aggregate(groups) => output.memory.add(groups.add(&row, timestamp)?),
         Stage::Project(columns) => pass(rest, output, eval_all(columns, &row), timestamp),
     }
 }

@@ -18,21 +18,33 @@ pub(super) struct Output {
     order: Vec<Direction>,
     /// The rows that LIMIT still allows.
     limit: usize,
+    /// The rows that OFFSET still skips. They count in `limit`.
+    offset: usize,
     seen: Option<BTreeSet<Row>>,
     unsorted: Vec<Row>,
 }
 
 impl Output {
-    pub fn new(select: &Select, max_bytes: usize) -> Output {
+    pub fn new(select: &Select, memory: Memory) -> Output {
+        let offset = usize::try_from(select.offset).unwrap_or(usize::MAX);
         Output {
-            memory: Memory { used: 0, max: max_bytes },
+            memory,
+            offset,
             ready: Vec::new(),
             width: select.columns.len(),
             order: select.order.clone(),
-            limit: select.limit.and_then(|limit| limit.try_into().ok()).unwrap_or(usize::MAX),
+            limit: select
+                .limit
+                .and_then(|limit| limit.try_into().ok())
+                .unwrap_or(usize::MAX)
+                .saturating_add(offset),
             seen: select.distinct.then(BTreeSet::new),
             unsorted: Vec::new(),
         }
+    }
+
+    pub fn is_full(&self) -> bool {
+        self.limit == 0
     }
 
     pub fn add(&mut self, row: Row) -> Result<()> {
@@ -42,7 +54,7 @@ impl Output {
         self.memory.add(row_bytes(&row) * (1 + usize::from(self.seen.is_some())))?;
         if self.order.is_empty() {
             self.limit -= 1;
-            self.ready.push(row);
+            self.emit(row);
         } else {
             self.unsorted.push(row);
             // With a LIMIT, the memory does not depend on the size of the input.
@@ -70,7 +82,16 @@ impl Output {
 
     pub fn finish(&mut self) {
         self.sort();
-        self.ready.append(&mut self.unsorted);
+        std::mem::take(&mut self.unsorted).into_iter().for_each(|row| self.emit(row));
+    }
+
+    fn emit(&mut self, row: Row) {
+        if self.offset > 0 {
+            self.offset -= 1;
+            self.memory.release(row_bytes(&row));
+        } else {
+            self.ready.push(row);
+        }
     }
 
     pub fn take(&mut self) -> Vec<ResultRow> {

@@ -1,0 +1,121 @@
+//! The operands of standard SQL that ksqlDB lacks. Most become calls and casts.
+
+use sqlparser::ast::{Expr, Value};
+use sqlparser::tokenizer::{Span, Token};
+
+use super::cursor::Cursor;
+use super::dialect::{form, node};
+use crate::error::{Error, Result};
+use crate::types::Type;
+use crate::{cast, temporal};
+
+/// The aggregate functions that ignore NULL, which FILTER puts in place of a value.
+const FILTERABLE: &[&str] = &[
+    "AVG",
+    "CORRELATION",
+    "COUNT",
+    "COUNT_DISTINCT",
+    "HISTOGRAM",
+    "MAX",
+    "MEDIAN",
+    "MIN",
+    "PERCENTILE_CONT",
+    "PERCENTILE_DISC",
+    "STDDEV_SAMP",
+    "STDDEV_SAMPLE",
+    "SUM",
+    "TOPK",
+    "TOPKDISTINCT",
+];
+
+fn text(text: String, span: Span) -> Expr {
+    Expr::Value(Value::SingleQuotedString(text).with_span(span))
+}
+
+pub(super) fn cast_to(ty: &Type, span: Span, value: Expr) -> Expr {
+    node(form::CAST, serde_json::to_string(ty).expect("a type is JSON"), span, vec![value])
+}
+
+/// The months and the milliseconds of a text such as `1 day 12 hours`.
+fn parse_interval(text: &str) -> Option<(i64, i64)> {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    words.first()?;
+    words.chunks(2).try_fold((0_i64, 0_i64), |(months, ms), pair| {
+        let count = i64::from(pair[0].parse::<i32>().ok()?);
+        let (unit_months, unit_ms) = temporal::calendar_unit(pair.get(1)?)?;
+        Some((months.checked_add(count * unit_months)?, ms.checked_add(count * unit_ms)?))
+    })
+}
+
+impl Cursor<'_, '_> {
+    pub(super) fn unsupported(&self, what: &str) -> Error {
+        Error::at(
+            self.position(),
+            format!("{what} is not supported. See \"Analysis with DuckDB\" in the SQL reference."),
+        )
+    }
+
+    /// A literal such as `DATE '2024-01-31'` or `INTERVAL '1' DAY`, if one follows.
+    pub(super) fn typed_literal(&mut self) -> Result<Option<Expr>> {
+        let (Token::SingleQuotedString(written) | Token::Number(written, _)) = self.peek(1) else {
+            return Ok(None);
+        };
+        let mut written = written.clone();
+        let span = self.span();
+        let position = self.position();
+        let types = [("DATE", Type::Date), ("TIME", Type::Time), ("TIMESTAMP", Type::Timestamp)];
+        if let Some((_, ty)) = types.iter().find(|(word, _)| self.take(word)) {
+            cast::parse(&written, ty).map_err(|message| Error::at(position, message))?;
+            return Ok(Some(cast_to(ty, span, text(self.string()?, span))));
+        } else if !self.take("INTERVAL") {
+            return Ok(None);
+        }
+        self.advance();
+        if !written.trim().contains(' ') {
+            written = format!("{written} {}", self.any_name()?.text);
+        }
+        let invalid = || {
+            Error::at(position, "An INTERVAL has whole numbers and units, as in INTERVAL '1 day 12 hours'.")
+        };
+        let (months, ms) = parse_interval(&written).ok_or_else(invalid)?;
+        Ok(Some(node(form::INTERVAL, format!("[{months},{ms}]"), span, Vec::new())))
+    }
+
+    /// What follows `EXTRACT(`.
+    pub(super) fn extract(&mut self, span: Span) -> Result<Expr> {
+        let field = text(self.any_name()?.text, span);
+        self.expect("FROM")?;
+        let args = vec![field, self.subexpr(0)?];
+        self.expect_token(&Token::RParen).map(|()| node(form::CALL, "DATE_PART", span, args))
+    }
+
+    /// A call, with the clauses after its arguments.
+    pub(super) fn finish_call(&mut self, name: &str, span: Span, mut args: Vec<Expr>) -> Result<Expr> {
+        if self.take("WITHIN GROUP") {
+            self.expect_token(&Token::LParen)?;
+            self.expect("ORDER BY")?;
+            args.insert(0, self.subexpr(0)?);
+            self.take("ASC");
+            self.expect_token(&Token::RParen)?;
+        }
+        if self.is("FILTER") && *self.peek(1) == Token::LParen {
+            if !FILTERABLE.contains(&name) {
+                return Err(Error::at(
+                    self.position(),
+                    format!("FILTER does not apply to {name}. Use WHERE."),
+                ));
+            }
+            (0..2).for_each(|_| self.advance());
+            self.expect("WHERE")?;
+            let value = if args.is_empty() { text(String::new(), span) } else { args.remove(0) };
+            let branches = vec![self.subexpr(0)?, value, Expr::Value(Value::Null.with_span(span))];
+            args.insert(0, node(form::CASE, "", span, branches));
+            self.expect_token(&Token::RParen)?;
+        }
+        let names_window = self.word(1).is_some_and(|word| !word.eq_ignore_ascii_case("FROM"));
+        if self.is("OVER") && (*self.peek(1) == Token::LParen || names_window) {
+            return Err(self.unsupported("A window function with OVER"));
+        }
+        Ok(node(form::CALL, name, span, args))
+    }
+}

@@ -1,0 +1,94 @@
+//! What all persistent queries need: the choice of the sources to repartition, and the rules for replacing one.
+
+use std::collections::BTreeSet;
+
+use super::Planner;
+use super::query::{Mode, Shaped};
+use crate::ast::Query;
+use crate::catalog::{PersistentQuery, Source};
+use crate::error::{Error, Result};
+use crate::host::KeyPlacement;
+use crate::plan::{Options, Pipeline, Step};
+
+impl Planner<'_> {
+    pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
+        let topic = self.topics.describe(&first_source.topic).map_err(Error::unavailable)?;
+        Ok(Options { watermarks: true, partitions: topic.map(|it| it.partitions), ..Options::default() })
+    }
+
+    /// Shapes a new query so that it relies only on the partitions of keys that murmur2 has placed.
+    pub(super) fn shape_persistent(&self, query: &Query) -> Result<(Shaped, Options)> {
+        let mut examined = BTreeSet::new();
+        let mut unhashed_topics = BTreeSet::new();
+        // Repartitioning one side of a join can make the query rely on the other.
+        loop {
+            let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
+            let before = unhashed_topics.len();
+            for source in shaped.flow.pipeline.keyed_sources() {
+                if examined.insert(source.topic.clone()) && !self.is_hashed(source)? {
+                    unhashed_topics.insert(source.topic.clone());
+                }
+            }
+            if unhashed_topics.len() == before {
+                let options = Options { unhashed_topics, ..self.new_options(&shaped.flow.pipeline.source)? };
+                return Ok((shaped, options));
+            }
+        }
+    }
+
+    fn is_hashed(&self, source: &Source) -> Result<bool> {
+        match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref() {
+            Some("murmur2") => return Ok(true),
+            Some("any") => return Ok(false),
+            _ => {}
+        }
+        Ok(match self.topics.key_placement(&source.topic).map_err(Error::unavailable)? {
+            KeyPlacement::Murmur2 => true,
+            KeyPlacement::Other => false,
+            KeyPlacement::Unknown => self.catalog.writers(&source.name).any(|query| query.owner.is_some()),
+        })
+    }
+}
+
+/// `new` with the identity of the query that it replaces, and the properties that it does not set itself.
+pub(super) fn replacement(old: &PersistentQuery, mut new: PersistentQuery) -> Result<PersistentQuery> {
+    check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
+    new.plan.options.has_replaced_filter |=
+        filters(&old.plan.pipeline.steps) != filters(&new.plan.pipeline.steps);
+    let mut properties = old.properties.clone();
+    properties.extend(new.properties);
+    Ok(PersistentQuery { statement: new.statement, plan: new.plan, properties, ..old.clone() })
+}
+
+fn filters(steps: &[Step]) -> Vec<&Step> {
+    steps.iter().filter(|step| matches!(step, Step::Filter(_))).collect()
+}
+
+/// The filters before the aggregation of a table. An update has to subtract exactly the rows that were added.
+fn filters_of_added_rows(pipeline: &Pipeline) -> Vec<&Step> {
+    let aggregate = pipeline.steps.iter().position(|step| matches!(step, Step::Aggregate(it) if it.of_table));
+    filters(&pipeline.steps[..aggregate.unwrap_or(0)])
+}
+
+/// A replaced query keeps its offsets and its state, so it must read the same topics, and store the same rows under the same keys.
+fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
+    let stateful = |pipeline: &Pipeline| {
+        let steps = pipeline
+            .steps
+            .iter()
+            .filter(|step| !matches!(step, Step::Filter(_) | Step::Explode(_) | Step::Project(_)));
+        let steps: Vec<Step> = steps.cloned().collect();
+        let stores_rows = steps.iter().any(|step| !matches!(step, Step::PartitionBy { .. }));
+        (pipeline.source.topic.clone(), stores_rows.then(|| pipeline.source.columns.clone()), steps)
+    };
+    if stateful(old) != stateful(new) {
+        let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a query, or a condition on one table of an inner join, because its state would not fit";
+        return Err(Error::new(format!("{rule}. DROP it first.")));
+    }
+    if filters_of_added_rows(old) != filters_of_added_rows(new) {
+        return Err(Error::new(
+            "OR REPLACE cannot change the WHERE of an aggregated table, because its groups have the rows of the old one. DROP it first.",
+        ));
+    }
+    Ok(())
+}

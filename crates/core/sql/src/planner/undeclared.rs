@@ -1,0 +1,70 @@
+//! Sources that are neither in the catalog nor inferred from a topic: subqueries and the processing log.
+
+use headwater_topology::Part;
+
+use super::create::to_columns;
+use super::{Planner, Select};
+use crate::ast::{Query, Relation};
+use crate::catalog::Source;
+use crate::error::{Error, Result};
+use crate::plan::Step;
+use crate::types::{Field, Type};
+
+const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
+
+impl Planner<'_> {
+    /// The processing log, if the relation names its stream or its topic.
+    pub(super) fn processing_log(&self, relation: &Relation) -> Option<Source> {
+        let topic = self.topics.processing_log();
+        if relation.name.text != PROCESSING_LOG && !relation.spelling.eq_ignore_ascii_case(topic) {
+            return None;
+        }
+        let details =
+            Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
+        let kinds =
+            ["DESERIALIZATIONERROR", "RECORDPROCESSINGERROR", "PRODUCTIONERROR", "SERIALIZATIONERROR"];
+        let message = [Field::new("TYPE", Type::Integer)]
+            .into_iter()
+            .chain(kinds.map(|kind| Field::new(kind, details.clone())));
+        let fields = vec![
+            Field::new("LOGGER", Type::String),
+            Field::new("LEVEL", Type::String),
+            Field::new("TIME", Type::BigInt),
+            Field::new("MESSAGE", Type::Struct(message.collect())),
+        ];
+        Some(Source::undeclared(PROCESSING_LOG, topic, to_columns(fields, Part::Value).collect()))
+    }
+
+    /// Plans the branches of a subquery, with the names of the first and types that suit all.
+    pub(super) fn subquery(&self, name: &str, queries: &[Query]) -> Result<(Source, Vec<Select>)> {
+        if queries.iter().any(|query| query.emit.is_some()) {
+            return Err(Error::new("A subquery or a part of a UNION cannot have EMIT."));
+        }
+        let mut branches = queries.iter().map(|query| self.select(query)).collect::<Result<Vec<_>>>()?;
+        let mut columns = branches.first().map(|first| first.columns.clone()).unwrap_or_default();
+        for branch in &branches {
+            if branch.columns.len() != columns.len() {
+                return Err(Error::new("All parts of a UNION need the same number of columns."));
+            }
+            for (Field { name, ty }, other) in columns.iter_mut().zip(&branch.columns) {
+                let mismatch = || {
+                    Error::new(format!(
+                        "The column {name} of the UNION is both {ty} and {}. Use CAST.",
+                        other.ty
+                    ))
+                };
+                *ty = ty.common(&other.ty).ok_or_else(mismatch)?;
+            }
+        }
+        for branch in &mut branches {
+            let Some(Step::Project(selected)) = branch.pipeline.steps.last_mut() else {
+                unreachable!("a SELECT ends in a projection")
+            };
+            selected
+                .iter_mut()
+                .zip(&columns)
+                .for_each(|(expr, column)| *expr = expr.clone().cast(&column.ty));
+        }
+        Ok((Source::undeclared(name, "", to_columns(columns, Part::Value).collect()), branches))
+    }
+}

@@ -1,0 +1,93 @@
+//! From a record to the row of its source, outside a topology.
+
+use std::sync::Arc;
+
+use headwater_topology::{
+    Field, Format, FormatError, InputRecord, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
+};
+
+use super::source::{Envelope, RowBuilder, TimestampReader, TopicFormat};
+use crate::catalog::KeyWindow;
+use crate::error::Result;
+use crate::host::Host;
+use crate::plan::Pipeline;
+use crate::value::Row;
+
+pub(super) type Key = (Row, Option<Window>);
+
+enum KeyFormat {
+    Unused,
+    Plain(Box<TopicFormat>),
+    Windowed(Box<dyn Format<Windowed<Row>>>),
+}
+
+pub(super) struct Decoder {
+    pub topic: String,
+    key: KeyFormat,
+    value: TopicFormat,
+    builder: RowBuilder,
+    timestamp: Option<TimestampReader>,
+}
+
+impl Decoder {
+    /// With `is_strict`, a record that could change the inferred columns is invalid.
+    pub fn new(pipeline: &Pipeline, is_strict: bool, host: &Arc<dyn Host>) -> Result<Decoder> {
+        let source = &pipeline.source;
+        let key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
+        let uses_key = pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
+        let value = TopicFormat::value(pipeline, host)?;
+        Ok(Decoder {
+            topic: source.topic.clone(),
+            key: match source.window.map(KeyWindow::size_ms) {
+                _ if source.is_inferred() && !uses_key => KeyFormat::Unused,
+                None => KeyFormat::Plain(Box::new(key)),
+                Some(Some(size_ms)) => {
+                    KeyFormat::Windowed(Box::new(TimeWindowed::new(key, millis(size_ms as u64))))
+                }
+                Some(None) => KeyFormat::Windowed(Box::new(SessionWindowed(key))),
+            },
+            value: if is_strict { value.strict() } else { value },
+            builder: RowBuilder::new(pipeline),
+            timestamp: TimestampReader::new(source)?,
+        })
+    }
+
+    pub fn key(&self, record: &InputRecord<'_>) -> Result<Key, FormatError> {
+        let field = Field { topic: &self.topic, part: Part::Key, headers: &record.headers };
+        match (&self.key, record.key) {
+            (KeyFormat::Unused, _) | (_, None) => Ok((Row::new(), None)),
+            (KeyFormat::Plain(format), Some(bytes)) => Ok((format.decode(field, bytes)?, None)),
+            (KeyFormat::Windowed(format), Some(bytes)) => {
+                format.decode(field, bytes).map(|it| (it.key, Some(it.window)))
+            }
+        }
+    }
+
+    /// The row unless the value is null, and the timestamp.
+    pub fn row(
+        &self,
+        (key, window): &Key,
+        partition: i32,
+        record: &InputRecord<'_>,
+    ) -> Result<(Option<Row>, i64), FormatError> {
+        let field = Field { topic: &self.topic, part: Part::Value, headers: &record.headers };
+        let row = record.value.map(|bytes| self.value.decode(field, bytes)).transpose()?;
+        let mut row = row.filter(|row| !self.builder.is_null(row));
+        let timestamp =
+            self.timestamp.as_ref().map(|reader| reader.read(key, row.as_deref(), record.timestamp));
+        let timestamp = timestamp.transpose().map_err(FormatError::Invalid)?.unwrap_or(record.timestamp);
+        if let Some(row) = &mut row {
+            self.builder.complete(
+                row,
+                &Envelope {
+                    key: (key, *window),
+                    headers: &record.headers,
+                    timestamp,
+                    partition,
+                    offset: record.offset,
+                },
+            );
+        }
+        Ok((row, timestamp))
+    }
+}

@@ -1,0 +1,79 @@
+//! What a new persistent query records about the cluster, and its guarantee.
+
+use std::time::Duration;
+
+use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
+
+use crate::failure::Result;
+use crate::properties;
+use crate::server::Server;
+use crate::transient::offsets::ranges;
+
+const GUARANTEE: &str = "ksql.streams.processing.guarantee";
+const EXACTLY_ONCE: &str = "exactly_once_v2";
+/// A cluster with fewer brokers than `transaction.state.log.replication.factor` never gets a coordinator.
+const TRANSACTION_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The query's property, or else the server's setting, or else what was chosen when the query was created.
+pub(crate) fn guarantee(server: &Server, query: &PersistentQuery) -> &'static str {
+    if explicit_exactly_once(server, query).unwrap_or(query.exactly_once) {
+        EXACTLY_ONCE
+    } else {
+        "at_least_once"
+    }
+}
+
+fn explicit_exactly_once(server: &Server, query: &PersistentQuery) -> Option<bool> {
+    properties::effective(server.context.settings(), &query.properties)
+        .get(GUARANTEE)
+        .map(|it| it == EXACTLY_ONCE)
+}
+
+/// Fills in what the planner does not know. The query's topics must exist.
+pub(crate) async fn complete(
+    server: &Server,
+    application: &str,
+    query: &mut PersistentQuery,
+    host: &dyn Host,
+) -> Result<()> {
+    let admin = server.context.clients().admin()?;
+    for source in query.plan.sources().into_iter().chain(&query.plan.sink) {
+        let topic = &source.topic;
+        let ranges = ranges(&admin, topic).await?;
+        let is_sink_table = source.kind == SourceKind::Table && query.plan.sink.as_ref() == Some(source);
+        if is_sink_table && ranges.iter().any(|range| range.start < range.end) {
+            host.warn(format!("The topic {topic} already has records. SELECT ignores them, but consumers and persistent queries read them. DROP … DELETE TOPIC removes them."));
+        }
+        let id = admin.describe_topic(topic).await?.id.to_string();
+        query.topics.insert(
+            topic.clone(),
+            TopicState { id, end_offsets: ranges.iter().map(|range| range.end).collect() },
+        );
+    }
+    query.exactly_once = match explicit_exactly_once(server, query) {
+        Some(explicit) => explicit,
+        None => query.plan.is_stateful() && may_use_transactions(server, application, host).await?,
+    };
+    Ok(())
+}
+
+async fn may_use_transactions(server: &Server, application: &str, host: &dyn Host) -> Result<bool> {
+    let id = format!("{}-check", server.name(application));
+    let producer = server
+        .context
+        .clients()
+        .config()?
+        .producer()
+        .set("transaction.timeout.ms", 10_000)
+        .build_transactional(&id);
+    let reason = match tokio::time::timeout(TRANSACTION_CHECK_TIMEOUT, producer).await {
+        Ok(Ok(producer)) => {
+            producer.close().await;
+            return Ok(true);
+        }
+        Ok(Err(error)) => format!("{error:#}"),
+        Err(_) => "no transaction coordinator has responded".to_owned(),
+    };
+    host.warn(format!("The query runs at least once, so a failure can count records twice. Transactions are not available: {reason}"));
+    Ok(false)
+}

@@ -1,0 +1,190 @@
+//! From a persistent query to a running instance of the Streams library.
+
+use std::ops::ControlFlow;
+use std::sync::Arc;
+
+use headwater_client::ErrorCode;
+use headwater_sql::{Host as _, PersistentQuery, TableStore, WriteLimits};
+use headwater_streams::topology::{Cause, UnusableRecord};
+use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
+
+use super::{guarantee, offsets};
+use crate::engine::QueryHost;
+use crate::failure::Failure;
+use crate::properties::{self, OFFSET_RESET, Properties, STREAMS};
+use crate::server::Server;
+use crate::unusable::{Policy, dead_letter_topic};
+
+/// Within the host's limit for a shutdown.
+const CLOSE_TIMEOUT_MS: u64 = 8_000;
+/// `max.message.bytes` of internal topics, whose records can have a joined row and the source record for a dead letter.
+const INTERNAL_TOPIC_BYTES: usize = 8 << 20;
+/// The headers of a batch and of its only record.
+const RECORD_OVERHEAD_BYTES: usize = 128;
+const BATCH_BYTES: usize = 128 << 10;
+/// Kafka's defaults, for a principal that may not describe a topic's settings.
+const DEFAULT_MESSAGE_BYTES: usize = 1_048_588;
+const DEFAULT_AHEAD_MS: i64 = 3_600_000;
+/// The default idle timeout where a watermark delays no result. Waiting longer then only keeps state longer.
+const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
+const TRANSACTION_MARGIN_MS: usize = 10_000;
+
+/// Why an instance does not run.
+pub(super) struct QueryError {
+    pub message: String,
+    /// Whether a restart would fail in the same way, after writing the same results again.
+    pub is_permanent: bool,
+}
+
+impl QueryError {
+    pub(super) fn temporary(error: impl ToString) -> QueryError {
+        QueryError { message: error.to_string(), is_permanent: false }
+    }
+}
+
+impl From<Failure> for QueryError {
+    fn from(failure: Failure) -> QueryError {
+        QueryError::temporary(failure.message)
+    }
+}
+
+impl From<headwater_streams::Error> for QueryError {
+    fn from(error: headwater_streams::Error) -> QueryError {
+        const REFUSALS: [ErrorCode; 4] = [
+            ErrorCode::InvalidRecord,
+            ErrorCode::InvalidTimestamp,
+            ErrorCode::MessageTooLarge,
+            ErrorCode::RecordListTooLarge,
+        ];
+        let (is_permanent, remedy) = match error.kind() {
+            ErrorKind::BadRecord => (
+                true,
+                "DROP the query and create it again, or SET 'ksql.errors.policy' = 'skip' and run CREATE OR REPLACE.",
+            ),
+            ErrorKind::Inconsistent | ErrorKind::Processing => (true, "DROP the query and create it again."),
+            ErrorKind::Topology => {
+                (false, "If a source has got more partitions, DROP the query and create it again.")
+            }
+            _ if error.code().is_some_and(|code| REFUSALS.contains(&code)) => {
+                (true, "Change the topic's settings or the query, and RESUME it.")
+            }
+            _ => return QueryError::temporary(error),
+        };
+        QueryError { message: format!("{}. {remedy}", error.to_string().trim_end_matches('.')), is_permanent }
+    }
+}
+
+fn number(properties: &Properties, name: &str) -> Option<usize> {
+    properties.get(&format!("{STREAMS}{name}"))?.parse().ok()
+}
+
+async fn write_limits(
+    server: &Server,
+    query: &PersistentQuery,
+    properties: &Properties,
+) -> Result<WriteLimits, Failure> {
+    let topic = &query.plan.sink.as_ref().unwrap_or(query.plan.sources()[0]).topic;
+    let configs = match server.context.clients().admin()?.topic_config(topic).await {
+        Err(error)
+            if error.is(ErrorCode::TopicAuthorizationFailed)
+                || error.is(ErrorCode::UnknownTopicOrPartition) =>
+        {
+            Vec::new()
+        }
+        configs => configs?,
+    };
+    let config = |name| {
+        configs.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref()).unwrap_or_default()
+    };
+    let request_bytes = number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
+    let usable = |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
+    // The internal topics of plan format 1 have the broker's defaults.
+    let has_own_limits = query.plan.uses_watermarks();
+    let takes_any_time =
+        has_own_limits && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
+    Ok(WriteLimits {
+        sink_bytes: usable(config("max.message.bytes").parse().unwrap_or(DEFAULT_MESSAGE_BYTES)),
+        internal_bytes: usable(if has_own_limits { INTERNAL_TOPIC_BYTES / 2 } else { DEFAULT_MESSAGE_BYTES }),
+        max_ahead_ms: if takes_any_time {
+            i64::MAX
+        } else {
+            config("message.timestamp.after.max.ms").parse().unwrap_or(DEFAULT_AHEAD_MS)
+        },
+        needs_key: config("cleanup.policy").contains("compact"),
+    })
+}
+
+/// The library's settings that follow from the query.
+fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimits) -> Properties {
+    let mut settings = Properties::new();
+    let mut set = |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());
+    if query.plan.uses_watermarks() {
+        set("topic.max.message.bytes", &INTERNAL_TOPIC_BYTES);
+        set("topic.message.timestamp.after.max.ms", &i64::MAX);
+    }
+    if !query.plan.emits_on_close() {
+        set("watermark.idle.timeout.ms", &RETENTION_IDLE_TIMEOUT_MS);
+    }
+    set("partition.check.topics", &query.plan.hashed_topics().join(","));
+    set("producer.batch.size", &limits.sink_bytes.min(BATCH_BYTES));
+    set(
+        "transaction.timeout.ms",
+        &(number(properties, "commit.interval.ms").unwrap_or(0) + TRANSACTION_MARGIN_MS),
+    );
+    set("consumer.isolation.level", &"read_committed");
+    set("close.timeout.ms", &CLOSE_TIMEOUT_MS);
+    for (name, value) in properties {
+        // The start offsets were committed when the query was created.
+        if let Some(name) = name.strip_prefix(STREAMS).filter(|_| name != OFFSET_RESET) {
+            set(name, value);
+        }
+    }
+    settings
+}
+
+pub(super) async fn start(
+    server: &Arc<Server>,
+    application: &str,
+    query: &PersistentQuery,
+) -> Result<(Running, Option<TableStore>), QueryError> {
+    let context = &server.context;
+    let group = server.name(application);
+    if let Some(partition) = offsets::find_lost(server, application, query).await? {
+        return Err(QueryError::temporary(format!(
+            "The group {group} has no committed offset for {partition}, so the query would process records twice. The offsets have expired \
+             or were deleted. Set them with kafka-consumer-groups --reset-offsets, or DROP the query and create it again."
+        )));
+    }
+    let properties = properties::effective(context.settings(), &query.properties);
+    let limits = write_limits(server, query, &properties).await?;
+    let host = QueryHost::new(server, &query.id, context.own_authorization());
+    let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
+        .map_err(QueryError::temporary)?;
+    let instance = built
+        .topology
+        .connect_with(&context.clients().config().map_err(Failure::from)?)
+        .set_all(&settings(query, &properties, limits))
+        .set("processing.guarantee", guarantee(server, query))
+        .set("application.server", context.advertised_address())
+        .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)
+        // Only the topic for which its creator was authorized.
+        .bad_records(
+            dead_letter_topic(&query.properties)
+                .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
+        );
+    let policy = Policy::of(&properties);
+    // All later results for a misplaced key would be wrong. A query of plan format 1 has always gone on, and only reports it.
+    let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
+    let server = Arc::clone(server);
+    let application = application.to_owned();
+    let on_unusable = move |record: &UnusableRecord| {
+        host.log(record.into());
+        server.persistent.count_unusable(&application, record.cause);
+        if record.cause == Cause::Misplaced && fails_if_misplaced {
+            ControlFlow::Break(())
+        } else {
+            policy.decide(record.cause)
+        }
+    };
+    Ok((instance.on_unusable_record(on_unusable).start().await?, built.table))
+}

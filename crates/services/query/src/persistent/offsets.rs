@@ -1,0 +1,148 @@
+//! The committed offsets of persistent queries: the first ones, the check that they still exist, and their renewal.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_client::TopicPartition;
+use headwater_client::admin::CommittedOffset;
+use headwater_host::{CancellationToken, TaskResult};
+use headwater_sql::{PersistentQuery, SourceKind};
+use tokio::sync::watch;
+
+use crate::catalog::State;
+use crate::failure::Result;
+use crate::properties::{self, OFFSET_RESET};
+use crate::server::Server;
+use crate::transient::offsets::{partitions, ranges};
+
+/// Within the shortest `offsets.retention.minutes`, together with the interval at which idle tasks commit.
+const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);
+
+async fn committed(server: &Server, application: &str) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
+    Ok(server
+        .context
+        .clients()
+        .admin()?
+        .last_committed_offsets(&server.name(application))
+        .await?
+        .into_iter()
+        .collect())
+}
+
+/// Commits the offsets at which a new query starts. So it processes exactly the records that are written after its statement, however
+/// long its group takes to start. Tables are always read from the beginning.
+pub(crate) async fn commit_start_offsets(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+) -> Result<()> {
+    let properties = properties::effective(server.context.settings(), &query.properties);
+    let is_earliest = properties.get(OFFSET_RESET).is_some_and(|it| it == "earliest");
+    let admin = server.context.clients().admin()?;
+    let mut offsets = Vec::new();
+    for source in query.plan.sources() {
+        for range in ranges(&admin, &source.topic).await? {
+            let offset =
+                if is_earliest || source.kind == SourceKind::Table { range.start } else { range.end };
+            offsets.push((range.partition, offset.into()));
+        }
+    }
+    Ok(admin.alter_group_offsets(&server.name(application), offsets).await?)
+}
+
+/// A partition that has lost its committed offset, if there is one. A recreated topic has lost them too, and gets the offset 0.
+pub(super) async fn find_lost(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+) -> Result<Option<TopicPartition>> {
+    let admin = server.context.clients().admin()?;
+    let committed = committed(server, application).await?;
+    for source in query.plan.sources() {
+        let Some(original) = query.topics.get(&source.topic) else { continue };
+        let mut missing = partitions(&admin, &source.topic).await?;
+        missing.truncate(original.end_offsets.len());
+        missing.retain(|partition| !committed.contains_key(partition));
+        if missing.is_empty() {
+            continue;
+        }
+        if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
+            return Ok(missing.pop());
+        }
+        admin
+            .alter_group_offsets(
+                &server.name(application),
+                missing.into_iter().map(|it| (it, 0.into())).collect(),
+            )
+            .await?;
+    }
+    Ok(None)
+}
+
+/// What a query has committed on all servers.
+pub(crate) struct Progress {
+    /// The offsets of its source topics after the committed ones.
+    pub lag: i64,
+    pub skipped_records: u64,
+}
+
+pub(crate) async fn progress(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+) -> Result<Progress> {
+    let admin = server.context.clients().admin()?;
+    let committed = committed(server, application).await?;
+    let mut lag = 0;
+    for source in query.plan.sources() {
+        for range in ranges(&admin, &source.topic).await? {
+            lag += (range.end
+                - committed.get(&range.partition).map_or(range.start, |it| range.start.max(it.offset)))
+            .max(0);
+        }
+    }
+    Ok(Progress { lag, skipped_records: headwater_streams::unusable_records(committed.values()) })
+}
+
+/// Commits the offsets of paused and failed queries again, because those of a group without members expire.
+pub(crate) async fn keep(
+    server: Arc<Server>,
+    states: watch::Receiver<Arc<State>>,
+    stop: CancellationToken,
+) -> TaskResult {
+    let work = async {
+        loop {
+            tokio::time::sleep(RENEWAL_INTERVAL).await;
+            let state = Arc::clone(&states.borrow());
+            for query in state.catalog.queries() {
+                let application = state.application(&query.id);
+                let is_stopped = query.paused
+                    || server
+                        .persistent
+                        .get(&application)
+                        .is_some_and(|it| it.running.is_none() && it.error.is_some());
+                if is_stopped && let Err(failure) = renew(&server, &application).await {
+                    tracing::warn!(
+                        query = query.id,
+                        error = failure.message,
+                        "cannot renew the offsets of a stopped query"
+                    );
+                }
+            }
+        }
+    };
+    stop.run_until_cancelled(work).await;
+    Ok(())
+}
+
+/// The group has to be empty before its offsets are read, or a leaving member's last commit could be overwritten. The broker
+/// refuses the commit if a member has joined since.
+async fn renew(server: &Server, application: &str) -> Result<()> {
+    let admin = server.context.clients().admin()?;
+    let group = server.name(application);
+    if admin.list_groups().await?.iter().any(|it| it.id == group && it.state == "Empty") {
+        admin.alter_group_offsets(&group, admin.list_group_offsets(&group).await?).await?;
+    }
+    Ok(())
+}

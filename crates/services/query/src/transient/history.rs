@@ -1,0 +1,247 @@
+//! Runs a pull or history query.
+//!
+//! The start of its response is held back. Until that is sent, the query can start again with wider inferred types, and its warnings
+//! can go into the header.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use headwater_sql::{ErrorKind, Host as _, Input, Next, ResultRow, Run, Select, SourceKind};
+use headwater_streams::topology::{InputRecord, RawRecord};
+use tokio::task::block_in_place;
+use tokio::time::Instant;
+
+use super::offsets::{self, Range};
+use super::pull::{StoreScan, Table};
+use super::scan::Scan;
+use super::{MAX_ROW_BYTES, Output, Survey, feed_some, input_record, length, row_bytes};
+use crate::catalog::State;
+use crate::engine::QueryHost;
+use crate::failure::{Failure, Result};
+use crate::server::{Call, lock};
+
+/// A query with fixed types sends its header after this time, so that its client gets the query's id.
+const MAX_HOLD_TIME: Duration = Duration::from_secs(1);
+
+/// Where the records of one input come from.
+pub(super) enum Read {
+    Topic(Vec<Range>),
+    /// The rows of given keys, each with its partition.
+    Found(Vec<(i32, RawRecord)>),
+    Store(Box<StoreScan>),
+}
+
+impl Read {
+    pub(super) async fn choose(call: &Call, state: &State, input: &Input, host: &QueryHost) -> Result<Read> {
+        let source = &input.source;
+        let query = state.catalog.materializer(&source.name).filter(|_| source.kind == SourceKind::Table);
+        if let Some(table) =
+            Table::of(call, state, &source.name).filter(|_| query.is_some() && !input.reads_positions)
+        {
+            if let Some(records) = table.find(call, input).await {
+                return Ok(Read::Found(records));
+            }
+            // A SOURCE table's topic is ahead of its store, and the store of plan format 1 keeps fewer windows than its topic.
+            let store_has_all = query.is_some_and(|it| {
+                it.plan.sink.is_some() && (it.plan.uses_watermarks() || source.window.is_none())
+            });
+            if store_has_all
+                && input.bounds.keys.is_none()
+                && let Some(scan) = table.scan(call).await
+            {
+                return Ok(Read::Store(Box::new(scan)));
+            }
+        }
+        let is_stopped = query.is_some_and(|it| {
+            it.paused
+                || call.server.persistent.get(&state.application(&it.id)).is_some_and(|it| it.error.is_some())
+        });
+        if is_stopped && source.window.is_some() {
+            host.warn(format!("The query of {} is not running. The rows come from its topic, whose retention may have removed windows.", source.name));
+        }
+        let keys =
+            input.bounds.keys.as_ref().filter(|_| source.kind == SourceKind::Table).map_or(0, Vec::len);
+        call.server.lookups.scanned.fetch_add(keys as u64, Ordering::Relaxed);
+        let ranges = offsets::of_source(call, state, source).await?;
+        Ok(Read::Topic(offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?))
+    }
+
+    fn ranges(&self) -> &[Range] {
+        if let Read::Topic(ranges) = self { ranges } else { &[] }
+    }
+}
+
+pub(super) struct History {
+    pub select: Box<Select>,
+    pub reads: Vec<Read>,
+    pub survey: Survey,
+}
+
+impl History {
+    /// A second attempt replaces `host`, so that no error is counted twice.
+    pub(super) async fn run(
+        mut self,
+        call: &Call,
+        host: &mut Arc<QueryHost>,
+        output: &mut Output,
+    ) -> Result<()> {
+        if self.select.inputs.iter().any(|input| input.source.is_inferred()) {
+            match self.attempt(call, host, true, output).await {
+                Err(failure) if is_misfit(&failure) => {}
+                outcome => return outcome,
+            }
+            let first = std::mem::replace(
+                host,
+                QueryHost::new(&call.server, &host.query_id, call.authorization.clone()),
+            );
+            *lock(&host.diagnostics) = std::mem::take(&mut lock(&first.diagnostics));
+            for (input, read) in self.select.inputs.iter().zip(&self.reads) {
+                if input.source.is_inferred() {
+                    self.survey.read(call, &input.source.topic, read.ranges().to_vec(), Some(output)).await?;
+                }
+            }
+            self.select = self.survey.plan(call, host).0?;
+        }
+        self.attempt(call, host, false, output).await
+    }
+
+    async fn attempt(
+        &self,
+        call: &Call,
+        host: &Arc<QueryHost>,
+        is_provisional: bool,
+        output: &mut Output,
+    ) -> Result<()> {
+        let select = if is_provisional { &self.select.provisional() } else { &*self.select };
+        let max_bytes = call.server.context.settings().size("query.max.bytes");
+        let mut run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
+        // A LIMIT should not cost a survey of the whole topic.
+        let room = if is_provisional && select.limit.is_some() { max_bytes / 4 } else { MAX_ROW_BYTES };
+        let mut response = Response {
+            select,
+            host,
+            output,
+            is_provisional,
+            held: Some(Vec::new()),
+            room,
+            began: Instant::now(),
+        };
+        let outcome = self.drive(call, &mut run, &mut response).await;
+        if !outcome.as_ref().is_err_and(is_misfit) {
+            response.release(true).await;
+        }
+        outcome
+    }
+
+    async fn drive(&self, call: &Call, run: &mut Run, response: &mut Response<'_>) -> Result<()> {
+        loop {
+            let next = block_in_place(|| run.advance())?;
+            response.rows(run.take_rows()).await?;
+            match next {
+                Next::Read(input) => self.read(call, input, run, response).await?,
+                Next::Continue => {}
+                Next::End => return Ok(()),
+            }
+        }
+    }
+
+    async fn read(
+        &self,
+        call: &Call,
+        input: usize,
+        run: &mut Run,
+        response: &mut Response<'_>,
+    ) -> Result<()> {
+        // A table emits no rows while it is read.
+        let mut feed_row = |partition, RawRecord { key, value, timestamp, .. }: &RawRecord| {
+            let record = InputRecord {
+                timestamp: *timestamp,
+                key: key.as_deref(),
+                value: value.as_deref(),
+                ..InputRecord::default()
+            };
+            run.feed(input, partition, record)
+        };
+        match &self.reads[input] {
+            Read::Found(records) => {
+                block_in_place(|| records.iter().try_for_each(|(partition, it)| feed_row(*partition, it)))?
+            }
+            Read::Store(scan) => {
+                let mut scan = scan.clone();
+                while let Some((partition, records)) = scan.next(call).await? {
+                    block_in_place(|| records.iter().try_for_each(|record| feed_row(partition, record)))?;
+                    response.rows(Vec::new()).await?;
+                    // Local pages never wait, and the query has to notice its cancellation.
+                    tokio::task::yield_now().await;
+                }
+            }
+            Read::Topic(ranges) => {
+                let [before, total] = [&self.reads[..input], &self.reads]
+                    .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
+                let mut scan = Scan::open(call, ranges.clone(), false).await?;
+                while !run.is_done()
+                    && let Some(records) = scan.next().await?
+                {
+                    let mut records = records.iter();
+                    while let Some(rows) = feed_some(run, &mut records, |run, it| {
+                        run.feed(input, it.partition, input_record(it))
+                    })? {
+                        response.rows(rows).await?;
+                    }
+                    response.output.progress(before + scan.offsets_read(), total);
+                    response.rows(Vec::new()).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_misfit(failure: &Failure) -> bool {
+    failure.cause.as_ref().is_some_and(|cause| cause.kind == ErrorKind::Misfit)
+}
+
+struct Response<'a> {
+    select: &'a Select,
+    host: &'a QueryHost,
+    output: &'a mut Output,
+    is_provisional: bool,
+    /// `None` after the header has been sent.
+    held: Option<Vec<ResultRow>>,
+    /// The bytes of rows that can still be held.
+    room: usize,
+    began: Instant,
+}
+
+impl Response<'_> {
+    async fn rows(&mut self, mut rows: Vec<ResultRow>) -> Result<()> {
+        if let Some(held) = &mut self.held {
+            self.room = self.room.saturating_sub(row_bytes(&rows));
+            held.append(&mut rows);
+            if self.is_provisional && self.room == 0 {
+                return Err(headwater_sql::Error {
+                    kind: ErrorKind::Misfit,
+                    ..headwater_sql::Error::new("Later records may need other types.")
+                }
+                .into());
+            } else if !self.is_provisional && (self.room == 0 || self.began.elapsed() > MAX_HOLD_TIME) {
+                self.release(false).await;
+            }
+        }
+        self.output.rows(rows).await;
+        Ok(())
+    }
+
+    async fn release(&mut self, is_complete: bool) {
+        let Some(rows) = self.held.take() else { return };
+        // The count of errors is known only at the end.
+        self.output.warn(if is_complete {
+            self.host.take_warnings()
+        } else {
+            std::mem::take(&mut lock(&self.host.diagnostics).warnings)
+        });
+        self.output.header(&self.host.query_id, &self.select.columns, &self.select.key_columns, false).await;
+        self.output.rows(rows).await;
+    }
+}

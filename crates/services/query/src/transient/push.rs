@@ -1,0 +1,111 @@
+//! Runs a push query.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_client::shared::ConsumerRecord;
+use headwater_sql::{Run, Select, SourceKind};
+use tokio::task::block_in_place;
+use tokio::time::Instant;
+
+use super::offsets::{self, Range};
+use super::scan::Scan;
+use super::{Output, feed_some, input_record, skip_to_end};
+use crate::catalog::State;
+use crate::engine::QueryHost;
+use crate::failure::Result;
+use crate::properties::{OFFSET_RESET, Properties};
+use crate::server::Call;
+
+/// How long the cache holds updates back while the query lags; ksqlDB's commit interval.
+const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
+const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+
+pub(super) struct Push {
+    select: Box<Select>,
+    run: Run,
+    /// The rows of joined tables that are older than the query, if its streams start at their end.
+    preloaded: Vec<Range>,
+    followed: Vec<Range>,
+}
+
+impl Push {
+    pub(super) async fn new(
+        call: &Call,
+        state: &State,
+        mut select: Box<Select>,
+        host: &Arc<QueryHost>,
+        properties: &Properties,
+    ) -> Result<Push> {
+        let reset = properties.get(OFFSET_RESET).map(String::as_str);
+        let mut preloaded = Vec::new();
+        let mut followed = Vec::new();
+        for input in &select.inputs {
+            let mut ranges = offsets::of_source(call, state, &input.source).await?;
+            match (input.source.kind, reset) {
+                (_, Some("earliest")) => {}
+                (SourceKind::Table, _) if select.inputs.len() > 1 => {
+                    preloaded.extend_from_slice(&ranges);
+                    skip_to_end(&mut ranges);
+                }
+                (SourceKind::Table, None) => {}
+                _ => skip_to_end(&mut ranges),
+            }
+            followed.append(&mut ranges);
+        }
+        select.cache_bytes = properties
+            .get("ksql.streams.statestore.cache.max.bytes")
+            .and_then(|it| it.parse().ok())
+            .unwrap_or(0);
+        let max_bytes = call.server.context.settings().size("query.max.bytes");
+        let run = block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?;
+        Ok(Push { select, run, preloaded, followed })
+    }
+
+    pub(super) async fn run(mut self, call: &Call, host: &QueryHost, output: &mut Output) -> Result<()> {
+        output.warn(host.take_warnings());
+        output.header(&host.query_id, &self.select.columns, &self.select.key_columns, true).await;
+        if !self.preloaded.is_empty() {
+            let scan = Scan::open(call, std::mem::take(&mut self.preloaded), false).await?;
+            self.pump(scan, host, output).await?;
+        }
+        let mut scan = Scan::open(call, std::mem::take(&mut self.followed), true).await?;
+        scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
+        self.pump(scan, host, output).await
+    }
+
+    async fn pump(&mut self, mut scan: Scan, host: &QueryHost, output: &mut Output) -> Result<()> {
+        let Push { select, run, .. } = self;
+        let input_of = |record: &ConsumerRecord| {
+            select
+                .inputs
+                .iter()
+                .position(|input| input.source.topic == *record.topic)
+                .expect("only inputs are scanned")
+        };
+        let mut flush_at = Instant::now() + FLUSH_INTERVAL;
+        let mut warn_at = Instant::now();
+        while !run.is_done() && scan.fill().await? {
+            // Joined sources have the lower indexes, so at equal times a table's row comes before the record that looks it up.
+            let records = block_in_place(|| {
+                scan.merge(|it| (run.merge_time(input_of(it), &input_record(it)), input_of(it)))
+            });
+            let mut records = records.iter();
+            while let Some(rows) = feed_some(run, &mut records, |run, it| {
+                run.feed(input_of(it), it.partition, input_record(it))
+            })? {
+                output.rows(rows).await;
+            }
+            if scan.has_caught_up() || Instant::now() >= flush_at {
+                block_in_place(|| run.flush())?;
+                flush_at = Instant::now() + FLUSH_INTERVAL;
+            }
+            output.rows(run.take_rows()).await;
+            if !run.is_done() && Instant::now() >= warn_at && output.warn_while_live(|| host.take_warnings())
+            {
+                warn_at = Instant::now() + WARNING_INTERVAL;
+            }
+        }
+        Ok(())
+    }
+}

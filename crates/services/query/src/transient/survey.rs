@@ -1,0 +1,155 @@
+//! Infers the columns of JSON topics from all the records that a history query reads, if a sample was not enough.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use headwater_sql::ast::Statement;
+use headwater_sql::{
+    Catalog, ErrorKind, KeyPlacement, Planned, Planner, Select, TopicInfo, Topics, TypeSurvey,
+};
+use headwater_streams::topology::RawRecord;
+use tokio::task::block_in_place;
+
+use super::active::Cost;
+use super::offsets::{self, Range};
+use super::scan::Scan;
+use super::{Output, length};
+use crate::catalog::State;
+use crate::engine::QueryHost;
+use crate::failure::{Failure, Result};
+use crate::server::{Call, lock};
+
+/// A mistake in a statement is reported after this time, even if its topics have not been read to their end.
+const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(crate) struct Survey {
+    catalog: Catalog,
+    statement: Statement,
+    /// By topic, the records that have widened its types. They are added to its sample.
+    examples: BTreeMap<String, Vec<RawRecord>>,
+}
+
+impl Survey {
+    pub(crate) fn new(state: &State, statement: &Statement) -> Survey {
+        Survey { catalog: state.catalog.clone(), statement: statement.clone(), examples: BTreeMap::new() }
+    }
+
+    pub(super) async fn read(
+        &mut self,
+        call: &Call,
+        topic: &str,
+        ranges: Vec<Range>,
+        mut output: Option<&mut Output>,
+    ) -> Result<()> {
+        let examples = self.examples.entry(topic.to_owned()).or_default();
+        let mut room = call.server.context.settings().size("query.max.bytes");
+        let total = length(&ranges);
+        let mut types = TypeSurvey::default();
+        let mut scan = Scan::open(call, ranges, false).await?;
+        while let Some(records) = scan.next().await? {
+            let values: Vec<_> = block_in_place(|| {
+                records.into_iter().filter_map(|it| it.value).filter(|it| types.widens(it)).collect()
+            });
+            for value in values {
+                let too_many = || {
+                    Failure::statement(format!(
+                        "The records of {topic} have too many shapes. CREATE a STREAM for it."
+                    ))
+                };
+                room = room.checked_sub(value.len()).ok_or_else(too_many)?;
+                examples.push(RawRecord { key: None, value: Some(value), timestamp: 0, headers: Vec::new() });
+            }
+            if let Some(output) = &mut output {
+                output.progress(scan.offsets_read(), total);
+                output.rows(Vec::new()).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Plans the statement. Also returns the JSON topics that it has sampled.
+    pub(super) fn plan(&self, call: &Call, host: &Arc<QueryHost>) -> (Result<Box<Select>>, BTreeSet<String>) {
+        let topics = Surveyed { call, examples: &self.examples, sampled: Mutex::default() };
+        let planner = Planner {
+            catalog: &self.catalog,
+            topics: &topics,
+            host: &host.as_host(),
+            properties: &BTreeMap::new(),
+        };
+        let select = match block_in_place(|| planner.plan(&self.statement, "")) {
+            Ok(Planned::Select(select)) => Ok(select),
+            Ok(_) => unreachable!("only a SELECT is surveyed"),
+            Err(error) => Err(call.explain(error)),
+        };
+        (select, std::mem::take(&mut lock(&topics.sampled)))
+    }
+
+    /// Plans a refused history query again, since it may use a field that only older records have.
+    pub(crate) async fn plan_after(
+        &mut self,
+        failure: Failure,
+        call: &Call,
+        host: &Arc<QueryHost>,
+        text: &str,
+    ) -> Result<Box<Select>> {
+        let is_history = matches!(&self.statement, Statement::Select(query) if query.emit.is_none());
+        if !is_history || failure.cause.as_ref().is_none_or(|cause| cause.kind != ErrorKind::Statement) {
+            return Err(failure);
+        }
+        let deadline = tokio::time::Instant::now() + REFUSAL_TIMEOUT;
+        loop {
+            let (planned, sampled) = self.plan(call, host);
+            let Some(topic) = sampled.iter().find(|it| planned.is_err() && !self.examples.contains_key(*it))
+            else {
+                return planned;
+            };
+            let Ok(_ticket) = call.server.transient.admit(call, &host.query_id, text, Cost::Scan).await
+            else {
+                return planned;
+            };
+            let ranges = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
+            // The examples up to the deadline count.
+            tokio::time::timeout_at(deadline, self.read(call, topic, ranges, None))
+                .await
+                .unwrap_or(Ok(()))?;
+        }
+    }
+}
+
+struct Surveyed<'a> {
+    call: &'a Call,
+    examples: &'a BTreeMap<String, Vec<RawRecord>>,
+    sampled: Mutex<BTreeSet<String>>,
+}
+
+impl Topics for Surveyed<'_> {
+    fn describe(&self, topic: &str) -> std::result::Result<Option<TopicInfo>, String> {
+        self.call.describe(topic)
+    }
+
+    fn names(&self) -> std::result::Result<Vec<String>, String> {
+        self.call.names()
+    }
+
+    fn sample(&self, topic: &str, count: usize) -> std::result::Result<Vec<RawRecord>, String> {
+        let mut records = self.call.sample(topic, count)?;
+        if records
+            .iter()
+            .filter_map(|it| it.value.as_deref())
+            .any(|value| TypeSurvey::default().widens(value))
+        {
+            lock(&self.sampled).insert(topic.to_owned());
+        }
+        records.extend(self.examples.get(topic).into_iter().flatten().cloned());
+        Ok(records)
+    }
+
+    fn key_placement(&self, topic: &str) -> std::result::Result<KeyPlacement, String> {
+        self.call.key_placement(topic)
+    }
+
+    fn processing_log(&self) -> &str {
+        self.call.processing_log()
+    }
+}

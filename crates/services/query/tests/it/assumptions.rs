@@ -1,0 +1,107 @@
+//! Keys of other partitioners, added partitions, recreated topics and lost offsets.
+
+use headwater_client::Record;
+use headwater_client::admin::NewTopic;
+use headwater_serdes::block_on;
+use serde_json::json;
+
+use crate::support::*;
+
+const STREAM: &str = "CREATE STREAM s (k STRING KEY, v INT) WITH (kafka_topic='s', value_format='JSON');";
+const COUNT: &str = "CREATE TABLE t AS SELECT k, COUNT(*) n FROM s GROUP BY k;";
+
+fn ones(count: usize) -> impl Iterator<Item = Record> {
+    (0..count).map(|_| Record::new("s", r#"{"v": 1}"#).with_key("a"))
+}
+
+#[test]
+fn keys_of_another_partitioner_are_found_and_joined() {
+    let it = Fixture::start(&[("u", 3), ("c", 3)]);
+    let join = |name| format!("CREATE STREAM {name} AS SELECT uid, v FROM c JOIN u ON c.uid = u.id;");
+    it.run(
+        "CREATE SOURCE TABLE u (id STRING PRIMARY KEY, v INT) WITH (kafka_topic='u', value_format='JSON');
+         CREATE STREAM c (uid STRING) WITH (kafka_topic='c', value_format='JSON');",
+    );
+    it.run(&join("early"));
+    it.produce((0..30).map(|n| record("u", n % 3, json!({"v": n})).with_key(format!("k{n}"))));
+    it.produce((0..30).map(|n| record("c", n % 2, json!({"uid": format!("k{n}")}))));
+    it.run(&join("later"));
+    it.await_rows("SELECT COUNT(*) FROM early;", "[30]");
+    it.await_rows("SELECT COUNT(*) FROM later;", "[30]");
+    let keys: Vec<_> = (0..30).map(|n| format!("'k{n}'")).collect();
+    let scanned = || it.server.metric("headwater_sql_key_lookups_total{route=\"scanned\"}");
+    eventually(("[30]".to_owned(), 0), || {
+        let before = scanned();
+        (it.rows(&format!("SELECT COUNT(*) FROM u WHERE id IN ({});", keys.join(", "))), scanned() - before)
+    });
+}
+
+#[test]
+fn a_change_of_the_partitioner_stops_a_query_that_relies_on_it() {
+    let it = Fixture::start(&[("s", 2)]);
+    it.produce(ones(1));
+    it.produce((0..50).map(|n| Record::new("s", "{}").with_key(format!("k{n}"))));
+    it.run(&format!("{STREAM} {COUNT}"));
+    it.produce((0..2).map(|partition| record("s", partition, json!({})).with_key("a")));
+    it.await_error("T", "murmur2");
+    it.run(&format!("DROP TABLE t; {COUNT}"));
+    it.await_rows("SELECT n FROM t WHERE k = 'a';", "[3]");
+}
+
+#[test]
+fn added_partitions_are_read() {
+    let it = Fixture::start(&[("s", 2)]);
+    it.run(&format!("{STREAM} CREATE TABLE t AS SELECT v, COUNT(*) n FROM s GROUP BY v;"));
+    let mut push = it.server.client().post("/query-stream", "SELECT v FROM s EMIT CHANGES LIMIT 5;");
+    push.line();
+    it.produce(ones(1));
+    it.await_rows("SELECT n FROM t;", "[1]");
+    block_on(admin(&it.broker).create_partitions("s", 4)).unwrap();
+    it.produce((0..4).map(|partition| record("s", partition, json!({"v": 1}))));
+    it.await_rows("SELECT n FROM t;", "[5]");
+    assert_eq!(push.text().lines().count(), 5);
+}
+
+#[test]
+fn a_recreated_source_is_read_from_its_beginning() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.run(&format!("{STREAM} {COUNT} CREATE STREAM o AS SELECT * FROM s;"));
+    let admin = admin(&it.broker);
+    for (count, total) in [(10, "[10]"), (15, "[25]")] {
+        it.produce(ones(count));
+        it.await_rows("SELECT COUNT(*) FROM o;", total);
+        it.await_rows("SELECT n FROM t;", total);
+        block_on(admin.delete_topic("s")).unwrap();
+        block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("s") })).unwrap();
+    }
+}
+
+#[test]
+fn a_deleted_changelog_is_an_error() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.run(&format!("{STREAM} {COUNT}"));
+    it.produce(ones(10));
+    it.await_rows("SELECT n FROM t;", "[10]");
+    it.pause();
+    let changelog = topics(&it.broker).into_iter().find(|name| name.ends_with("-changelog")).unwrap();
+    block_on(admin(&it.broker).delete_topic(&changelog)).unwrap();
+    it.run("RESUME ALL;");
+    it.await_error("T", "-changelog was deleted");
+}
+
+#[test]
+fn lost_offsets_are_an_error() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.run(&format!("{STREAM} {COUNT} CREATE STREAM o AS SELECT * FROM s;"));
+    it.produce(ones(10));
+    it.await_rows("SELECT n FROM t;", "[10]");
+    it.pause();
+    for sink in ["T", "O"] {
+        let group = it.query(sink)["consumerGroupId"].clone();
+        eventually(true, || block_on(admin(&it.broker).delete_group(group.as_str().unwrap())).is_ok());
+    }
+    it.run("RESUME ALL;");
+    it.await_error("T", "no committed offset");
+    it.await_error("O", "no committed offset");
+    assert_eq!(it.rows("SELECT n FROM t;"), "[10]");
+}

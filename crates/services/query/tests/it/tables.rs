@@ -1,0 +1,53 @@
+//! A table has one content, however it is read, and also after its query was replaced.
+
+use serde_json::json;
+
+use crate::support::*;
+
+const TABLE: &str =
+    "CREATE TABLE a (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='a', value_format='JSON');";
+
+#[test]
+fn a_recreated_table_does_not_have_the_rows_of_the_dropped_one() {
+    let it = Fixture::start(&[("a", 1)]);
+    it.produce(["real", "test"].map(|key| record("a", 0, json!({"v": 1})).with_key(key)));
+    it.run(&format!("{TABLE} CREATE TABLE t AS SELECT * FROM a;"));
+    it.await_rows("SELECT COUNT(*) FROM t;", "[2]");
+    let created = it.run("DROP TABLE t; CREATE TABLE t AS SELECT * FROM a WHERE k <> 'test';");
+    it.await_rows("SELECT k FROM t;", r#"["real"]"#);
+    assert!(created[1]["warnings"].to_string().contains("already has records"), "{created}");
+    it.pause();
+    assert_eq!(it.rows("SELECT k FROM t;"), r#"["real"]"#);
+}
+
+#[test]
+fn a_replacement_keeps_the_properties_and_deletes_rows_that_no_longer_match() {
+    let it = Fixture::start(&[("a", 1)]);
+    it.run(&format!(
+        "{TABLE} CREATE TABLE plain AS SELECT * FROM a; INSERT INTO a VALUES ('x', 10);
+         SET 'processing.guarantee' = 'at_least_once'; CREATE TABLE f AS SELECT * FROM a;
+         CREATE TABLE topic_of_f (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='F', value_format='JSON');"
+    ));
+    it.await_rows("SELECT v FROM topic_of_f;", "[10]");
+    it.pause();
+    it.run(
+        "ALTER TABLE a ADD COLUMN w INT; CREATE OR REPLACE TABLE f AS SELECT k, v FROM a WHERE v > 10;
+         INSERT INTO a (k, v) VALUES ('x', 9); RESUME ALL;",
+    );
+    it.await_rows("SELECT v FROM topic_of_f;", "");
+    assert_eq!(
+        ["PLAIN", "F"].map(|sink| it.query(sink)["guarantee"].clone()),
+        ["exactly_once_v2", "at_least_once"]
+    );
+}
+
+#[test]
+fn a_table_above_the_memory_limit_is_counted_filtered_and_sampled() {
+    let it = Fixture::with_settings(&[("a", 2)], &[("headwater.sql.query.max.bytes", "200000")]);
+    it.produce((0..4_000).map(|n| record("a", n % 2, json!({"v": n})).with_key(format!("{:04}", n % 3_000))));
+    it.run(TABLE);
+    assert_eq!(it.rows("SELECT COUNT(*), MIN(v) FROM a;"), "[3000,1000]");
+    assert_eq!(it.rows("SELECT k FROM a WHERE v IN (5, 2999);"), r#"["2999"]"#);
+    assert_eq!(it.rows("SELECT * FROM a LIMIT 1;"), r#"["0000",3000]"#);
+    assert_eq!(it.rows("SELECT * FROM a;").split(' ').count(), 3_000);
+}
