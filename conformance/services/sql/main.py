@@ -1,16 +1,12 @@
 """See `run`."""
+import importlib
 import signal
 import sys
 from pathlib import Path
 
-import client
-import flights
-import kills
-import shell
 from harness.broker import Broker
 from harness.results import Checks, Failed
 
-PARTS = {"shell": shell.run, "client": client.run, "flights": flights.run, "kills": kills.run}
 SETTINGS = ["offsets.topic.num.partitions=2", "transaction.state.log.num.partitions=2", "group.streams.initial.rebalance.delay.ms=0",
             "group.streams.min.session.timeout.ms=6000", "group.streams.session.timeout.ms=6000",
             "group.streams.min.heartbeat.interval.ms=500", "group.streams.heartbeat.interval.ms=500"]
@@ -25,7 +21,8 @@ def main() -> int:
     broker.start()
     for name in names:
         try:
-            PARTS[name](checks, broker, Path(work))
+            # Only the packages of the chosen parts are installed.
+            importlib.import_module(name).run(checks, broker, Path(work))
         except Failed:
             for log in Path(work).glob("sql-*.log"):
                 print(f"{log.name} ends:", *log.read_text().splitlines()[-10:], sep="\n  ")
