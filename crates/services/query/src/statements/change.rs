@@ -7,7 +7,7 @@ use headwater_client::ErrorCode;
 use headwater_client::admin::NewTopic;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
-use headwater_sql::{Catalog, Host as _, PersistentQuery, Planned, Prepared, SourceKind};
+use headwater_sql::{Catalog, Change, Host as _, PersistentQuery, Planned, Prepared, SourceKind};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -108,7 +108,19 @@ impl Execution<'_> {
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
-        for query in differing(&state.catalog, after).into_iter().chain(differing(after, &state.catalog)) {
+        // RESUME and OR REPLACE restart a failed query even if they leave the catalog unchanged.
+        let restarted = after.queries().filter(|query| match &prepared.command.change {
+            Change::SetPaused(Some(id), false) => *id == query.id,
+            Change::SetPaused(None, false) => {
+                let instance = self.call.server.persistent.get(&state.application(&query.id));
+                instance.is_some_and(|it| it.error.is_some())
+            }
+            _ => prepared.command.query().is_some_and(|it| it.id == query.id),
+        });
+        let mut affected: Vec<&PersistentQuery> = restarted.collect();
+        affected.extend(differing(&state.catalog, after));
+        affected.extend(differing(after, &state.catalog));
+        for query in affected {
             needed.extend(dead_letter_topic(&query.properties).map(|topic| (AclOperation::Write, topic)));
             needed.extend(
                 query.plan.sources().into_iter().map(|source| (AclOperation::Read, source.topic.as_str())),
