@@ -42,10 +42,8 @@ impl Read {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
             }
-            // A SOURCE table's topic is ahead of its store, and the store of plan format 1 keeps fewer windows than its topic.
-            let store_has_all = query.is_some_and(|it| {
-                it.plan.sink.is_some() && (it.plan.uses_watermarks() || source.window.is_none())
-            });
+            // A SOURCE table's topic is ahead of its store, and a table of plan format 1 also has the rows that are only in its topic.
+            let store_has_all = query.is_some_and(|it| it.plan.sink.is_some() && it.plan.uses_watermarks());
             if store_has_all
                 && input.bounds.keys.is_none()
                 && let Some(scan) = table.scan(call).await
