@@ -27,6 +27,14 @@ impl Planner<'_> {
         let at_target = |error: Error| error.or_at(target.position);
         let source = self.catalog.require(&target.text).map_err(at_target)?;
         source.check_insertable().map_err(at_target)?;
+        if source.kind == SourceKind::Table
+            && self.catalog.materializer(&source.name).is_some_and(|query| query.plan.uses_watermarks())
+        {
+            self.host.warn(format!(
+                "The row is written only to the topic {}. A SELECT that reads the state of the table's query does not return it.",
+                source.topic
+            ));
+        }
         let all = [Part::Key, Part::Value].into_iter().flat_map(|part| source.fields(part));
         let all: Vec<Name> = all.map(|field| Name { text: field.name, position: target.position }).collect();
         let names = if names.is_empty() { &all } else { names };

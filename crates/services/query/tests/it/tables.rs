@@ -21,6 +21,14 @@ fn a_recreated_table_does_not_have_the_rows_of_the_dropped_one() {
 }
 
 #[test]
+fn an_insert_into_the_table_of_a_query_gets_a_warning() {
+    let it = Fixture::start(&[("a", 1)]);
+    it.run(&format!("{TABLE} CREATE TABLE t AS SELECT * FROM a;"));
+    let inserted = it.run("INSERT INTO t VALUES ('x', 1);");
+    assert!(inserted.to_string().contains("only to the topic T"), "{inserted}");
+}
+
+#[test]
 fn a_replacement_keeps_the_properties_and_deletes_rows_that_no_longer_match() {
     let it = Fixture::start(&[("a", 1)]);
     it.run(&format!(
