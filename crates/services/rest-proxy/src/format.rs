@@ -67,11 +67,7 @@ fn json_options() -> JsonOptions {
     JsonOptions { avro_style: AvroStyle::Standard, protobuf_defaults: true, ..JsonOptions::default() }
 }
 
-pub(crate) fn topic_subject(topic: &str, part: Part) -> String {
-    format!("{topic}-{}", part_name(part))
-}
-
-pub(crate) fn part_name(part: Part) -> &'static str {
+fn part_name(part: Part) -> &'static str {
     match part {
         Part::Key => "key",
         Part::Value => "value",
@@ -128,7 +124,7 @@ impl Serializer {
                 (found.registration.id, Some(found.version))
             }
         };
-        let schema = registry.schema(SchemaId::Id(schema_id)).await?;
+        let schema = registry.schema_in(&subject, SchemaId::Id(schema_id)).await?;
         let codec = schema.codec()?.clone().with_options(json_options());
         let encoder =
             Encoder::new(codec, Registration { id: schema_id, guid: None }, part, IdPlacement::Prefix)?;
@@ -215,7 +211,9 @@ impl Deserializer {
             Deserializer::Schema(registry) => {
                 let frame = Frame::read(id_header(part, &record.headers), bytes)
                     .map_err(headwater_serdes::Error::from)?;
-                RawValue::from_string(registry.decode_frame(frame, json_options()).await?.json)
+                RawValue::from_string(
+                    registry.decode_from(&record.topic, part, frame, json_options()).await?.json,
+                )
             }
         };
         json.map(Some).map_err(|error| {

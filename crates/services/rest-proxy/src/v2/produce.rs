@@ -5,14 +5,14 @@ use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use headwater_client::{Record, RecordMetadata};
-use headwater_serdes::{Part, SchemaText};
+use headwater_serdes::{Part, SchemaText, topic_subject};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::metadata::describe_partition;
 use crate::call::{Call, check_record_count};
 use crate::error::{ErrorKind, Result};
-use crate::format::{Format, SchemaChoice, Serializer, topic_subject};
+use crate::format::{Format, SchemaChoice, Serializer};
 
 /// Unknown members are refused: a misspelt `value` would otherwise write a tombstone.
 #[derive(Deserialize)]

@@ -8,7 +8,7 @@ use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use headwater_client::Record;
-use headwater_serdes::{Part, SchemaId, SchemaText, Version};
+use headwater_serdes::{Part, SchemaId, SchemaText, Version, topic_subject};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -17,7 +17,7 @@ use super::resources::check_cluster;
 use super::topics::TopicPath;
 use crate::call::{Call, MAX_RECORDS, check_record_count};
 use crate::error::{Error, ErrorKind, Result};
-use crate::format::{Format, SchemaChoice, Serializer, from_base64, topic_subject};
+use crate::format::{Format, SchemaChoice, Serializer, from_base64};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
