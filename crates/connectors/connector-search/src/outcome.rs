@@ -8,7 +8,7 @@ use crate::action::{Action, Operation};
 use crate::cluster::json;
 
 /// The error types with which the server refuses a document or its action.
-const MALFORMED_TYPES: [&str; 9] = [
+const MALFORMED_TYPES: [&str; 12] = [
     "action_request_validation_exception",
     "document_parsing_exception",
     "illegal_argument_exception",
@@ -16,6 +16,9 @@ const MALFORMED_TYPES: [&str; 9] = [
     "json_parse_exception",
     "mapper_exception",
     "mapper_parsing_exception",
+    "parse_exception",
+    "routing_missing_exception",
+    "script_exception",
     "strict_dynamic_mapping_exception",
     "x_content_parse_exception",
 ];
