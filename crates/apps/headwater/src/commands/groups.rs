@@ -156,8 +156,14 @@ async fn read(
     let mut groups = Vec::new();
     for group in admin.list_groups(&[], &[]).await? {
         if named.is_none_or(|name| *name == group.group_id) {
-            let positions = positions(admin, &group).await?;
-            groups.push((group, positions));
+            match positions(admin, &group).await {
+                // DESCRIBE on the cluster also lists the groups that the user may not describe, such as those of the services.
+                Err(error) if named.is_none() && error.is(ErrorCode::GroupAuthorizationFailed) => {
+                    let id = group.group_id.escape_debug();
+                    eprintln!("Warning: group {id} is omitted, because the user lacks DESCRIBE on it.");
+                }
+                outcome => groups.push((group, outcome?)),
+            }
         }
     }
     let deadline = Instant::now() + MARKER_TIMEOUT;
@@ -254,7 +260,7 @@ fn one(group: &ListedGroup, positions: &[Position]) -> Table {
 async fn offsets(
     admin: &Admin,
     group: &ListedGroup,
-) -> Result<BTreeMap<TopicPartition, (i64, Option<i64>)>, Failure> {
+) -> headwater_client::Result<BTreeMap<TopicPartition, (i64, Option<i64>)>> {
     if group_type(group) == "share" {
         let offsets = admin.list_share_group_offsets(&group.group_id, None).await?.into_iter();
         return Ok(offsets
@@ -265,7 +271,7 @@ async fn offsets(
     Ok(offsets.filter_map(|(partition, offset)| Some((partition, (offset.ok()??.offset, None)))).collect())
 }
 
-async fn positions(admin: &Admin, group: &ListedGroup) -> Result<Vec<Position>, Failure> {
+async fn positions(admin: &Admin, group: &ListedGroup) -> headwater_client::Result<Vec<Position>> {
     let offsets = offsets(admin, group).await?;
     let asked = offsets.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(asked, READ_ALL).await.into_iter();

@@ -83,3 +83,16 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
         platform.prints(line, succeeds, text);
     }
 }
+
+#[test]
+fn a_protected_group_does_not_fail_the_listing() {
+    let platform = Platform::start("--topic t");
+    platform.add_user("ann", &[]);
+    platform.ok("acls create ann describe --topic * --group * --cluster");
+    for group in ["billing", "_headwater-sql-q"] {
+        let reset = format!("kafka-consumer-groups --group {group} --topic t --reset-offsets --to-offset 0");
+        platform.prints(&format!("{reset} --execute"), true, "");
+    }
+    platform.prints("groups --command-config ann", true, "group _headwater-sql-q is omitted");
+    platform.prints("groups --command-config ann", true, "billing");
+}
