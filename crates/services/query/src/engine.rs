@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -56,6 +56,7 @@ pub(crate) struct QueryHost {
     schemas: Mutex<Schemas>,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
+    pub has_unusable_records: AtomicBool,
 }
 
 impl QueryHost {
@@ -73,6 +74,7 @@ impl QueryHost {
             schemas: Mutex::default(),
             error_count: AtomicU64::new(0),
             first_error: OnceLock::new(),
+            has_unusable_records: AtomicBool::new(false),
         })
     }
 
@@ -173,6 +175,7 @@ impl Host for QueryHost {
     }
 
     fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
+        self.has_unusable_records.store(true, Ordering::Relaxed);
         self.log(record.into());
         lock(&self.diagnostics).policy.decide(record.cause)
     }

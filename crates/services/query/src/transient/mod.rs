@@ -144,6 +144,7 @@ impl Query {
             },
         };
         output.warn(host.take_warnings());
+        output.is_incomplete = host.has_unusable_records.load(std::sync::atomic::Ordering::Relaxed);
         output.end_result(ending);
         Ok(ending)
     }

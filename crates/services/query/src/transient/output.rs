@@ -78,6 +78,8 @@ pub(crate) struct Output {
     columns: Vec<Field>,
     is_live: bool,
     has_items: bool,
+    /// Whether records were skipped.
+    pub(super) is_incomplete: bool,
     /// Those that have not been written.
     warnings: Vec<String>,
     last_write: Instant,
@@ -102,6 +104,7 @@ impl Output {
             columns: Vec::new(),
             is_live: false,
             has_items: false,
+            is_incomplete: false,
             warnings: Vec::new(),
             last_write: Instant::now(),
         };
@@ -281,10 +284,10 @@ impl Output {
     /// Ends the response of `/query` or `/query-stream`.
     pub(crate) async fn finish(mut self, outcome: Result<&str, Failure>) {
         let warnings = std::mem::take(&mut self.warnings);
-        // Clients of `/query-stream` take an object after the header for an error. That suits only a result that should be complete.
+        // Clients of `/query-stream` take an object after the header for an error. That suits only a result that lacks records.
         let has_ending = match self.layout {
             Layout::Objects { .. } => self.is_live || !warnings.is_empty(),
-            Layout::Arrays { .. } => !self.is_live && !warnings.is_empty(),
+            Layout::Arrays { .. } => !self.is_live && self.is_incomplete && !warnings.is_empty(),
             _ => false,
         };
         match (self.layout, outcome) {
