@@ -20,7 +20,7 @@ use super::syncs::SyncWriter;
 use super::topics::{self, Admins};
 use super::{ASSIGNED_PARTITIONS, acls, source_partition, topic_settings};
 use crate::checkpoint::remote_partition;
-use crate::flow::{Cluster, Flow, POLL_TIMEOUT, Timer, now_ms};
+use crate::flow::{Cluster, Flow, POLL_TIMEOUT, Timer, client_settings, now_ms};
 use crate::formats::partition;
 use crate::scanner::Scanner;
 use crate::settings;
@@ -97,6 +97,7 @@ impl MirrorTask {
             task.read_limits().await?;
             task.check_copies().await?;
         }
+        task.apply_reset_policy(offsets).await?;
         task.seek(&existing).await?;
         Ok(task)
     }
@@ -132,6 +133,21 @@ impl MirrorTask {
             }
             let kept = if is_recreated || extent.end == 0 { Position::default() } else { stored };
             *self.update(&partition) = Position { target_topic_id: copy.id, ..kept };
+        }
+        Ok(())
+    }
+
+    /// Partitions without a stored offset start where `auto.offset.reset` points. [`Self::seek`] handles `earliest`, the default.
+    async fn apply_reset_policy(&mut self, offsets: &SourceOffsets) -> Result<()> {
+        let given = client_settings(self.flow.config.originals(), Cluster::Source, "consumer");
+        if given.get("auto.offset.reset").is_none_or(|policy| policy.trim() == "earliest") {
+            return Ok(());
+        }
+        for partition in Vec::from_iter(self.positions.keys().cloned()) {
+            if offsets.get(&source_partition(&self.flow, &partition)).is_none() {
+                let offset = self.consumer.position(&partition).await.map_err(source_error)?;
+                self.update(&partition).next_offset = offset;
+            }
         }
         Ok(())
     }
@@ -191,11 +207,18 @@ impl MirrorTask {
                     Obstacle::Permanent(cause) => return Ok(Some((index, cause))),
                 };
                 match limits::change(&self.admins.target, remote, name, &value).await {
-Ok(()) => {}
-Err(error) if error.retriable() => return Err(Cluster::Target.error(error)),
-Err(error) if name == COMPRESSION => self.flow.context.warn(format!("{remote} is not compressed in the target. Set producer.override.compression.type. Cause: {error}")),
-Err(error) => return Ok(Some((index, format!("the copy needs {name}={value}, which the target refuses: {error}")))),
-}
+                    Ok(()) => {}
+                    Err(error) if error.retriable() => return Err(Cluster::Target.error(error)),
+                    Err(error) if name == COMPRESSION => self.flow.context.warn(format!(
+                        "{remote} is not compressed in the target. \
+                         Set producer.override.compression.type. Cause: {error}"
+                    )),
+                    Err(error) => {
+                        let cause =
+                            format!("the copy needs {name}={value}, which the target refuses: {error}");
+                        return Ok(Some((index, cause)));
+                    }
+                }
                 limits.set(name, &value);
             }
         }
