@@ -260,8 +260,10 @@ impl Converter<'_> {
         let subject = match (&data.subject, data.subject_name_strategy.unwrap_or(Strategy::Topic)) {
             (Some(subject), _) => subject.clone(),
             (None, Strategy::Topic) => topic_subject(self.topic, part),
-            (None, Strategy::Record) => self.record_name(&choice).await?,
-            (None, Strategy::TopicRecord) => format!("{}-{}", self.topic, self.record_name(&choice).await?),
+            (None, Strategy::Record) => self.record_name(part, &choice).await?,
+            (None, Strategy::TopicRecord) => {
+                format!("{}-{}", self.topic, self.record_name(part, &choice).await?)
+            }
         };
         let serializer = Serializer::with_schema(&self.call.registry()?, part, subject, choice).await?;
         if data.format.is_some_and(|format| format != serializer.format) {
@@ -270,14 +272,16 @@ impl Converter<'_> {
         Ok(serializer)
     }
 
-    async fn record_name(&self, choice: &SchemaChoice) -> Result<String> {
+    async fn record_name(&self, part: Part, choice: &SchemaChoice) -> Result<String> {
         let unnamed = || {
             ErrorKind::BadRequest
                 .with("This subject_name_strategy needs a schema or schema_id with a record name.")
         };
         let registry = self.call.registry()?;
         let schema = match choice {
-            SchemaChoice::Id(id) => registry.schema(SchemaId::Id(*id)).await?,
+            SchemaChoice::Id(id) => {
+                registry.schema_in(&topic_subject(self.topic, part), SchemaId::Id(*id)).await?
+            }
             SchemaChoice::Text(text) => registry.resolve(text.clone()).await?,
             SchemaChoice::Version(_) => return Err(unnamed()),
         };
