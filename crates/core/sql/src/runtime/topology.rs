@@ -437,7 +437,7 @@ impl Builder {
             flows = self.graph.align(
                 flows.each_ref(),
                 is_lookup,
-                Materialized::new(&format!("align-{}", self.names)),
+                Materialized::new(format!("align-{}", self.names)),
             );
         }
         let [flow, left] = flows;
