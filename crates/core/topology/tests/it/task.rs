@@ -178,7 +178,7 @@ fn each_output_says_how_it_is_partitioned() {
 }
 
 #[test]
-fn closed_windows_are_looked_for_once_in_an_emit_interval() {
+fn closed_windows_are_looked_for_once_in_an_emit_interval_and_at_a_commit() {
     let mut task = task_of(TaskConfig::default(), |app| {
         let windowed = app.stream(&topic("in")).group_by_key().windowed_by(TimeWindows::tumbling(millis(10)));
         let first =
@@ -190,12 +190,14 @@ fn closed_windows_are_looked_for_once_in_an_emit_interval() {
         .enumerate();
     let emitted = steps.map(|(offset, (timestamp, value, now_ms))| {
         add(&mut task, 0, offset as i64, timestamp, value);
-        let emitted = run(&mut task, now_ms);
-        // Windows expire at a commit, unless they are still to be emitted.
-        task.flush(at(now_ms)).expect("flushed");
-        emitted
+        run(&mut task, now_ms)
     });
     assert_eq!(emitted.collect::<Vec<_>>(), ["", "", "", "ab"]);
+    add(&mut task, 0, 4, 2_000_000, b"e");
+    assert_eq!(run(&mut task, 1001), "");
+    // The window is past its retention, and must be emitted before it expires.
+    task.flush(at(1001)).expect("flushed");
+    assert_eq!(run(&mut task, 1001), "c");
 }
 
 #[test]
