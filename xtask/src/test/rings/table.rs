@@ -265,7 +265,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/services/registry/run headwater interop commands validation",
         ..RING
     },
-    Ring { name: "sql", run: "conformance/services/sql/run headwater shell client", ..RING },
+    Ring { name: "sql", run: "conformance/services/sql/run headwater shell client differential", ..RING },
     Ring {
         name: "web",
         after: &["install"],
