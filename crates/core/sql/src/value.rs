@@ -193,6 +193,9 @@ impl Ord for Value {
             (Value::Bytes(a), Value::Bytes(b)) => a.cmp(b),
             (Value::Array(a), Value::Array(b)) | (Value::Struct(a), Value::Struct(b)) => a.cmp(b),
             (Value::Map(a), Value::Map(b)) => a.cmp(b),
+            // The set of COUNT_DISTINCT has hashes beside values of another type.
+            (Value::BigInt(_), _) => Ordering::Greater,
+            (_, Value::BigInt(_)) => Ordering::Less,
             _ => self.rank().cmp(&other.rank()),
         }
     }
