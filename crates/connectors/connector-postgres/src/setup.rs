@@ -1,5 +1,7 @@
 //! Creates or repairs the publication, and sets replica identities, without breaking the application's own statements.
 
+use std::collections::BTreeSet;
+
 use headwater_change_events::list;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
@@ -16,6 +18,8 @@ pub struct Setup<'a> {
     pub tables: Vec<TableEntry>,
     pub publication: Option<Publication>,
     pub major_version: u32,
+    /// The OIDs of tables that appeared after the first start and were never delivered. They do not fail the task.
+    pub new_tables: BTreeSet<u32>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,7 +45,13 @@ impl<'a> Setup<'a> {
         let tables = catalog.tables().await?;
         let publication = Publication::find(catalog, settings).await?;
         catalog.connection.query("COMMIT").await?;
-        Ok(Self { settings, tables, publication, major_version: catalog.connection.major_version() })
+        Ok(Self {
+            settings,
+            tables,
+            publication,
+            major_version: catalog.connection.major_version(),
+            new_tables: BTreeSet::new(),
+        })
     }
 
     pub fn captured(&self) -> impl Iterator<Item = &TableEntry> {
@@ -62,7 +72,8 @@ impl<'a> Setup<'a> {
         // One transaction. While it waits for a lock, the application's statements would queue after it.
         let sql = statements.join("; ");
         let outcome = catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await;
-        *self = Self::read(catalog, self.settings).await?;
+        let new_tables = self.new_tables.clone();
+        *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
             Ok(_) => info!(connector = context.connector_name(), sql, "changed the source database"),
             Err(error) if self.plan(occasion)?.statements == statements => {
@@ -120,7 +131,7 @@ impl<'a> Setup<'a> {
             let blocks_none = self.newly_blocked(&publication, occasion).next().is_none();
             publication.has_all_tables = blocks_none;
         }
-        let tables = match (mode, self.add_captured(&mut publication)) {
+        let tables = match (mode, self.add_captured(&mut publication, occasion)) {
             (PublicationMode::Disabled, _) => {
                 return Err(ConnectError::fatal(format!(
                     "The publication {name} does not exist, and publication.autocreate.mode is disabled."
@@ -169,20 +180,33 @@ impl<'a> Setup<'a> {
             });
             clauses.extend(table_list(unused).map(|names| format!("DROP TABLE {names}")));
         }
-        clauses.extend(self.add_captured(&mut publication).map(|names| format!("ADD TABLE {names}")));
+        clauses
+            .extend(self.add_captured(&mut publication, occasion).map(|names| format!("ADD TABLE {names}")));
         let statements =
             clauses.iter().map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name))).collect();
         Ok(Plan { statements, publication })
     }
 
-    /// Adds the captured tables that a managed publication lacks, and returns their list.
-    fn add_captured(&self, publication: &mut Publication) -> Option<String> {
+    /// Adds the captured tables that a managed publication lacks, and returns their list. A new table waits for a replica identity.
+    fn add_captured(&self, publication: &mut Publication, occasion: Occasion) -> Option<String> {
         if !publication.is_managed(self.settings) {
             return None;
         }
-        let missing: Vec<_> =
+        let mut missing: Vec<_> =
             self.captured().filter(|it| it.is_logged && publication.delivery(it).is_none()).collect();
         publication.tables.extend(missing.iter().map(|table| (table.id.oid, Member::default())));
+        let blocked: BTreeSet<u32> = self
+            .newly_blocked(publication, occasion)
+            .flat_map(|table| table.lineage())
+            .map(|id| id.oid)
+            .collect();
+        missing.retain(|table| {
+            let waits = blocked.contains(&table.id.oid) && self.new_tables.contains(&table.id.oid);
+            if waits {
+                publication.tables.remove(&table.id.oid);
+            }
+            !waits
+        });
         table_list(missing)
     }
 

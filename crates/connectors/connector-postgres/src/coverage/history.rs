@@ -1,12 +1,12 @@
 //! The identity of each captured table at the last check. It is stored in the offset, so that a gap is found after a restart too.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use md5::{Digest as _, Md5};
 
 use super::{Fault, assess};
 use crate::catalog::TableEntry;
-use crate::setup::Setup;
+use crate::setup::{Occasion, Setup};
 
 /// Every offset repeats the history, with 21 bytes for each table.
 pub const MAX_STORED_TABLES: usize = 1024;
@@ -63,6 +63,16 @@ impl History {
         self.newest_table == 0
     }
 
+    /// For [`Setup::new_tables`], after [`Self::observe`].
+    pub fn new_tables(&self, setup: &Setup<'_>, occasion: Occasion) -> BTreeSet<u32> {
+        let is_new = |table: &&TableEntry| match self.identities.get(&name_hash(table)) {
+            Some(identity) => *identity == NEVER_DELIVERED,
+            // At a start, a changed setting may have added it.
+            None => occasion == Occasion::Interval,
+        };
+        setup.captured().filter(is_new).map(|table| table.id.oid).collect()
+    }
+
     /// Records the present state, and returns the tables that are delivered now after a gap.
     pub fn observe<'a>(&mut self, setup: &'a Setup<'_>) -> Vec<(&'a TableEntry, Gap)> {
         let Some(publication) = &setup.publication else { return Vec::new() };
@@ -70,7 +80,7 @@ impl History {
         let mut previous = std::mem::take(&mut self.identities);
         let mut gaps = Vec::new();
         for (table, status) in assess(setup, publication) {
-            let name = hash(&table.id.quoted(), 44);
+            let name = name_hash(table);
             let known = previous.remove(&name);
             let is_new = table.id.oid > self.newest_table;
             let identity = match (status, known) {
@@ -98,6 +108,10 @@ impl History {
         self.newest_table = setup.tables.iter().map(|table| table.id.oid).max().unwrap_or(1);
         gaps
     }
+}
+
+fn name_hash(table: &TableEntry) -> u64 {
+    hash(&table.id.quoted(), 44)
 }
 
 fn hash(text: &str, bits: u32) -> u64 {

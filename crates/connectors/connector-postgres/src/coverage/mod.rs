@@ -48,6 +48,9 @@ impl Fault {
                 "No changes will arrive from unlogged tables: {names}. Exclude them, or for each run: ALTER TABLE {} SET LOGGED",
                 tables[0].id.quoted()
             ),
+            Self::Unpublished if publication.is_managed(settings) => format!(
+                "No changes will arrive from tables that are not in the publication: {names}. Each is added when it has a primary key or another usable replica identity."
+            ),
             Self::Unpublished => {
                 let sql = table_list(tables.iter().copied()).filter(|_| self.is_error(settings));
                 let advice = sql
@@ -111,7 +114,8 @@ pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
     }
     let problem = |(fault, tables): (Fault, Vec<&TableEntry>)| {
         let message = fault.message(&tables, publication, setup.settings);
-        if fault.is_error(setup.settings) {
+        let are_new = tables.iter().all(|table| setup.new_tables.contains(&table.id.oid));
+        if fault.is_error(setup.settings) && !are_new {
             Problem::error(SETTING, message)
         } else {
             Problem::warning(SETTING, message)

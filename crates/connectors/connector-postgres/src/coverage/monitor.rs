@@ -71,12 +71,15 @@ impl Monitor {
         let settings = session.settings.clone();
         let before = self.history.clone();
         let mut setup = Setup::read(&mut session.catalog, &settings).await?;
-        let mut observe = |setup: &Setup<'_>| -> Vec<_> {
-            self.history.observe(setup).into_iter().map(|(table, gap)| (table.id.clone(), gap)).collect()
+        let mut observe = |setup: &mut Setup<'_>| -> Vec<_> {
+            let gaps =
+                self.history.observe(setup).into_iter().map(|(table, gap)| (table.id.clone(), gap)).collect();
+            setup.new_tables = self.history.new_tables(setup, occasion);
+            gaps
         };
-        let mut gaps = observe(&setup);
+        let mut gaps = observe(&mut setup);
         let applied = setup.apply(&mut session.catalog, occasion, &session.context).await;
-        gaps.extend(observe(&setup));
+        gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| report(&setup, &session.context));
         if self.history == before && gaps.is_empty() {
             return result;
@@ -124,8 +127,8 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
             _ if settings.common.is_signal_table(&id) => {}
             Gap::Added => unread.push(request.table),
             _ if may_read && incremental::can_read(&id, session).await? => outcome.snapshots.push(request),
-            Gap::Replaced => unread.push(request.table),
-            Gap::Created | Gap::Interrupted => lost.push(request.table),
+            Gap::Created | Gap::Replaced => unread.push(request.table),
+            Gap::Interrupted => lost.push(request.table),
         }
     }
     let missing = |names: &[String]| {

@@ -135,3 +135,20 @@ async fn the_application_can_still_update_after_the_connector_starts() {
         assert_eq!(field(&last, "after.body").as_str(), Some("new"), "{name}");
     }
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_new_table_that_cannot_be_published_is_a_warning_until_it_can() {
+    let settings = [FILTERED, ("table.include.list", "public.items,public.keyless,public.scratch")];
+    let mut database = Database::create("ordinary_ddl", ITEMS, &settings).await;
+    database.start().await.catch_up(&mut database).await;
+    database.sql("CREATE TABLE keyless AS SELECT 1 AS id; CREATE UNLOGGED TABLE scratch (id int)").await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+    for warning in ["not in the publication: public.keyless", "unlogged tables: public.scratch"] {
+        assert!(task.warnings().contains(warning), "{}", task.warnings());
+    }
+    database.sql("UPDATE keyless SET id = 2; ALTER TABLE keyless ADD PRIMARY KEY (id)").await;
+    let records = task.read(&mut database, 1).await;
+    assert_eq!(field(&records[0], "after").to_string(), "Struct{id=2}");
+}
