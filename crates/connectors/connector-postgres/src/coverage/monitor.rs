@@ -29,6 +29,8 @@ pub struct Monitor {
     text: Option<String>,
     timer: Timer,
     pending: Option<Outcome>,
+    /// Those of the last check, so that each is logged once.
+    warnings: Vec<String>,
 }
 
 impl Monitor {
@@ -40,6 +42,7 @@ impl Monitor {
             text: text.map(str::to_owned),
             timer: Timer::new(settings.common.duration("status.update.interval.ms")),
             pending: None,
+            warnings: Vec::new(),
         }
     }
 
@@ -56,7 +59,7 @@ impl Monitor {
             self.history.observe(&setup);
             self.store(context);
         }
-        report(&setup, context)
+        self.report(&setup, context)
     }
 
     /// Checks the publication if that is due.
@@ -80,7 +83,7 @@ impl Monitor {
         let mut gaps = observe(&mut setup);
         let applied = setup.apply(&mut session.catalog, occasion, &session.context).await;
         gaps.extend(observe(&mut setup));
-        let result = applied.and_then(|()| report(&setup, &session.context));
+        let result = applied.and_then(|()| self.report(&setup, &session.context));
         if self.history == before && gaps.is_empty() {
             return result;
         }
@@ -88,6 +91,22 @@ impl Monitor {
         self.store(&session.context);
         // A fault that remains is reported again after a restart, but a gap is not.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
+        Ok(())
+    }
+
+    fn report(&mut self, setup: &Setup<'_>, context: &Context) -> Result<()> {
+        let previous = std::mem::take(&mut self.warnings);
+        for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication)) {
+            if !problem.is_warning {
+                return Err(ConnectError::fatal(problem.message));
+            }
+            if context.report().warnings.len() < MAX_WARNINGS {
+                context.warn(problem.message.as_str());
+            } else if !previous.contains(&problem.message) {
+                tracing::warn!(connector = context.connector_name(), "{}", problem.message);
+            }
+            self.warnings.push(problem.message);
+        }
         Ok(())
     }
 
@@ -101,16 +120,12 @@ impl Monitor {
     }
 }
 
-fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
-    for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication)) {
-        if !problem.is_warning {
-            return Err(ConnectError::fatal(problem.message));
-        }
-        if context.report().warnings.len() < MAX_WARNINGS {
-            context.warn(problem.message);
-        }
+/// Only logs the message if the status has no room for it.
+fn warn_of_gap(context: &Context, message: String) {
+    context.warn(message.as_str());
+    if !context.report().warnings.contains(&message) {
+        tracing::warn!(connector = context.connector_name(), "{message}");
     }
-    Ok(())
 }
 
 async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcome> {
@@ -139,16 +154,20 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     };
     if !outcome.snapshots.is_empty() {
         let names: Vec<_> = outcome.snapshots.iter().map(|request| request.table.clone()).collect();
-        session.context.warn(
+        warn_of_gap(
+            &session.context,
             missing(&names)
                 + " An incremental snapshot reads it again. Rows that were removed have no delete events.",
         );
     }
     if !unread.is_empty() {
-        session.context.warn(format!(
-            "Earlier rows of added or replaced tables have no events until an execute-snapshot signal names them: {}.",
-            list(&unread)
-        ));
+        warn_of_gap(
+            &session.context,
+            format!(
+                "Earlier rows of added or replaced tables have no events until an execute-snapshot signal names them: {}.",
+                list(&unread)
+            ),
+        );
     }
     if !lost.is_empty() {
         let advice = " It has no key, or the snapshot settings do not allow reading it. Reset the offsets for a new snapshot, or restart the task to accept the gap.";
