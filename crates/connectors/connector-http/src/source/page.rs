@@ -57,6 +57,7 @@ impl Page {
             let pointer = &settings.data_pointer;
             warnings.push(format!("A response had nothing at {pointer}. If no records arrive, check http.response.data.json.pointer."));
         }
+        let key_pointer = settings.key_pointer.as_deref();
         let (new, next) = match &settings.mode {
             Mode::Count => {
                 let count = position
@@ -64,19 +65,23 @@ impl Page {
                     .parse::<u64>()
                     .map_err(|_| ConnectError::fatal("the stored offset is not a number"))?;
                 let next = Position::at(count.saturating_add(items.len() as u64).to_string());
-                (items, next)
+                (items.clone(), next)
             }
-            Mode::Chaining(pointer) => chain(&items, pointer, position, &mut warnings)?,
+            Mode::Chaining(pointer) => chain(&items, pointer, key_pointer, position, &mut warnings)?,
             Mode::Cursor(pointer) => {
-                let new = position.seen.unseen(&items);
+                let new = position.seen.unseen(&items, key_pointer);
                 let next = match body.map_or(Ok(None), |body| scalar(body, pointer))? {
                     Some(cursor) if !cursor.is_empty() && cursor != position.offset => Position::at(cursor),
                     _ if new.is_empty() && items.len() < position.seen.count => position.clone(),
-                    _ => Position { seen: Seen::of(&items), ..position.clone() },
+                    _ => Position { seen: Seen::of(&items, key_pointer), ..position.clone() },
                 };
                 (new, next)
             }
         };
+        let is_same_page = next.offset == position.offset && items.len() == position.seen.count;
+        if key_pointer.is_none() && is_same_page && !new.is_empty() && new.len() == items.len() {
+            warnings.push("All records of the last page changed and were written. If a field differs in each response, set http.key.json.pointer to avoid duplicates.".to_owned());
+        }
         if next.seen.count > MAX_HASHES {
             warnings.push(format!("The last page has more than {MAX_HASHES} records, so only records at its end are recognized as new."));
         }
@@ -96,6 +101,7 @@ impl Page {
 fn chain<'a>(
     items: &[&'a str],
     pointer: &str,
+    key_pointer: Option<&str>,
     position: &Position,
     warnings: &mut Vec<String>,
 ) -> Result<(Vec<&'a str>, Position)> {
@@ -106,7 +112,7 @@ fn chain<'a>(
     let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
     // An API whose lower bound is inclusive repeats the records with the request's offset.
     let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
-    let mut new = position.seen.unseen(&items[..repeated]);
+    let mut new = position.seen.unseen(&items[..repeated], key_pointer);
     new.extend(&items[repeated..]);
     let Some(last) = offsets.last().filter(|_| !new.is_empty()) else {
         if repeated > 1 && repeated >= position.page_size {
@@ -119,7 +125,7 @@ fn chain<'a>(
         return Ok((new, position.clone()));
     };
     let ties = offsets.iter().rev().take_while(|it| *it == last).count();
-    let seen = Seen::of(&items[items.len() - ties..]);
+    let seen = Seen::of(&items[items.len() - ties..], key_pointer);
     Ok((new, Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) }))
 }
 
@@ -155,7 +161,7 @@ fn find<'a>(json: &'a str, pointer: &str) -> Result<Option<&'a str>> {
 }
 
 /// The string or number at `pointer`.
-fn scalar(json: &str, pointer: &str) -> Result<Option<String>> {
+pub(super) fn scalar(json: &str, pointer: &str) -> Result<Option<String>> {
     let is_number = |json: &str| json.starts_with(|first: char| first == '-' || first.is_ascii_digit());
     Ok(find(json, pointer)?.and_then(|json| {
         if is_number(json) { Some(json.to_owned()) } else { serde_json::from_str(json).ok() }

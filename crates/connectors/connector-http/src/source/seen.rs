@@ -4,6 +4,8 @@ use std::collections::HashMap;
 
 use headwater_connector_api::Fields;
 
+use super::page::scalar;
+
 /// Keeps an offset below 200 KB.
 pub(super) const MAX_HASHES: usize = 10_000;
 
@@ -15,9 +17,9 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    pub(super) fn of(items: &[&str]) -> Self {
+    pub(super) fn of(items: &[&str], key_pointer: Option<&str>) -> Self {
         let hashed = if items.len() <= MAX_HASHES { items } else { &[] };
-        let mut hashes = Vec::from_iter(hashed.iter().copied().map(hash));
+        let mut hashes = Vec::from_iter(hashed.iter().map(|item| identity(item, key_pointer)));
         hashes.sort_unstable();
         Self { count: items.len(), hashes }
     }
@@ -37,19 +39,27 @@ impl Seen {
     }
 
     /// Equal records count separately.
-    pub(super) fn unseen<'a>(&self, items: &[&'a str]) -> Vec<&'a str> {
+    pub(super) fn unseen<'a>(&self, items: &[&'a str], key_pointer: Option<&str>) -> Vec<&'a str> {
         if self.hashes.is_empty() {
             return items.iter().copied().skip(self.count).collect();
         }
         let mut remaining = HashMap::<u64, isize>::new();
         self.hashes.iter().for_each(|hash| *remaining.entry(*hash).or_default() += 1);
         let is_new = |item: &&str| {
-            let count = remaining.entry(hash(item)).or_default();
+            // The offset may have been stored without a key pointer.
+            let by_text = Some(hash(item)).filter(|hash| remaining.contains_key(hash));
+            let count = remaining.entry(by_text.unwrap_or_else(|| identity(item, key_pointer))).or_default();
             *count -= 1;
             *count < 0
         };
         items.iter().copied().filter(is_new).collect()
     }
+}
+
+/// The key is preferred, because a field such as a signed URL changes the text in each response.
+fn identity(item: &str, key_pointer: Option<&str>) -> u64 {
+    let key = key_pointer.and_then(|pointer| scalar(item, pointer).ok().flatten());
+    hash(key.as_deref().unwrap_or(item))
 }
 
 /// FNV-1a. It is stored in offsets, so it must not change.
