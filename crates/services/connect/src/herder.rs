@@ -114,6 +114,9 @@ impl Herder {
                 let state = if replaced.contains(id) { RunState::Restarting } else { RunState::Unassigned };
                 self.start_task(id, connector, next_command(connector, Command::Pause), state);
             }
+            let task = &self.tasks[id];
+            let is_paused = *task.command.borrow() == Command::Pause;
+            task.status.set_awaits_config(is_paused && connector.target == TargetState::Started);
         }
     }
 

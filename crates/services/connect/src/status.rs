@@ -24,6 +24,9 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a status is written if only its progress or gauges have changed.
 const DETAILS_INTERVAL: Duration = Duration::from_secs(3);
 
+const AWAITS_CONFIG: &str = "The task is paused until the connector has produced task configurations from its changed settings. \
+    If this lasts, the connector's status has the cause.";
+
 #[derive(Default)]
 struct Live {
     state: RunState,
@@ -34,6 +37,7 @@ struct Live {
     /// The topics that were used since the last round.
     topics: BTreeSet<Arc<str>>,
     logged_warnings: usize,
+    awaits_config: bool,
 }
 
 /// The status of a connector or task that runs here.
@@ -71,6 +75,12 @@ impl LiveStatus {
         self.changed.notify_one();
     }
 
+    pub(crate) fn set_awaits_config(&self, awaits_config: bool) {
+        if std::mem::replace(&mut self.lock().awaits_config, awaits_config) != awaits_config {
+            self.changed.notify_one();
+        }
+    }
+
     pub(crate) fn count_skipped_record(&self) {
         self.lock().skipped_records += 1;
     }
@@ -95,11 +105,15 @@ impl LiveStatus {
 
     pub(crate) fn snapshot(&self, worker: &Worker) -> Status {
         let (mut report, mut live) = (self.context.report(), self.lock());
-        let warnings: Vec<_> = report.warnings.iter().map(|warning| live.secrets.scrub(warning)).collect();
+        let mut warnings: Vec<_> =
+            report.warnings.iter().map(|warning| live.secrets.scrub(warning)).collect();
         for warning in warnings.iter().skip(live.logged_warnings) {
             tracing::warn!(subject = %self.subject, "{warning}");
         }
         live.logged_warnings = live.logged_warnings.max(warnings.len());
+        if live.awaits_config && live.state == RunState::Paused {
+            warnings.push(AWAITS_CONFIG.to_owned());
+        }
         if live.skipped_records > 0 {
             report.gauges.insert("skipped_records", live.skipped_records.cast_signed());
         }
