@@ -91,7 +91,7 @@ pub async fn backup(
                 root.display()
             ));
         }
-        let doubts = run.round(&listing, observer).await?;
+        let doubts = run.round(&listing, &mut earlier_files, observer).await?;
         if doubts.is_empty() {
             break;
         }
@@ -155,7 +155,12 @@ impl Run<'_> {
     }
 
     /// Returns the reasons for another round.
-    async fn round(&mut self, listing: &Listing, observer: &mut dyn Observer) -> Result<Vec<String>> {
+    async fn round(
+        &mut self,
+        listing: &Listing,
+        earlier_files: &mut BTreeSet<PathBuf>,
+        observer: &mut dyn Observer,
+    ) -> Result<Vec<String>> {
         self.reconcile().await?;
         let time_ms = self.runtime.wall_clock_ms();
         let cut = cut::take(
@@ -168,13 +173,39 @@ impl Run<'_> {
         self.partitions.retain(|name, _| cut.end_offsets.contains_key(name));
         let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
         self.store_group_offsets(&cut);
+        let with_tails = self.partitions_with_tails();
         self.copy(&cut, observer).await?;
+        earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
+        self.roll_back_failed(with_tails);
         let mut doubts = self.check_compaction(time_ms).await;
         doubts.extend(self.check_purges());
         if !has_all_partitions {
             doubts.push("Topics or partitions that were created during the run were not copied.".to_owned());
         }
         Ok(doubts)
+    }
+
+    fn partitions_with_tails(&self) -> Vec<(TopicPartition, Partition)> {
+        self.partitions
+            .keys()
+            .map(|name| (name, &self.topic(name).partitions[name.partition.0 as usize]))
+            .filter(|(_, stored)| !stored.tail.is_empty())
+            .map(|(name, stored)| (name.clone(), stored.clone()))
+            .collect()
+    }
+
+    /// A partition that failed before its tail was copied again returns to its earlier state.
+    fn roll_back_failed(&mut self, with_tails: Vec<(TopicPartition, Partition)>) {
+        let records = |it: &Partition| it.all_files().map(|file| file.records).sum::<u64>().cast_signed();
+        for (name, earlier) in with_tails {
+            let has_failed = !self.partitions.contains_key(&name);
+            let stored = self.stored(&name);
+            if has_failed && stored.next_offset.is_none_or(|next| next < earlier.end_offset) {
+                let added = records(stored) - records(&earlier);
+                *stored = Partition { generation: stored.generation + 1, ..earlier };
+                self.added_records -= added;
+            }
+        }
     }
 
     /// Groups and partitions that could not be read keep their earlier offsets.

@@ -112,6 +112,28 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
 }
 
 #[test]
+fn a_partition_that_fails_keeps_the_records_after_its_open_transaction() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+    source.fill("unreadable", 0..1);
+    source.client(async |runtime, _| {
+        let record = |value| Record::new("unreadable", value).with_partition(0);
+        let mut slow = source.transactional(runtime, "slow").await?;
+        let open = slow.begin().await?;
+        open.send(record("1")).await?;
+        let plain = Producer::from_properties(runtime, &source.properties(&[]))?;
+        plain.send(record("2")).await?;
+        source.ok("backup saved");
+        open.commit().await
+    });
+    source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation DescribeConfigs --topic unreadable");
+    user.until("kafka-acls --list --bootstrap-server HOST:9092", "unreadable");
+    says(&source.exits(3, "backup saved"), &["unreadable-0 was not copied"]);
+    target.ok("restore saved --execute");
+    assert_eq!(target.values("unreadable"), ["0", "2"]);
+}
+
+#[test]
 fn a_key_stays_deleted_although_its_tombstone_expired_between_two_runs() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &["log.cleaner.backoff.ms=50"]);
