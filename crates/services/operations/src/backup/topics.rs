@@ -68,7 +68,7 @@ impl Run<'_> {
         for (name, described) in self.admin.describe_topics(&Vec::from_iter(names)).await? {
             match described {
                 Ok(_) if restoring.contains(&name) => {
-                    listing.skipped.extend([(name, "its restore has not ended.".to_owned())])
+                    listing.skipped.extend([(name, format!("its restore has not ended. Repeat the restore. If it is complete or abandoned, check the topic's retention and cleanup.policy, and run `headwater groups delete {MARKER_GROUP}`."))])
                 }
                 Ok(topic) => listing.topics.extend([(name, topic)]),
                 Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}

@@ -102,7 +102,7 @@ fn an_interrupted_restore_continues_after_another_backup() {
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "billing");
     says(&node.exits(1, "restore saved --execute"), &["the offsets of billing"]);
     node.ok("kafka-acls --add --allow-principal User:* --group billing");
-    says(&node.exits(3, "backup saved"), &["its restore has not ended"]);
+    says(&node.exits(3, "backup saved"), &["its restore has not ended", "groups delete headwater-restore"]);
     node.ok("restore saved --execute");
     assert_eq!(node.values("orders"), numbers(0..10));
     assert_eq!(node.committed("billing", "orders").offset, 4);
