@@ -181,6 +181,7 @@ impl History {
                 while !run.is_done()
                     && let Some(records) = scan.next().await?
                 {
+                    scan.report_gap(response.host)?;
                     let mut records = records.iter();
                     while let Some(rows) = feed_some(run, &mut records, |run, it| {
                         run.feed(input, it.partition, input_record(it))

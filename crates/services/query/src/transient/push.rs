@@ -86,6 +86,7 @@ impl Push {
         let mut flush_at = Instant::now() + FLUSH_INTERVAL;
         let mut warn_at = Instant::now();
         while !run.is_done() && scan.fill().await? {
+            scan.report_gap(host)?;
             // Joined sources have the lower indexes, so at equal times a table's row comes before the record that looks it up.
             let records = block_in_place(|| {
                 scan.merge(|it| (run.merge_time(input_of(it), &input_record(it)), input_of(it)))

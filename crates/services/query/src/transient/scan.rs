@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
@@ -9,13 +10,14 @@ use headwater_client::admin::IsolationLevel;
 use headwater_client::consumer::{Discontinuity, DiscontinuityKind, ResetPolicy};
 use headwater_client::shared::{ConsumerRecord, SharedAdmin, SharedConsumer};
 use headwater_host::AclOperation;
-use headwater_sql::KeyPlacement;
-use headwater_streams::topology::RawRecord;
+use headwater_sql::{Host as _, KeyPlacement};
+use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
 
 use super::offsets::{self, Range};
+use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::server::Call;
+use crate::server::{Call, lock};
 
 const POLL_RECORDS: usize = 4_000;
 /// A range that ends in a transaction marker is seen to be complete after this time.
@@ -67,6 +69,8 @@ pub(super) struct Scan {
     buffered_bytes: usize,
     /// The time spent in polls since a position last moved.
     stalled: Duration,
+    /// Offsets that the last fetch found deleted.
+    gap: Option<Discontinuity>,
 }
 
 fn size(record: &ConsumerRecord) -> usize {
@@ -101,6 +105,7 @@ impl Scan {
             follows,
             buffered_bytes: 0,
             stalled: Duration::ZERO,
+            gap: None,
         })
     }
 
@@ -145,8 +150,21 @@ impl Scan {
             self.parts
                 .entry(discontinuity.partition.clone())
                 .and_modify(|part| part.range.end = part.range.start);
+        } else if self.follows || self.parts.get(&discontinuity.partition).is_some_and(Part::lags) {
+            self.gap = Some(discontinuity.clone());
         }
         Ok(self.consumer.resume_after(discontinuity).await?)
+    }
+
+    /// Applies the query's error policy to records that were deleted before the last fetch could read them.
+    pub(super) fn report_gap(&mut self, host: &QueryHost) -> Result<()> {
+        let Some(gap) = self.gap.take() else { return Ok(()) };
+        if lock(&host.diagnostics).policy.decide(Cause::Deleted).is_break() {
+            return Err(Failure::statement(format!("{gap}.")));
+        }
+        host.has_unusable_records.store(true, Ordering::Relaxed);
+        host.warn(format!("{gap}."));
+        Ok(())
     }
 
     /// Fetches what [`Scan::merge`] needs. Returns false at the end.
