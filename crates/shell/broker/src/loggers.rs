@@ -39,6 +39,7 @@ pub const KNOWN: &[&str] = &[
     "headwater_broker::room",
     "headwater_broker::schemas_follower",
     "headwater_broker::share",
+    "headwater_broker::silent_brokers",
     "headwater_broker::tls",
     "headwater_storage",
     "headwater_storage::cleaner",

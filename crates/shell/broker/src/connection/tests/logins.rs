@@ -159,7 +159,8 @@ fn p2_who_never_logs_in_has_a_deadline_and_little_room() {
         let before = client.broker.runtime.now();
         let runtime = client.broker.runtime.clone();
         assert_eq!(client.refused().await, "no authentication within 60 s");
-        assert!(runtime.now().since(before) <= LOGIN_TIME);
+        // A simulated timer can be 0.1 ms late.
+        assert!(runtime.now().since(before).abs_diff(LOGIN_TIME).as_micros() < 1_000);
     });
     with_client(|client| async move {
         client.stream.write_all(&65_533_u32.to_be_bytes()).await.expect("sent");
