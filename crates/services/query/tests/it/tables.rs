@@ -21,11 +21,11 @@ fn a_recreated_table_does_not_have_the_rows_of_the_dropped_one() {
 }
 
 #[test]
-fn an_insert_into_the_table_of_a_query_gets_a_warning() {
+fn an_insert_into_the_table_of_a_query_gets_a_warning_in_the_shell() {
     let it = Fixture::start(&[("a", 1)]);
     it.run(&format!("{TABLE} CREATE TABLE t AS SELECT * FROM a;"));
-    let inserted = it.run("INSERT INTO t VALUES ('x', 1);");
-    assert!(inserted.to_string().contains("only to the topic T"), "{inserted}");
+    let inserted = it.server.client().post("/sql/script", "INSERT INTO t VALUES ('x', 1);").text();
+    assert!(inserted.contains("only to the topic T"), "{inserted}");
 }
 
 #[test]
