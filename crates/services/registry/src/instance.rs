@@ -20,7 +20,9 @@ use crate::store::Store;
 const LEADER_TIMEOUT: Duration = Duration::from_secs(20);
 /// The pause before a write is forwarded again to a leader that did not respond.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
-/// Marks a forwarded request, which is not forwarded again.
+/// The leader can change while a forwarded request is in flight, so its receiver may forward it again. This limit ends a cycle.
+const MAX_HOPS: usize = 3;
+/// A request has this header once for each time that it was forwarded.
 const FORWARDED: &str = "x-forward";
 
 /// How a write was served.
@@ -149,8 +151,7 @@ impl Instance {
             let (failure, next_try) = match known {
                 Leader::This => return Ok(None),
                 Leader::Unknown(reason) => (Failure::unknown_leader(&reason), deadline),
-                // The sender is ahead of this instance or behind it. In the first case the next heartbeat tells.
-                Leader::Other(_) if request.headers().contains_key(FORWARDED) => {
+                Leader::Other(_) if request.headers().get_all(FORWARDED).iter().count() >= MAX_HOPS => {
                     (Failure::unknown_leader("the instances disagree on it"), deadline)
                 }
                 Leader::Other(url) => match self.context.peers().send(forwarded(request, &url)?).await {
@@ -179,6 +180,9 @@ fn forwarded(request: &Request<Bytes>, leader: &str) -> Result<Request<Bytes>, F
     let path = request.uri().path_and_query().map_or("/", |path| path.as_str());
     let mut builder =
         Request::builder().method(request.method()).uri(format!("{leader}{path}")).header(FORWARDED, "true");
+    for value in request.headers().get_all(FORWARDED) {
+        builder = builder.header(FORWARDED, value);
+    }
     for name in [header::AUTHORIZATION, header::ACCEPT, header::CONTENT_TYPE] {
         if let Some(value) = request.headers().get(&name) {
             builder = builder.header(name, value);

@@ -50,6 +50,11 @@ fn one_instance_writes_and_another_takes_over() {
     }
     let leaders: Vec<usize> = (0..3).filter(|index| instances[*index].is_leader()).collect();
     assert_eq!(leaders.len(), 1);
+    // As from an instance that still takes this one for the leader.
+    let forwarded = ["X-Forward: true".to_owned()];
+    instances[(leaders[0] + 1) % 3]
+        .send(&forwarded, "PUT /config/settled", &json!({"compatibility": "FULL"}))
+        .ok();
     drop(instances.remove(leaders[0]));
     assert_eq!(instances[0].register("after", "after").ok()["id"], 47);
     assert_eq!(instances[1].get("/schemas/ids/47").ok()["subject"], "after");
