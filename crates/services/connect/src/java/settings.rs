@@ -81,6 +81,8 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
     if config.is_exactly_once() {
         // As for native sinks. Kafka's default would deliver the aborted records of our sources.
         file.insert("consumer.isolation.level".to_owned(), "read_committed".to_owned());
+        // With `transaction.boundary=interval`, a transaction lasts 60 s by default, which is also the producer's default timeout.
+        file.insert("producer.transaction.timeout.ms".to_owned(), "120000".to_owned());
     }
     for name in SHARED {
         let family = config.settings.with_prefix(&format!("{name}."));
