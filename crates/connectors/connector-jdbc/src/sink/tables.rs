@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use headwater_connect_data::{ConnectError, Result, Schema, SchemaType};
+use headwater_connect_data::{ConnectError, Result, Schema, SchemaType, Value};
 use headwater_connector_api::Context;
 use headwater_database::{Cell, ColumnType, Connection, Dialect, ErrorKind, Table, TableName};
 use tracing::info;
@@ -86,7 +86,12 @@ impl Tables {
             let is_filled_at_source = !field.schema.is_optional() || field.schema.default_value().is_some();
             if is_filled_at_source && default_literal(&field.schema, settings).is_none() {
                 self.context.warn(format!(
-"The new column {:?} of {name} is NULL in existing rows, because its field has no constant default. Snapshot the source table again.", field.name));
+                    "The new column {:?} of {name} is NULL in existing rows, because its field has no constant default. Snapshot the source table again.", field.name));
+            } else if field.schema.default_value().is_some_and(may_be_computed) {
+                self.context.warn(format!(
+                    "The new column {:?} of {name} is zero or empty in existing rows. If its default is computed at the source, snapshot the table again.",
+                    field.name
+                ));
             }
         }
         Ok(table)
@@ -151,6 +156,16 @@ fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
         None => String::new(),
     };
     format!("{} {column_type}{default}", dialect.quote(&field.name))
+}
+
+/// Debezium declares the type's zero for a default such as `nextval()`, exactly as for `DEFAULT 0`.
+fn may_be_computed(default: &Value) -> bool {
+    match default {
+        Value::Float32(number) => *number == 0.0,
+        Value::Float64(number) => *number == 0.0,
+        Value::Decimal(number) => number.to_plain_string().trim_matches(['0', '.']).is_empty(),
+        _ => default.as_i64() == Some(0) || matches!(default.as_str(), Some("" | "{}")),
+    }
 }
 
 /// None also for the epoch and the nil UUID, which Debezium declares for defaults such as `now()`.

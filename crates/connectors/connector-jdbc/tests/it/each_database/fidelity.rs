@@ -110,6 +110,7 @@ async fn existing_rows_get_the_default_of_a_new_column_unless_it_is_computed() {
                 "paid".into(),
             ),
             ("note", SchemaBuilder::new(SchemaType::String).default_value("it's é").build(), "".into()),
+            ("ticket", SchemaBuilder::new(SchemaType::Int64).default_value(0i64).build(), 7i64.into()),
             ("is_open", SchemaBuilder::new(SchemaType::Boolean).default_value(true).build(), false.into()),
             ("due", logical(SchemaType::Int32, "time.Date").default_value(1).build(), 5.into()),
             (
@@ -123,6 +124,7 @@ async fn existing_rows_get_the_default_of_a_new_column_unless_it_is_computed() {
         let found = database.rows("SELECT status, note, due, created FROM defaulted WHERE is_open").await;
         assert_eq!(found, ["it's é\\|it's é|1970-01-02|Null"; 2]);
         assert!(context.report().warnings.concat().contains("\"created\""));
+        assert!(context.report().warnings.concat().contains("\"ticket\""));
     }
 }
 
