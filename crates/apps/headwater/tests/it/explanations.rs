@@ -21,8 +21,11 @@ fn file(folder: &Folder, name: &str, text: &str) -> String {
 
 #[test]
 fn a_port_that_cannot_serve_the_client_is_named() {
+    // On a shared node, a connection of an earlier command could close late and free a slot.
+    let limited_directory = Folder::new();
+    let limited = Node::start_with(&limited_directory, &["max.connections.per.ip=8"]);
     let folder = Folder::new();
-    let node = Node::start_with(&folder, &["max.connections.per.ip=8"]);
+    let node = Node::start(&folder);
     let (server, metrics) = (node.address.to_string(), node.metrics(&folder).to_string());
     let tls = format!("topics --command-config {}", file(&folder, "tls", "security.protocol=SSL"));
     std::thread::scope(|scope| {
@@ -30,8 +33,8 @@ fn a_port_that_cannot_serve_the_client_is_named() {
         fails(run(&server, &tls, ""), "is a plaintext listener");
     });
     let _all_connections: Vec<TcpStream> =
-        (0..16).map(|_| TcpStream::connect(node.address).unwrap()).collect();
-    fails(run(&server, "topics", ""), "max.connections.per.ip");
+        (0..16).map(|_| TcpStream::connect(limited.address).unwrap()).collect();
+    fails(run(&limited.address.to_string(), "topics", ""), "max.connections.per.ip");
 }
 
 #[test]
