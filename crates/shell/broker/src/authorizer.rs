@@ -1,7 +1,7 @@
-//! Who may do what (`org.apache.kafka.server.authorizer.Authorizer`).
+//! Authorization (`org.apache.kafka.server.authorizer.Authorizer`).
 //!
-//! Handlers ask through [`Request::allows`](crate::api::Request::allows). With `authorizer.class.name` the ACLs of the metadata
-//! decide, by the rules of `headwater_security::acl`; without it everybody may do everything.
+//! Handlers call [`Request::allows`](crate::api::Request::allows). With `authorizer.class.name` the ACLs in the metadata decide, by the
+//! rules of `headwater_security::acl`; without it everything is allowed.
 
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,19 +14,19 @@ use headwater_security::acl::{Client, ProtectedResources, Rule, StandardAuthoriz
 use crate::machine::refusals::{Question, Refusals};
 use crate::quorum::QuorumHandle;
 
-/// What decides.
+/// The authorization policy.
 #[derive(Clone, Debug)]
 pub enum Authorizer {
     /// Every principal may do everything, as in Kafka without `authorizer.class.name`.
     AllowAll,
     /// The ACLs of the metadata.
     Acls(Arc<AclAuthorizer>),
-    /// What the function says, for tests of refusals.
+    /// A function decides; for tests of denials.
     Rules(fn(&Principal, AclOperation, Resource<'_>) -> bool),
 }
 
 impl Authorizer {
-    /// What the configuration asks for.
+    /// Creates the configured authorizer.
     #[must_use]
     pub fn new(config: Option<&AuthorizerConfig>, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
         Self::protecting(ProtectedResources::default(), config, runtime, quorum)
@@ -50,14 +50,14 @@ impl Authorizer {
         }))
     }
 
-    /// Whether the ACLs of the metadata are in force. Else nobody may look at them or change them.
+    /// Whether ACLs are enforced. If not, they cannot be described or changed.
     #[must_use]
     pub const fn has_acls(&self) -> bool {
         matches!(self, Self::Acls(_))
     }
 
-    /// Whether a client may do an operation with a resource. `is_told` says that it learns of a refusal, which then is a line in
-    /// the log.
+    /// Whether a client may perform an operation on a resource. `is_told` means that a denial is returned to the client, and therefore
+    /// logged.
     #[must_use]
     pub fn allows(
         &self,
@@ -83,12 +83,12 @@ impl Authorizer {
         match self {
             Self::AllowAll => true,
             Self::Acls(it) => it.rules.allows_with_some_topic(&it.quorum.image().acls, client, operation),
-            // They know no list of topics; an ACL for all topics has this name.
+            // Test rules cannot list topics, so check the wildcard name.
             Self::Rules(allows) => allows(client.principal, operation, Resource::Topic("*")),
         }
     }
 
-    /// Whom it has refused what, for people.
+    /// A human-readable report of recent denials.
     #[must_use]
     pub fn report(&self) -> String {
         match self {
@@ -97,7 +97,7 @@ impl Authorizer {
         }
     }
 
-    /// Whether a principal may do everything: then nothing has to be looked up in order to ask.
+    /// Whether a principal may do everything, so that callers can skip resolving resource names.
     #[must_use]
     pub fn allows_everything(&self, principal: &Principal) -> bool {
         match self {
@@ -108,7 +108,7 @@ impl Authorizer {
     }
 }
 
-/// Decides by ACLs, and remembers whom it refused what.
+/// Authorizes by ACLs and records the denials.
 pub struct AclAuthorizer {
     rules: StandardAuthorizer,
     protected: ProtectedResources,
@@ -171,7 +171,7 @@ impl AclAuthorizer {
         }
     }
 
-    /// The last refusal comes first.
+    /// Formats the denials, newest first.
     fn report(&self) -> String {
         let now_ms = self.runtime.wall_clock_ms();
         let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);

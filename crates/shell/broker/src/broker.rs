@@ -1,8 +1,7 @@
 //! The broker of a node: what requests need beyond the [`SharedServer`].
 //!
-//! A [`Broker`] is put together by [`node`](crate::node) where `process.roles` has it, and read by every handler that needs
-//! partitions, groups or sessions. It decides nothing: partitions know their logs, the quorum knows the metadata, and the
-//! machines know their rules.
+//! [`node`](crate::node) builds a [`Broker`] if `process.roles` includes it, and every handler that needs partitions, groups or
+//! sessions uses it. It has no logic of its own: that is in the partitions, the quorum and the state machines.
 
 use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -26,9 +25,9 @@ use crate::share::SharePartitionManager;
 use crate::shared_server::SharedServer;
 
 pub struct Broker {
-    /// What it shares with the controller; every field and function of it is reached through the broker too.
+    /// The state shared with the controller role, also accessible through `Deref`.
     pub shared: Arc<SharedServer>,
-    /// What this node stores.
+    /// This node's log storage.
     pub storage: Arc<Storage>,
     /// The log directories.
     pub data: Arc<DataDirectories>,
@@ -42,15 +41,15 @@ pub struct Broker {
     pub groups: Arc<GroupCoordinators>,
     /// Transactional ids and their transactions.
     pub transactions: Arc<TransactionCoordinators>,
-    /// Share sessions and share partitions, and the way to share coordinators.
+    /// Share sessions, share partitions, and access to share coordinators.
     pub(crate) shares: Arc<SharePartitionManager>,
-    /// Questions about transactions to their coordinators on other brokers.
+    /// Senders of AddPartitionsToTxn requests to coordinators on other brokers.
     pub(crate) added_partitions: Couriers<AddedPartitions>,
-    /// What replicas copy to and from other brokers.
+    /// Replication traffic to and from other brokers, and its throttles.
     pub(crate) copies: Copies,
     /// For topics with `headwater.schema.validation`.
     pub(crate) schema_validation: SchemaValidation,
-    /// One at a time fetches a new block of producer ids.
+    /// Lets only one task at a time fetch a new block of producer ids.
     pub(crate) refilling: Permits,
     fetch_sessions: Mutex<FetchSessions>,
 }
@@ -102,7 +101,6 @@ impl Broker {
         self.storage.broker_epoch()
     }
 
-    /// The fetch sessions.
     pub fn fetch_sessions(&self) -> MutexGuard<'_, FetchSessions> {
         self.fetch_sessions.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -110,19 +108,19 @@ impl Broker {
     /// A partition that this node leads, by name.
     ///
     /// # Errors
-    /// UNKNOWN_TOPIC_OR_PARTITION, or why the partition cannot be had here.
+    /// UNKNOWN_TOPIC_OR_PARTITION, or the reason that this broker cannot serve the partition.
     pub fn partition(&self, topic: &str, index: i32) -> Result<Arc<Partition>, ErrorCode> {
         led(self.replica(topic, index)?)
     }
 
-    /// A partition of which this node has a replica, whoever leads it.
+    /// This node's replica of a partition, leader or follower.
     ///
     /// # Errors
     /// As [`Broker::partition`].
     pub fn replica(&self, topic: &str, index: i32) -> Result<Arc<Partition>, ErrorCode> {
         match self.partitions.topic(topic) {
             Some(topic) => in_topic(&topic, index),
-            // Other nodes have all of it: the client's metadata are old.
+            // The topic has no replica on this broker, so the client's metadata is stale.
             None if self.image().topics.by_name(topic).is_some() => Err(ErrorCode::NotLeaderOrFollower),
             None => Err(ErrorCode::UnknownTopicOrPartition),
         }
@@ -131,12 +129,12 @@ impl Broker {
     /// A partition that this node leads, by its topic's id.
     ///
     /// # Errors
-    /// UNKNOWN_TOPIC_ID, or why the partition cannot be had here.
+    /// UNKNOWN_TOPIC_ID, or the reason that this broker cannot serve the partition.
     pub fn partition_by_id(&self, topic: Uuid, index: i32) -> Result<Arc<Partition>, ErrorCode> {
         led(self.replica_by_id(topic, index)?)
     }
 
-    /// A partition of which this node has a replica, whoever leads it, by its topic's id.
+    /// This node's replica of a partition, leader or follower, by topic id.
     ///
     /// # Errors
     /// As [`Broker::partition_by_id`].
@@ -152,7 +150,7 @@ impl Broker {
 fn in_topic(topic: &TopicPartitions, index: i32) -> Result<Arc<Partition>, ErrorCode> {
     let partition = topic.partition(index)?;
     if partition.directory().failure().is_some() {
-        // Also when the controller has taken the leadership away already: nobody else has the partition.
+        // Report the storage error even if the controller has already revoked the leadership: there may be no other replica.
         return Err(ErrorCode::KafkaStorageError);
     }
     Ok(Arc::clone(partition))

@@ -1,5 +1,5 @@
-//! What replicas copy to and from other brokers: how much, and how fast where the configuration names them
-//! (`leader.replication.throttled.replicas`, `follower.replication.throttled.replicas`).
+//! Replication traffic to and from other brokers: counters and throttles (`leader.replication.throttled.replicas`,
+//! `follower.replication.throttled.replicas`).
 
 use std::sync::{Arc, Mutex};
 
@@ -12,21 +12,21 @@ use headwater_runtime::sync::lock;
 use crate::live_config::LiveConfig;
 
 pub(crate) struct Copies {
-    /// To followers.
+    /// Traffic sent to followers.
     pub(crate) sent: Direction,
-    /// From leaders.
+    /// Traffic received from leaders.
     pub(crate) received: Direction,
-    /// Replicas that came into the in-sync replicas of a partition led here.
+    /// Replicas that joined the ISR of a partition that this broker leads.
     pub(crate) isr_expands: Counter,
-    /// Times that some left them.
+    /// The number of ISR shrinks.
     pub(crate) isr_shrinks: Counter,
 }
 
-/// One of the two.
+/// Replication traffic in one direction.
 pub(crate) struct Direction {
     runtime: Runtime,
     config: Arc<LiveConfig>,
-    /// All bytes.
+    /// The total bytes, throttled or not.
     pub(crate) bytes: Counter,
     throttled: Mutex<CopyRate>,
     rate: fn(&ReplicationQuotaValues) -> i64,
@@ -51,7 +51,7 @@ impl Copies {
 }
 
 impl Direction {
-    /// Counts what was copied. Replicas in sync are never held back, but count as well where they are throttled.
+    /// Records replicated bytes. Throttled replicas in the ISR are never delayed, but count toward the rate.
     pub(crate) fn copied(&self, bytes: u64, is_throttled: bool) {
         self.bytes.add_shared(bytes);
         if is_throttled {
@@ -60,7 +60,7 @@ impl Direction {
         }
     }
 
-    /// Whether throttled replicas have copied more than they may.
+    /// Whether throttled replicas have exceeded the replication quota.
     pub(crate) fn is_exceeded(&self) -> bool {
         let (quota, now_ms) = self.quota();
         lock(&self.throttled).is_exceeded(quota, now_ms)

@@ -1,12 +1,12 @@
 //! A controller notices that the process of a broker has ended, long before its session does.
 //!
-//! The system closes the connections of a killed process and refuses new ones. So the active controller fences a broker at once if
-//! it has no connection here and its listener refuses one. Silence proves nothing: power loss, frozen processes and cuts are left
-//! to `silent_brokers.rs` and `broker.session.timeout.ms`.
+//! The operating system closes a killed process's connections and refuses new ones. So the active controller immediately fences a
+//! broker that has no connection to it and whose listener refuses one. Silence proves nothing: power loss, frozen processes and network
+//! partitions are left to `silent_brokers.rs` and `broker.session.timeout.ms`.
 //!
-//! A wrong verdict loses no record, but it moves leaders. Two rules keep it rare. A refusal counts only at an address that this node
-//! has reached in the life of that process, which standbys find out ahead of their time. And it counts once: a process that is heard
-//! again afterwards is judged by its session alone.
+//! A false positive loses no records, but moves leaders. Two rules keep it rare. A refusal counts only at an address where this node
+//! has reached the same broker process before; standby controllers check that in advance. And it counts only once: if the process sends
+//! heartbeats again, only its session timeout applies.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -25,12 +25,12 @@ use crate::shared_server::SharedServer;
 
 /// How long a connection may take to be accepted or refused.
 const CONNECT_MOST: Duration = Duration::from_secs(1);
-/// The first and the longest pause between tries to reach a broker. Apache Kafka's listens only after it is unfenced.
+/// The initial and maximum back-off for first reaching a broker. An Apache Kafka broker listens only after it is unfenced.
 const REACH_AGAIN_MS: (u64, u64) = (100, 300_000);
-/// The same between probes of a broker without connection. A process that ends may close its listener last.
+/// The initial and maximum back-off for probing a disconnected broker. An exiting process may close its listener last.
 const PROBE_AGAIN_MS: (u64, u64) = (10, 500);
 
-/// The task that watches one process; ends with this.
+/// The task that watches one broker process; aborted on drop.
 struct Watching(TaskHandle<()>);
 
 impl Drop for Watching {
@@ -61,7 +61,7 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
     }
 }
 
-/// Ends when the process has.
+/// Watches one broker process and fences it when it has exited.
 async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>) {
     let (broker, epoch) = (registration.id, registration.epoch);
     let (runtime, connections) = (&server.runtime, &server.broker_connections);
@@ -75,7 +75,7 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
         });
         let resigned = statuses.wait_for(|status| !status.is_active);
         match select3(resigned, connections.until((broker, epoch), true), refused).await {
-            // The quorum's task has ended. Its last word stays that it is active, so there would be nothing to wait for.
+            // The quorum task has ended. Its last status remains active, so the loop would spin.
             Either3::First(Err(_)) => return,
             Either3::First(Ok(_)) | Either3::Second(()) => continue,
             Either3::Third(()) => {}
@@ -85,13 +85,13 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
                 return tracing::info!(%broker, epoch, %address, "fenced a broker that refuses connections");
             }
             Ok(false) => return,
-            // The next active controller looks for itself, and that may be this one.
+            // The next active controller, possibly this one, probes again.
             Err(_) => runtime.sleep(Duration::from_millis(PROBE_AGAIN_MS.1)).await,
         }
     }
 }
 
-/// An address at which a broker accepts connections from here; if it can be, that of the listener for other brokers.
+/// An address at which a broker accepts connections from this node, preferably the inter-broker listener.
 async fn reach(server: &SharedServer, broker: &BrokerRegistration) -> Option<SocketAddr> {
     let mut listeners: Vec<_> = broker.listeners.iter().collect();
     listeners.sort_by_key(|(name, _)| **name != server.config.file().listeners.inter_broker);
@@ -105,13 +105,13 @@ async fn reach(server: &SharedServer, broker: &BrokerRegistration) -> Option<Soc
     None
 }
 
-/// Opens a connection and closes it without a word.
+/// Opens a connection and closes it without sending anything.
 async fn connect(runtime: &Runtime, address: SocketAddr) -> Result<(), ErrorKind> {
     let outcome = runtime.timeout(CONNECT_MOST, runtime.connect(address)).await;
     outcome.map_err(|_| ErrorKind::TimedOut)?.map(drop).map_err(|error| error.kind())
 }
 
-/// Tries until there is something, with pauses that double.
+/// Retries with exponential back-off until `attempt` returns a value.
 async fn repeat<T>(
     runtime: &Runtime,
     (first_ms, most_ms): (u64, u64),

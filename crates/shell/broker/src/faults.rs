@@ -1,9 +1,8 @@
-//! Faults on demand, for the tests of other programs (`headwater.faults`): answers with an error, late ones, and connections that
-//! end instead of an answer.
+//! Fault injection for testing client applications (`headwater.faults`): error responses, delayed responses, and connections closed
+//! without a response.
 //!
-//! A rule is `API:HOW OFTEN:WHAT`, such as `produce:1%:NOT_ENOUGH_REPLICAS`, `fetch:5%:200ms` or `produce:1x:drop`, where `2x` is the
-//! first two requests. The first rule that strikes counts. Only what comes from clients is concerned, not what nodes say to each
-//! other.
+//! A rule is `API:HOW OFTEN:WHAT`, such as `produce:1%:NOT_ENOUGH_REPLICAS`, `fetch:5%:200ms` or `produce:1x:drop`, where `2x` means
+//! the first two requests. The first rule that triggers applies. Rules affect only broker listeners, not controller listeners.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,7 +12,7 @@ use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
 use headwater_protocol::api::Listener;
 
-/// What can be answered with any error. `api::faults` makes the answers.
+/// The APIs into which any error can be injected. `api::faults` builds the responses.
 pub const REFUSABLE: &[ApiKey] = &[
     ApiKey::Produce,
     ApiKey::Fetch,
@@ -28,7 +27,7 @@ pub const REFUSABLE: &[ApiKey] = &[
     ApiKey::ConsumerGroupHeartbeat,
 ];
 
-/// The longest that an answer is held back.
+/// The longest injected delay.
 const MAX_DELAY: Duration = Duration::from_secs(600);
 
 /// The rules of a node.
@@ -44,24 +43,24 @@ struct Rule {
 
 #[derive(Debug)]
 enum HowOften {
-    /// In millionths.
+    /// A probability, in millionths.
     Share(u64),
-    /// So many times more.
+    /// The number of requests still to be affected.
     Left(AtomicU64),
 }
 
-/// What happens to a request.
+/// The fault to inject into a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum What {
-    /// It is answered with an error, and nothing else is done.
+    /// The request fails with this error and is not executed.
     Refused(ErrorCode),
-    /// It is carried out, and answered later.
+    /// The request is executed, and the response is delayed.
     Late(Duration),
-    /// It is carried out, and the connection ends before the answer.
+    /// The request is executed, and the connection is closed without a response.
     Dropped,
 }
 
-/// A rule that cannot be obeyed, in a sentence.
+/// The error message for an invalid rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadRule(String);
 
@@ -77,18 +76,17 @@ impl Faults {
     /// Reads rules.
     ///
     /// # Errors
-    /// What is wrong with the first bad one.
+    /// The error of the first invalid rule.
     pub fn parse<'a>(rules: impl IntoIterator<Item = &'a str>) -> Result<Self, BadRule> {
         rules.into_iter().map(|text| rule(text.trim())).collect::<Result<_, _>>().map(Self)
     }
 
-    /// True without a rule.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// What happens to a request for an API. `random` gives a number out of all.
+    /// The fault for the next request of an API, if any. `random` returns a uniformly distributed number.
     pub fn strike(&self, key: ApiKey, random: impl Fn() -> u64) -> Option<What> {
         let strikes = |rule: &&Rule| {
             rule.key == key
@@ -121,7 +119,7 @@ fn rule(text: &str) -> Result<Rule, BadRule> {
     Ok(Rule { key, how_often, what })
 }
 
-/// By Kafka's name, or as people write it: `JoinGroup`, `join-group`, `join_group`.
+/// Finds an API by name, in any of the forms `JoinGroup`, `join-group` and `join_group`.
 fn find_api(name: &str) -> Option<ApiKey> {
     let wanted = name.replace(['-', '_'], "");
     let mut rows = ApiKey::rows().iter().filter(|row| row.listeners.contains(&Listener::Broker));
@@ -180,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_obeyed_is_explained() {
+    fn invalid_rules_are_explained() {
         let cases = [
             ("produce:1%", "expected API:HOW OFTEN:WHAT"),
             ("vote:1%:drop", "not served to clients"),

@@ -1,20 +1,20 @@
 //! The node: connections, APIs, coordinators, quorum driver, start and stop.
 //!
 //! ```text
-//! produce  connection → api/produce → partition (check, log append) ─ack=1→ answer
-//!            └ acks=all: ticket → committer syncs → partition advances → answer, in the order of the requests
-//! fetch    connection → api/fetch → partition (log read) → enough? answer : parked on its partitions
-//! group    api/join_group … → coordinator's shard (machine decides, partition append, sync) → answer
-//! metadata api/* → quorum (controller decides, log, sync) → image → replicas follow → answer
+//! produce  connection → api/produce → partition (check, log append) ─ack=1→ response
+//!            └ acks=all: ticket → committer syncs → partition advances → response, in the order of the requests
+//! fetch    connection → api/fetch → partition (log read) → enough? response : parked on its partitions
+//! group    api/join_group … → coordinator's shard (machine decides, partition append, sync) → response
+//! metadata api/* → quorum (controller decides, log, sync) → image → replicas follow → response
 //! ```
 //!
 //! Invariants
-//! - Answers leave a connection in the order of its requests.
+//! - A connection sends its responses in request order.
 //! - Handlers know no sockets, partitions know no requests; calls go down, values come up, and the only signal upward
 //!   is that a partition made progress.
 //! - Everything that waits has a bound: slots and output of a connection, request memory, queues of I/O threads.
 //!
-//! What it does not know: the operating system and the executor (`runtime`), command lines, how records are kept (`storage`).
+//! Outside this crate: the operating system and the executor (`runtime`), command lines, and record storage (`storage`).
 //!
 //! # Components
 //!

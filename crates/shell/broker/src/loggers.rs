@@ -1,5 +1,4 @@
-//! The levels of the log, which can be changed while the node runs (KIP-412). They are not kept: a restart has those of
-//! its command line again.
+//! Log levels that can be changed at run time (KIP-412). They are not persisted: a restart uses the command line's levels.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -7,9 +6,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The logger that all others inherit from.
 pub const ROOT: &str = "root";
 
-/// What of this node writes to the log. A part inherits from the one whose name its own begins with, and all from
-/// [`ROOT`]. The storage has the levels of the broker, and its parts those of the broker's parts of the same names, unless
-/// they have their own: both are one to administrators, and in filters that are written down.
+/// The loggers of this node. A logger inherits from its name's prefix, and all inherit from [`ROOT`]. Storage loggers without their own
+/// level use that of the broker logger with the same suffix, because administrators and existing filters treat both crates as one.
 pub const KNOWN: &[&str] = &[
     "headwater",
     "headwater_broker",
@@ -57,8 +55,7 @@ pub const KNOWN: &[&str] = &[
     "headwater_storage::strays",
 ];
 
-/// How much is logged. Kafka's names, as the protocol has them; here nothing is more severe than an error, so that `Fatal`
-/// is silence.
+/// A log level, named as in Kafka's protocol. Nothing here is more severe than an error, so `Fatal` disables logging.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {
     Fatal,
@@ -85,7 +82,6 @@ impl LogLevel {
         Self::ALL.iter().find(|(_, known)| *known == name).map(|(level, _)| *level)
     }
 
-    /// Its name.
     #[must_use]
     pub fn name(self) -> &'static str {
         Self::ALL.iter().find(|(level, _)| *level == self).map_or("", |(_, name)| name)
@@ -100,14 +96,14 @@ impl LogLevel {
 /// Levels by logger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLevels {
-    /// That of [`ROOT`].
+    /// The level of [`ROOT`].
     pub root: LogLevel,
-    /// Those of loggers that have one of their own.
+    /// The explicitly set levels.
     pub own: BTreeMap<String, LogLevel>,
 }
 
 impl LogLevels {
-    /// What loggers have of their own, and what follows from it for the storage.
+    /// The explicitly set levels, plus those derived from them for the storage loggers.
     #[must_use]
     pub fn rules(&self) -> BTreeMap<String, LogLevel> {
         let of_storage = self.own.iter().filter_map(|(name, level)| {
@@ -153,7 +149,7 @@ impl Loggers {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// From now on `apply` is told of every change. `levels` are those that the log has at present.
+    /// Registers `apply` to be called on every change. `levels` are the levels currently in effect.
     pub fn attach(&self, levels: LogLevels, apply: impl Fn(&LogLevels) + Send + 'static) {
         let mut state = self.state();
         state.levels = levels;
@@ -221,7 +217,7 @@ mod tests {
         assert!(loggers.exists("headwater_broker") && !loggers.exists("nobody"));
     }
 
-    /// A part of the broker or the storage that logs must be known.
+    /// Every broker or storage module that logs must be listed in `KNOWN`.
     #[test]
     fn every_module_that_logs_has_a_logger() {
         for part in ["broker", "storage"] {

@@ -32,7 +32,7 @@ impl ProducerIds {
         })
     }
 
-    /// Puts a new block in. What is left of the old one is given up, if somebody else put it in meanwhile.
+    /// Replaces the current block, discarding any ids left in it.
     pub fn refill(&self, first: i64, len: i32) {
         *self.block() = Block { next: first, end: first + i64::from(len) };
     }

@@ -35,8 +35,7 @@ const MAX_MESSAGE_BYTES: usize = 1000;
 /// A thread keeps a buffer for decompressed records up to this size.
 const MAX_KEPT_BUFFER_BYTES: usize = 4 << 20;
 
-/// Knows the registered schemas and judges records by them. Its functions may compute for long, and a panic in them
-/// does not end the node.
+/// Validates records against the registered schemas. Its functions may run for a long time, and a panic in them does not stop the node.
 pub trait RecordValidator: Debug + Send + Sync {
     /// The topic in whose partition 0 the schemas are.
     fn schemas_topic(&self) -> &str;
@@ -53,7 +52,7 @@ pub trait RecordValidator: Debug + Send + Sync {
 
 /// See [`RecordValidator::begin`].
 pub trait BatchCheck {
-    /// Judges the next record.
+    /// Validates the next record.
     fn check(&mut self, record: &Record<'_>) -> Result<(), Violation>;
 }
 
@@ -70,7 +69,7 @@ pub enum Violation {
 #[derive(Default)]
 pub(crate) struct SchemaValidation(OnceLock<Arc<Installed>>);
 
-/// Is told when the schemas topic has been read to an end that it had after the request, or why it could not be.
+/// Notified when the schemas topic has been read up to an end offset obtained after the request, or with the error.
 pub(crate) type CatchUp = oneshot::Sender<Result<(), String>>;
 
 pub(crate) struct Installed {

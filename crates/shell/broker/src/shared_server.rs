@@ -1,8 +1,8 @@
-//! What the controller and the broker of a node share (`kafka.server.SharedServer`). It exists from the first moment, before the
-//! metadata quorum has a leader.
+//! The state shared by a node's controller and broker (`kafka.server.SharedServer`). It exists from startup, before the metadata quorum
+//! has a leader.
 //!
-//! With it alone a controller's listener is served: what the controller decides needs the metadata quorum, and no partition,
-//! group or session. Those belong to the [`Broker`](crate::broker::Broker).
+//! It is enough to serve a controller listener, which needs the metadata quorum but no partitions, groups or sessions. Those belong to
+//! the [`Broker`](crate::broker::Broker).
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -29,14 +29,14 @@ use crate::quorum::QuorumHandle;
 use crate::request::{BrokerConnections, Silences};
 use crate::tls::links::Links;
 
-/// Upper bounds and switches that handlers obey.
+/// The limits and switches that request handlers enforce.
 #[derive(Debug)]
 pub struct Limits {
     /// `socket.request.max.bytes`: the longest frame.
     pub request_max_bytes: i32,
     /// `queued.max.request.bytes`: memory for frames that do not fit a core's scratch buffer.
     pub request_memory_bytes: u64,
-    /// `fetch.max.bytes`: the most that one fetch answers with.
+    /// `fetch.max.bytes`: the size limit of a Fetch response.
     pub fetch_max_bytes: u64,
     /// `max.incremental.fetch.session.cache.slots`.
     pub fetch_sessions: usize,
@@ -46,7 +46,7 @@ pub struct Limits {
     pub idle_ms: i64,
     /// `max.connections.per.ip.overrides`, names resolved; they change while the node runs.
     pub max_connections_overrides: ArcSwap<BTreeMap<IpAddr, usize>>,
-    /// `headwater.faults`: what goes wrong on purpose.
+    /// `headwater.faults`: the fault injection rules.
     pub faults: Faults,
 }
 
@@ -59,39 +59,33 @@ impl Limits {
     }
 }
 
-/// Share of the request memory that fetches and the traffic among nodes have for themselves, so that they go on while
-/// producers fill the rest.
+/// The divisor for the request memory reserved for fetches and inter-node traffic, so that they continue while producers fill the rest.
 const RESERVED_SHARE: u64 = 8;
 
 pub struct SharedServer {
-    /// The ground.
+    /// The runtime backend.
     pub runtime: Runtime,
-    /// This node.
     pub node_id: NodeId,
     /// `cluster.id`.
     pub cluster_id: String,
-    /// The configuration as it holds now.
+    /// The effective configuration.
     pub config: Arc<LiveConfig>,
-    /// The levels of the log.
+    /// The log levels.
     pub loggers: Loggers,
-    /// Upper bounds.
     pub limits: Limits,
-    /// How much clients may use.
     pub client_quotas: Arc<ClientQuotas>,
-    /// What decides what clients may do.
     pub authorizer: Authorizer,
-    /// The metadata.
+    /// Access to the metadata and the controller.
     pub quorum: QuorumHandle,
-    /// What other nodes ask of connections.
+    /// The security settings for connections to other nodes.
     pub links: Links,
     /// Which brokers are connected to the controller of this node.
     pub broker_connections: BrokerConnections,
     pub(crate) silences: Silences,
-    /// What is counted.
     pub metrics: Metrics,
-    /// What users that do not exist are told at a login comes from this secret.
+    /// The secret from which fake SCRAM credentials for unknown users are derived.
     pub decoy_key: [u8; 16],
-    /// What checks tokens.
+    /// The validators for OAuth and delegation tokens.
     pub(crate) logins: Logins,
     takes_operations: AtomicBool,
     memory: MemoryPool,
@@ -151,14 +145,14 @@ impl SharedServer {
         self.image().features.metadata_version().is_some_and(MetadataVersion::has_cordoned_directories)
     }
 
-    /// Whether clients may change the metadata. A start puts the folders of partitions in order by what the metadata knows, so
-    /// until then no topic may come or go.
+    /// Whether clients may change the metadata. Startup reconciles the partition directories with the metadata, and until that is done
+    /// no topic may be created or deleted.
     #[must_use]
     pub fn takes_operations(&self) -> bool {
         self.takes_operations.load(Ordering::Acquire)
     }
 
-    /// The partitions of this node are in order.
+    /// Allows metadata changes, once this node's partitions are reconciled.
     pub fn take_operations(&self) {
         self.takes_operations.store(true, Ordering::Release);
     }
@@ -166,7 +160,7 @@ impl SharedServer {
     /// The memory that a frame is charged to, by the API that it asks for.
     #[must_use]
     pub fn memory_for(&self, key: Option<ApiKey>) -> &MemoryPool {
-        // Only Produce carries much of other people's data.
+        // Only Produce requests carry bulk data.
         if key == Some(ApiKey::Produce) { &self.memory } else { &self.memory_reserved }
     }
 

@@ -29,7 +29,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(125);
 const HEARTBEATS_PER_TIMEOUT: u32 = 4;
 const MAX_PROBE_RESPONSE_BYTES: usize = 64 << 10;
 
-/// What a broker adds to its registration.
+/// The feature entry that announces a broker's failover timeout in its registration.
 pub(crate) fn feature(config: &NodeConfig) -> Option<Feature> {
     let timeout_ms = config.failover_timeout_ms()?;
     Some(Feature { name: FEATURE.to_owned(), min_supported_version: 0, max_supported_version: timeout_ms })

@@ -16,7 +16,6 @@ pub struct StorageFollower {
 }
 
 impl StorageFollower {
-    /// Nothing followed yet.
     #[must_use]
     pub fn new(config: Arc<LiveConfig>, storage: Arc<Storage>) -> Self {
         Self { config, replicas: Replicas::new(storage) }
@@ -26,7 +25,7 @@ impl StorageFollower {
 impl Subscriber for StorageFollower {
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
-            // First: new logs are opened, and topics configured, by what holds from now on.
+            // Apply the configuration first, so that new logs and topic settings use it.
             let configured = self.config.follow(self.config.file().node_id, &loaded.image, &loaded.changes);
             self.replicas.changed(loaded, configured).await;
         })

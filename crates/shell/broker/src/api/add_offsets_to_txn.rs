@@ -1,6 +1,6 @@
 //! AddOffsetsToTxn (key 25), versions 0–4: the offsets of a group become part of a transaction.
 //!
-//! v2 PRODUCER_FENCED. They are records of the group's partition of `__consumer_offsets`, so this adds that partition.
+//! v2 PRODUCER_FENCED. Offsets are stored in the group's partition of `__consumer_offsets`, so this adds that partition.
 
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 }
 
 async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCode, ErrorCode> {
-    // Clients of the first protocol ask for the group's coordinator only afterwards, so there may be no topic yet.
+    // Clients of transaction protocol v1 look up the group coordinator only afterwards, so the topic may not exist yet.
     let topic = broker.groups.service.topic();
     topic.ensure(&broker.partitions, &broker.quorum, &broker.runtime).await?;
     let index = broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::CoordinatorNotAvailable)?;
@@ -59,7 +59,7 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
             epoch: ProducerEpoch(message.producer_epoch),
         },
         partitions: [partition].into(),
-        // Clients of the second protocol have their offsets added with the offsets themselves.
+        // In transaction protocol v2, TxnOffsetCommit adds the partition, and clients do not send this request.
         client_version: 0,
     };
     broker.transactions.ask_confirmed(question).await

@@ -3,7 +3,7 @@
 //! v2 PRODUCER_FENCED · v4 many transactions in one request, from brokers only, which may also just ask whether partitions
 //! belong to a transaction · v5 TRANSACTION_ABORTABLE.
 //!
-//! One partition that cannot be added fails all of its transaction: the others are answered with OPERATION_NOT_ATTEMPTED.
+//! If one partition cannot be added, the other partitions of its transaction fail with OPERATION_NOT_ATTEMPTED.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,7 +31,7 @@ pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: Decides::Br
 const FROM_BROKERS: i16 = 4;
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;
-/// The level of `transaction.version` that a broker speaks for its clients.
+/// The `transaction.version` level that a broker uses on behalf of its clients.
 const BROKERS_VERSION: i16 = 2;
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;
@@ -91,7 +91,7 @@ fn partitions(topics: &[AddPartitionsToTxnTopic]) -> BTreeSet<TopicPartition> {
     topics.iter().flat_map(of).collect()
 }
 
-/// What the client may not write to, or does not exist; `None` if there is nothing of that kind.
+/// The error of each partition if any is unauthorized or unknown, otherwise `None`.
 fn refuse(request: &Request<'_>, transaction: &AddPartitionsToTxnTransaction) -> Option<Verdicts> {
     let partitions = partitions(&transaction.topics);
     let from_client = request.version < FROM_BROKERS;
@@ -142,7 +142,7 @@ async fn ask(broker: &Broker, transaction: AddPartitionsToTxnTransaction, versio
     all(fenced_in(version, FENCED_FROM, error))
 }
 
-/// Old clients know one word for a producer that is not the newest.
+/// Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for request versions that predate it.
 pub(super) fn fenced_in(version: i16, known_from: i16, error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::ProducerFenced if version < known_from => ErrorCode::InvalidProducerEpoch,

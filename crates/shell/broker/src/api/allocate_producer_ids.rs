@@ -1,4 +1,4 @@
-//! AllocateProducerIds (key 67), version 0: a broker needs producer ids that nobody has.
+//! AllocateProducerIds (key 67), version 0: a broker requests a block of unused producer ids.
 //!
 //! The controller decides (`headwater_controller`, `allocate_producer_ids.rs`).
 

@@ -1,8 +1,8 @@
-//! AlterClientQuotas (key 49), versions 0 and 1: how much of the cluster users, clients and addresses may use.
+//! AlterClientQuotas (key 49), versions 0 and 1: changes the quotas of users, client ids and IP addresses.
 //!
 //! v1 flexible.
 //!
-//! The controller decides (`headwater_controller`, `alter_client_quotas.rs`). Names of hosts are looked up here before.
+//! The controller decides (`headwater_controller`, `alter_client_quotas.rs`). Host names are resolved here first.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;

@@ -1,9 +1,9 @@
 //! AlterConfigs (key 33), versions 0–2.
 //!
-//! v1 tells of throttling differently · v2 is flexible.
+//! v1 responds before throttling · v2 is flexible.
 //!
-//! A resource gets exactly the keys of the request and loses all others. This broker looks at the request first
-//! (`config_changes.rs`), the controller decides the rest (`headwater_controller`, `alter_configs.rs`).
+//! The request replaces all settings of a resource. This broker validates it first (`config_changes.rs`), and the controller decides
+//! the rest (`headwater_controller`, `alter_configs.rs`).
 
 use headwater_controller::{AlterConfigOp, AlterConfigs, AlterMode, ApiError, ConfigReplacement};
 use headwater_metadata::{ConfigResource, ResourceType};

@@ -1,6 +1,6 @@
-//! AlterPartition (key 56), versions 2–3 (KIP-497): a leader asks for other in-sync replicas.
+//! AlterPartition (key 56), versions 2–3 (KIP-497): a leader requests an ISR change.
 //!
-//! v3 the epoch in which each of them is registered (KIP-903).
+//! v3 the broker epoch of each ISR member (KIP-903).
 //!
 //! The controller decides (`headwater_controller`, `alter_partition.rs`).
 
@@ -20,7 +20,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if request.version < EPOCHS_FROM {
         for partition in message.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             let members = std::mem::take(&mut partition.new_isr).into_iter();
-            // An epoch that is not said is not compared.
+            // The controller does not check an unset broker epoch.
             let member = |broker_id| BrokerState { broker_id, ..BrokerState::default() };
             partition.new_isr_with_epochs = members.map(member).collect();
         }

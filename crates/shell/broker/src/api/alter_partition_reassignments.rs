@@ -25,7 +25,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let controller = request.controller();
     Ok(request.answerer.later(async move {
-        // Nothing is asked, so nothing can come too late.
+        // An empty request cannot time out.
         if message.topics.is_empty() {
             return AlterPartitionReassignmentsResponse::default();
         }

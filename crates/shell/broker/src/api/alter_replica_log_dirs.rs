@@ -1,6 +1,6 @@
 //! AlterReplicaLogDirs (key 34), versions 1–2: moves partitions between the node's log directories (KIP-113).
 //!
-//! v2 flexible. The answer says that the moves have begun; DescribeLogDirs shows how far they are.
+//! v2 flexible. The response means that the moves have started; DescribeLogDirs shows their progress.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -28,7 +28,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let broker = Arc::clone(request.broker);
     let allowed = request.allows(AclOperation::Alter, Resource::Cluster);
     Ok(request.answerer.later(async move {
-        // Of a partition that is named twice the last directory counts, as in the reference.
+        // If a partition is listed twice, the last directory applies, as in Kafka.
         let mut wanted: BTreeMap<(String, i32), String> = BTreeMap::new();
         for directory in message.dirs {
             for topic in &directory.topics {
@@ -47,7 +47,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let outcomes = join_all(outcomes).await;
         let mut results: Vec<AlterReplicaLogDirTopicResult> = Vec::new();
         for (((topic_name, index), path), outcome) in wanted.into_iter().zip(outcomes) {
-            // That it is not allowed is told once, by the authorizer.
+            // The authorizer has already logged an authorization failure.
             if let (true, Err(code)) = (allowed, outcome) {
                 tracing::warn!(topic = %topic_name, partition = index, %path, code = code.name(),
                     "Unable to alter log dirs");
@@ -76,12 +76,12 @@ async fn alter(broker: &Arc<Broker>, topic: &str, index: i32, path: &str) -> Res
     }
     match broker.replica(topic, index) {
         Ok(partition) => moves::alter(&broker.storage, &partition, &target).await,
-        // Not here yet: it will be created there.
+        // The partition does not exist yet. It will be created in the target directory.
         Err(ErrorCode::UnknownTopicOrPartition) => {
             broker.data.prefer(name, &target);
             Err(ErrorCode::UnknownTopicOrPartition)
         }
-        // A reassignment is about to bring it here.
+        // A reassignment is about to bring the partition to this broker.
         Err(ErrorCode::NotLeaderOrFollower) => {
             broker.data.prefer(name, &target);
             Err(ErrorCode::ReplicaNotAvailable)

@@ -1,7 +1,6 @@
-//! AlterUserScramCredentials (key 51), version 0 (KIP-554): who may log in by SCRAM.
+//! AlterUserScramCredentials (key 51), version 0 (KIP-554): sets and deletes SCRAM credentials.
 //!
-//! The controller decides (`headwater_controller`, `alter_user_scram_credentials.rs`). Passwords never come here, only what
-//! the client has made of them.
+//! The controller decides (`headwater_controller`, `alter_user_scram_credentials.rs`). The request contains only salted passwords.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::ApiError;
@@ -34,7 +33,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// The answer has an error for each user and none of its own.
+/// The response has an error for each user and no top-level error.
 fn failed(users: Vec<String>, error: &ApiError) -> AlterUserScramCredentialsResponse {
     let code = error.code;
     let result = |user| AlterUserScramCredentialsResult {

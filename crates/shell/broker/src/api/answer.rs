@@ -1,4 +1,4 @@
-//! From a response message to the bytes of an answer.
+//! Encodes response messages.
 
 use std::pin::Pin;
 
@@ -10,37 +10,34 @@ use super::Reply;
 use crate::metrics::requests::ErrorTally;
 use crate::request::Response;
 
-/// An answer that is not there yet.
+/// A pending response.
 pub type Answer = Pin<Box<dyn Future<Output = Response>>>;
 
-/// An answer with its length and header.
+/// An encoded response, including its length prefix and header.
 pub struct Encoded {
-    /// Its bytes.
     pub bytes: Vec<u8>,
-    /// The gaps in them where record bytes belong.
+    /// The positions in `bytes` where record data is to be inserted.
     pub gaps: Vec<Gap>,
-    /// What errors it tells of.
+    /// Counts of the error codes in the response.
     pub errors: ErrorTally,
-    /// Where in the bytes the client is told how long to wait.
+    /// The position of `throttle_time_ms` in `bytes`.
     pub throttle_time_at: Option<usize>,
 }
 
-/// What of a request its answer needs.
+/// The request header fields that are needed to encode the response.
 #[derive(Clone, Copy, Debug)]
 pub struct Answerer {
-    /// The API.
     pub key: ApiKey,
-    /// Version of the answer.
+    /// The API version of the response.
     pub version: i16,
-    /// What the client recognises its answer by.
     pub correlation_id: i32,
 }
 
 impl Answerer {
-    /// The whole answer.
+    /// Encodes the complete response frame.
     ///
     /// # Panics
-    /// If a handler filled in what the version cannot carry; that is a bug of the handler.
+    /// If a handler set a field that the version does not support, which is a bug in the handler.
     #[must_use]
     pub fn encode(&self, message: &impl Message) -> Encoded {
         let mut writer = Writer::with_capacity(256);
@@ -58,20 +55,20 @@ impl Answerer {
         Encoded { bytes, gaps, errors, throttle_time_at }
     }
 
-    /// The whole answer of a message that leaves nothing out.
+    /// Encodes a response that contains no file ranges.
     #[must_use]
     pub fn answer(&self, message: &impl Message) -> Response {
         let Encoded { bytes, errors, throttle_time_at, .. } = self.encode(message);
         Response { errors, throttle_time_at, ..Response::bytes(bytes) }
     }
 
-    /// The answer at once.
+    /// Responds immediately.
     #[must_use]
     pub fn now(&self, message: &impl Message) -> Reply {
         Reply::Now(self.answer(message))
     }
 
-    /// The answer when `message` is there.
+    /// Responds when `message` resolves.
     #[must_use]
     pub fn later<M: Message>(self, message: impl Future<Output = M> + 'static) -> Reply {
         Reply::Later(Box::pin(async move { self.answer(&message.await) }))

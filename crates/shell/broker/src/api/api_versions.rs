@@ -1,9 +1,9 @@
-//! ApiVersions (key 18), versions 0–4: what is served here, and which features are finalized.
+//! ApiVersions (key 18), versions 0–4: the supported API versions and the finalized features.
 //!
-//! v3 client software, features; flexible, but the answer's header never is · v4 feature ranges may begin at 0.
+//! v3 client software, features; flexible, except for the response header · v4 feature ranges may begin at 0.
 //!
-//! A version that is not served is answered all the same: in version 0, with UNSUPPORTED_VERSION and the versions of
-//! this very API, so that the client can ask again.
+//! An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range of ApiVersions, so that the client
+//! can retry.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_controller::features;
@@ -40,7 +40,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.now(&answer))
 }
 
-/// What is forwarded is served in the versions that the controller serves too (`DefaultApiVersionManager`).
+/// Limits a forwarded API to the versions that the controller also supports (`DefaultApiVersionManager`).
 fn limit(served: &mut Vec<ApiVersion>, key: ApiKey, (min, max): (i16, i16)) {
     served.retain_mut(|api| {
         if api.api_key == key.code() {
@@ -51,7 +51,7 @@ fn limit(served: &mut Vec<ApiVersion>, key: ApiKey, (min, max): (i16, i16)) {
     });
 }
 
-/// The answer to a version that is not served.
+/// The response to an unsupported request version.
 pub(super) fn unsupported_version(answerer: Answerer) -> Reply {
     let answer = ApiVersionsResponse {
         error_code: ErrorCode::UnsupportedVersion.code(),
@@ -69,7 +69,7 @@ fn advertised(row: &Row) -> ApiVersion {
 fn answer(scope: Scope, version: i16, image: &Image, kraft_version: i16) -> ApiVersionsResponse {
     let supported = features::stated().map(|(name, range)| SupportedFeatureKey {
         name: name.to_owned(),
-        // Clients before version 4 take a range that begins at 0 for an error.
+        // Clients before version 4 reject a range that begins at 0.
         min_version: if version < 4 { range.min.max(1) } else { range.min },
         max_version: range.max,
     });
@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_has_a_row_is_advertised_and_nothing_else() {
+    fn only_apis_with_a_handler_are_advertised() {
         let answer = answer(Scope::Broker, 4, &Image::default(), 1);
         let keys: Vec<i16> = answer.api_keys.iter().map(|api| api.api_key).collect();
         let served = ROWS.iter().filter(|row| row.serves(Scope::Broker)).map(|row| row.key.code());

@@ -1,4 +1,4 @@
-//! What handlers ask about their client before they answer: the operations and resources of `KafkaApis` and `ControllerApis`.
+//! Authorization checks for request handlers, with the operations and resources of `KafkaApis` and `ControllerApis`.
 
 use headwater_base::{AclOperation, ErrorCode, Resource, Uuid};
 use headwater_controller::ApiError;
@@ -7,7 +7,7 @@ use headwater_metadata::ResourceType;
 use super::Request;
 use crate::request::Peer;
 
-/// In place of the authorized operations where the request did not ask for them.
+/// The value of `authorized_operations` if the request did not ask for them.
 pub const UNASKED: i32 = i32::MIN;
 
 impl<B> Request<'_, B> {
@@ -17,7 +17,7 @@ impl<B> Request<'_, B> {
         self.peer.allows(operation, resource)
     }
 
-    /// The same where a refusal is none: see [`Peer::allows_silently`].
+    /// Like [`Self::allows`], but does not log a denial: see [`Peer::allows_silently`].
     #[must_use]
     pub fn allows_silently(&self, operation: AclOperation, resource: Resource<'_>) -> bool {
         self.peer.allows_silently(operation, resource)
@@ -44,7 +44,7 @@ impl<B> Request<'_, B> {
     /// For requests that need an operation on the cluster as a whole.
     ///
     /// # Errors
-    /// CLUSTER_AUTHORIZATION_FAILED, for the whole answer.
+    /// CLUSTER_AUTHORIZATION_FAILED, as the top-level error.
     pub fn check_cluster(&self, operation: AclOperation) -> Result<(), ApiError> {
         if self.allows(operation, Resource::Cluster) {
             return Ok(());
@@ -55,10 +55,10 @@ impl<B> Request<'_, B> {
     }
 }
 
-/// For configurations: those of topics and groups belong to these, all others to the cluster.
+/// Authorizes access to a configuration: by the topic or group for those resource types, otherwise by the cluster.
 ///
 /// # Errors
-/// What is answered about the resource.
+/// The authorization error for the resource.
 pub fn check_config(
     peer: &Peer,
     operation: AclOperation,

@@ -1,6 +1,6 @@
 //! BrokerRegistration (key 62), versions 0–4: a broker has started.
 //!
-//! v1 migration from ZooKeeper, which is refused · v2 log directories · v3 the epoch before · v4 ranges of features may begin at 0.
+//! v1 migration from ZooKeeper, which is rejected · v2 log directories · v3 previous broker epoch · v4 feature ranges may begin at 0.
 //!
 //! The controller decides (`headwater_controller`, `register_broker.rs`).
 

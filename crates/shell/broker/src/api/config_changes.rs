@@ -1,7 +1,7 @@
-//! What a broker does with changes of configuration before it asks the controller (`kafka.server.ConfigAdminManager`).
+//! Broker-side preprocessing of configuration changes, before they go to the controller (`kafka.server.ConfigAdminManager`).
 //!
-//! It refuses what no controller could mend (a resource or a key that is named twice, values that are missing), sets levels
-//! of its own log, and checks what a broker's keys mean: the controller takes its word.
+//! The broker rejects malformed requests (duplicate resources or settings, missing values), sets its own log levels, and validates
+//! broker settings. The controller does not repeat that validation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,11 +18,11 @@ use crate::loggers::{LogLevel, ROOT};
 use crate::shared_server::SharedServer;
 use crate::tls::renewal;
 
-/// A key of a request.
+/// One setting in a request.
 #[derive(Clone, Debug)]
 pub(super) struct Key {
     pub name: String,
-    /// The number of an [`AlterConfigOp`], or of nothing.
+    /// An [`AlterConfigOp`] code, possibly an invalid one.
     pub operation: i8,
     pub value: Option<String>,
 }
@@ -35,12 +35,12 @@ pub(super) struct Asked {
     pub keys: Vec<Key>,
 }
 
-/// How a request changes what is there.
+/// How a request changes the existing configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Style {
-    /// The keys of the request are all that will be (AlterConfigs).
+    /// The request replaces all settings (AlterConfigs).
     Replacing,
-    /// Each key is changed by an operation (IncrementalAlterConfigs).
+    /// Each setting is changed by an operation (IncrementalAlterConfigs).
     Incremental,
 }
 
@@ -52,7 +52,7 @@ fn invalid_config(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidConfig, message)
 }
 
-/// For each resource what is to be answered, or `None` when the controller has to be asked.
+/// The result for each resource, or `None` if the controller must decide.
 pub(super) fn prepare(
     request: &ControllerRequest<'_>,
     style: Style,
@@ -65,7 +65,7 @@ pub(super) fn prepare(
         if twice(it) {
             return Some(Err(invalid_request("Each resource must appear at most once.")));
         }
-        // A broker that passes something on has looked at it, and may be the one that it is about.
+        // The forwarding broker has validated the change, which may concern that broker's own settings.
         let examined = if request.peer.is_forwarded { Ok(true) } else { examine(request, style, mode, it) };
         match examined {
             Ok(true) => {
@@ -78,7 +78,7 @@ pub(super) fn prepare(
     asked.iter().map(one).collect()
 }
 
-/// What is answered about a resource; both requests have the same fields for it.
+/// The result for one resource; both APIs use the same fields.
 pub(super) struct Outcome {
     pub error_code: i16,
     pub error_message: Option<String>,
@@ -91,7 +91,7 @@ pub(super) fn left<'a>(asked: &'a [Asked], prepared: &[Option<Result<(), ApiErro
     asked.iter().zip(prepared).filter(|(_, result)| result.is_none()).map(|(asked, _)| asked).collect()
 }
 
-/// Puts together what was decided here and what the controller `decided` about the rest.
+/// Merges the local results with those that the controller `decided`.
 pub(super) fn outcomes(
     asked: Vec<Asked>,
     prepared: Vec<Option<Result<(), ApiError>>>,
@@ -112,7 +112,7 @@ pub(super) fn outcomes(
     })
 }
 
-/// True when the controller has to be asked.
+/// Validates one resource's change. Returns true if it must go to the controller.
 fn examine(
     request: &ControllerRequest<'_>,
     style: Style,
@@ -145,7 +145,7 @@ fn examine(
             check_broker(request, style, mode, asked).map(|()| true)
         }
         ResourceType::BROKER_LOGGER if style == Style::Incremental => {
-            // No controller is asked, so nobody else sees to it. On its own listener Kafka wants the right of a broker.
+            // The controller never sees this change, so authorize it here. On a controller listener Kafka requires CLUSTER_ACTION.
             let operation =
                 if mode.direct { AclOperation::ClusterAction } else { AclOperation::AlterConfigs };
             check_config(request.peer, operation, asked.kind, &asked.name)?;
@@ -160,7 +160,7 @@ fn node_id(name: &str) -> Result<i32, ApiError> {
     name.parse().map_err(|_| invalid_request(format!("Node id must be an integer, but it is: {name}")))
 }
 
-/// Whether this broker, or every broker, could be configured so.
+/// Validates a change to this broker's settings or to the cluster-wide defaults.
 fn check_broker(
     request: &ControllerRequest<'_>,
     style: Style,
@@ -175,7 +175,7 @@ fn check_broker(
     let held = |resource: &ConfigResource, of_one| {
         let mut entries =
             image.configs.of(resource).map_or_else(Configs::new, |it| dynamic_entries(it, of_one));
-        // The cluster's defaults from its first start are no dynamic configuration of Kafka's.
+        // The cluster defaults recorded at the first start are not dynamic settings in Kafka.
         entries.retain(|name, _| !is_read_only(name));
         entries
     };
@@ -188,10 +188,10 @@ fn check_broker(
     if let Some(unknown) = asked.keys.iter().find(|key| AlterConfigOp::from_code(key.operation).is_none()) {
         return Err(invalid_request(format!("Unknown operations type {}", unknown.operation)));
     }
-    // Who comes to the controller may only shorten this list, and the controller itself sees to it.
+    // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the controller checks that.
     let mut keys = asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
     keys.try_for_each(|key| operate(&mut entries, key))?;
-    // Unlike in Kafka those defaults can change for all brokers: they grow with the cluster.
+    // Unlike in Kafka, the recorded cluster defaults can be changed cluster-wide, to grow with the cluster.
     if !of_one {
         let valid = dynamic_entries(&entries, false);
         entries.retain(|name, _| !(is_read_only(name) && valid.contains_key(name)));
@@ -204,7 +204,7 @@ fn check_broker(
         other: if of_one { &held_all } else { &held_own },
     };
     check_broker_change(&change).map_err(invalid_request)?;
-    // Who may not change it is refused by the controller, and learns nothing of this node's files here.
+    // The controller will reject an unauthorized client, which must not learn about this node's files here.
     if check_config(request.peer, AclOperation::AlterConfigs, asked.kind, &asked.name).is_err() {
         return Ok(());
     }
@@ -251,7 +251,7 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Sets levels of this node's log (`kafka.server.logger.RuntimeLoggerManager`).
+/// Sets this node's log levels (`kafka.server.logger.RuntimeLoggerManager`).
 fn alter_loggers(broker: &SharedServer, validate_only: bool, asked: &Asked) -> Result<(), ApiError> {
     let id = node_id(&asked.name)?;
     if id != broker.node_id.0 {
@@ -271,7 +271,7 @@ fn alter_loggers(broker: &SharedServer, validate_only: bool, asked: &Asked) -> R
     Ok(())
 }
 
-/// The level that a logger is to have; none of its own after a deletion.
+/// The new level of a logger, or `None` for a DELETE operation.
 fn level(broker: &SharedServer, key: &Key) -> Result<Option<LogLevel>, ApiError> {
     let logger = &key.name;
     let must_exist = || match broker.loggers.exists(logger) {

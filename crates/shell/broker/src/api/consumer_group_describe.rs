@@ -1,7 +1,6 @@
-//! ConsumerGroupDescribe (key 69), versions 0–1: groups of the consumer protocol with their members, what these own and
-//! what they shall own (KIP-848).
+//! ConsumerGroupDescribe (key 69), versions 0–1: consumer groups with their members' current and target assignments (KIP-848).
 //!
-//! v1 the type of each member: of which protocol it is in a group that migrates (KIP-1099).
+//! v1 member type: the protocol that each member of a migrating group uses (KIP-1099).
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -21,7 +20,7 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::ConsumerGroupDescribe, decides: Decides::Broker(handle) };
 
-/// Said of a group that has a topic which the client may not describe.
+/// The error message for a group with a topic that the client may not describe.
 const HIDDEN_TOPIC: &str = "The group has topics that the client is not authorized to describe.";
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -37,7 +36,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         .group_ids
         .into_iter()
         .partition(|group| request.allows(AclOperation::Describe, Resource::Group(group)));
-    // Nobody can have a group without a name; the reference says so first.
+    // An empty group id is invalid. Kafka lists these errors before the described groups.
     let (named, nameless): (Vec<String>, Vec<String>) =
         allowed.into_iter().partition(|group| !group.is_empty());
     let denied = denied.into_iter().map(|group| refused(group, ErrorCode::GroupAuthorizationFailed));
@@ -70,7 +69,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Whether a member owns, or shall own, partitions of a topic that the client may not describe.
+/// Whether a current or target assignment includes a topic that the client may not describe.
 fn has_hidden_topic(peer: &Peer, group: &DescribedGroup) -> bool {
     let assignments = group.members.iter().flat_map(|member| [&member.assignment, &member.target_assignment]);
     let mut topics = assignments.flat_map(|assignment| &assignment.topic_partitions);

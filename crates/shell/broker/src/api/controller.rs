@@ -1,5 +1,5 @@
-//! How a request reaches the controller: a client's through a broker, which forwards it, or on the controller's own listener; a node's
-//! there only.
+//! Submits requests to the controller. Client requests arrive through a forwarding broker or on the controller listener; requests from
+//! nodes arrive only on that listener.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use super::{Close, ControllerRequest, Reply, Scope};
 use crate::quorum::SubmitError;
 use crate::shared_server::SharedServer;
 
-/// The controller, as one request reaches it.
+/// One request's handle to the controller.
 #[derive(Clone)]
 pub(super) struct ControllerChannel {
     server: Arc<SharedServer>,
@@ -21,12 +21,12 @@ pub(super) struct ControllerChannel {
 }
 
 impl ControllerRequest<'_> {
-    /// The way to the controller, for as long as the answer takes.
+    /// A controller handle that can be kept until the response is ready.
     pub(super) fn controller(&self) -> ControllerChannel {
         ControllerChannel { server: Arc::clone(self.server), scope: self.peer.scope }
     }
 
-    /// An operation that counts for the client's quota of changes. From a version on clients know that they may be refused for it.
+    /// Subjects an operation to the client's controller mutation quota. From version `refused_from` on, the quota can reject it.
     pub(super) fn of_client<O>(&self, operation: O, refused_from: i16) -> OfClient<O> {
         let client = MutatingClient {
             user: self.peer.principal.name.to_string(),
@@ -38,11 +38,11 @@ impl ControllerRequest<'_> {
 }
 
 impl ControllerRequest<'_> {
-    /// Answers what only nodes of the cluster ask: the active controller decides. `failed` makes the answer to a node that may not
-    /// ask, or that nobody answers.
+    /// Submits an inter-node request to the active controller. `failed` builds the response if the sender is unauthorized or the
+    /// submission fails.
     ///
     /// # Errors
-    /// A body that cannot be read.
+    /// If the body cannot be decoded.
     pub(super) fn of_node<R>(&self, body: &[u8], failed: fn(ErrorCode) -> R::Response) -> Result<Reply, Close>
     where
         R: Request + Operation<Answer = <R as Request>::Response>,
@@ -51,7 +51,7 @@ impl ControllerRequest<'_> {
         Ok(self.asked_by_node(message, failed))
     }
 
-    /// The same with a message that is read.
+    /// Like [`Self::of_node`], for a decoded message.
     pub(super) fn asked_by_node<R>(&self, message: R, failed: fn(ErrorCode) -> R::Response) -> Reply
     where
         R: Request + Operation<Answer = <R as Request>::Response>,
@@ -67,11 +67,11 @@ impl ControllerRequest<'_> {
 }
 
 impl ControllerChannel {
-    /// Asks the controller. `timeout_ms` bounds how long the question may wait for the controller, not how long its effect may
-    /// take; it has passed at once when it is not positive.
+    /// Submits an operation. `timeout_ms` limits the wait for the controller, not the time to apply the result. A timeout that is not
+    /// positive expires immediately.
     ///
     /// # Errors
-    /// What the client is told.
+    /// The error to return to the client.
     pub(super) async fn ask<O: Operation>(
         &self,
         operation: O,
@@ -96,8 +96,8 @@ impl ControllerChannel {
         })
     }
 
-    /// What the client is told of an error. A controller's listener says that this one is not active, so that the client looks
-    /// for another one (`ControllerExceptions.newWrongControllerException`); a broker keeps that to itself.
+    /// Converts an error for the client. A controller listener returns NOT_CONTROLLER, so that the client looks for the active
+    /// controller (`ControllerExceptions.newWrongControllerException`); a broker listener hides that error.
     pub(super) fn told(&self, error: &SubmitError) -> ApiError {
         match (self.scope, error) {
             (Scope::Controller, SubmitError::NotController) => {

@@ -1,6 +1,6 @@
 //! CreateAcls (key 30), versions 1 to 3 (`AclApis.handleCreateAcls`).
 //!
-//! The controller decides (`headwater_controller`, `create_acls.rs`) about what is not refused here.
+//! The controller decides (`headwater_controller`, `create_acls.rs`) on the ACLs that pass validation here.
 
 use headwater_base::ErrorCode;
 use headwater_base::acl::{
@@ -45,13 +45,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// What fails the request as a whole.
+/// Checks for errors that fail the whole request.
 fn check(request: &ControllerRequest<'_>, message: &CreateAclsRequest) -> Result<(), ApiError> {
     request.check_cluster(AclOperation::Alter)?;
     if !request.server.authorizer.has_acls() {
         return Err(ApiError::new(ErrorCode::SecurityDisabled, "No Authorizer is configured."));
     }
-    // Kafka cannot even make an ACL of these words for filters.
+    // ANY and MATCH are valid only in filters; Kafka fails to construct an ACL from them.
     let is_filter = |it: &AclCreation| {
         it.resource_type == AclResourceType::Any.code()
             || [PatternType::Any.code(), PatternType::Match.code()].contains(&it.resource_pattern_type)

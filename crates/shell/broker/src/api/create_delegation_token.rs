@@ -1,6 +1,7 @@
-//! CreateDelegationToken (key 38), versions 1 to 3 (KIP-48): a secret with which others log in as its owner, for a time.
+//! CreateDelegationToken (key 38), versions 1 to 3 (KIP-48): creates a temporary secret that authenticates as its owner.
 //!
-//! Version 3 names another owner than who asks (KIP-373). The controller decides (`headwater_controller`, `delegation_tokens.rs`).
+//! In version 3 the owner may differ from the requester (KIP-373). The controller decides (`headwater_controller`,
+//! `delegation_tokens.rs`).
 
 use headwater_base::{AclOperation, ErrorCode, Principal, Resource};
 use headwater_controller::{CreateDelegationToken, CreatedToken};
@@ -78,7 +79,8 @@ fn check(request: &ControllerRequest<'_>, wanted: &CreateDelegationToken) -> Res
     if !is_own && !request.allows(AclOperation::CreateTokens, Resource::User(&wanted.owner.to_string())) {
         return Err(ErrorCode::DelegationTokenAuthorizationFailed);
     }
-    // Kafka takes an owner of any type, and lets him in as the user of that name: past an ACL that denies tokens of that user.
+    // Kafka accepts an owner of any principal type and authenticates it as the user of that name, which bypasses an ACL that denies
+    // tokens for that user.
     if wanted.renewers.iter().chain([&wanted.owner]).any(|principal| principal.kind != "User") {
         return Err(ErrorCode::InvalidPrincipalType);
     }

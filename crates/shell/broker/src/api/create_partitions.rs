@@ -2,8 +2,8 @@
 //!
 //! v1 changes nothing on the wire · v2 flexible · v3 refused beyond a quota (KIP-599).
 //!
-//! The controller decides (`headwater_controller`, `create_partitions.rs`); the answer comes when the partitions are
-//! committed and this node leads them.
+//! The controller decides (`headwater_controller`, `create_partitions.rs`). The response is sent once the partitions are committed and
+//! this node leads them.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;
@@ -29,7 +29,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.later(async move {
         let names: Vec<String> = message.topics.iter().map(|topic| topic.name.clone()).collect();
         let timeout_ms = message.timeout_ms;
-        // Nothing is asked, so nothing can come too late.
+        // An empty request cannot time out.
         if names.is_empty() {
             return CreatePartitionsResponse { results: denied, ..CreatePartitionsResponse::default() };
         }

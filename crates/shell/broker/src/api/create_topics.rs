@@ -1,9 +1,9 @@
 //! CreateTopics (key 19), versions 2–7.
 //!
-//! v4 −1 for the cluster's defaults · v5 configuration in the answer · v6 refused beyond a quota (KIP-599) · v7 topic ids.
+//! v4 −1 for the cluster's defaults · v5 configuration in the response · v6 rejected over quota (KIP-599) · v7 topic ids.
 //!
-//! The controller decides (`headwater_controller`, `create_topics.rs`); the answer comes when the topics are committed
-//! and this node serves them.
+//! The controller decides (`headwater_controller`, `create_topics.rs`). The response is sent once the topics are committed and this
+//! node serves them.
 
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::OfClient;
@@ -79,7 +79,7 @@ fn take_denied(
     results
 }
 
-/// Leaves out what a client may not know of a topic that it has created.
+/// Removes the configuration of a created topic from the response, for a client without DESCRIBE_CONFIGS.
 fn hide_config(topic: &mut CreatableTopicResult) {
     *topic = CreatableTopicResult {
         name: std::mem::take(&mut topic.name),

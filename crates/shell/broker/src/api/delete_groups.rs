@@ -19,7 +19,7 @@ pub const ROW: Row = Row { key: ApiKey::DeleteGroups, decides: Decides::Broker(h
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: DeleteGroupsRequest = request.decode(body)?;
     let broker = Arc::clone(request.broker);
-    // A group that is named twice is deleted once and answered once, as the reference's set does.
+    // A group that is listed twice is deleted once and gets one result, as in Kafka.
     let mut seen = std::collections::BTreeSet::new();
     message.groups_names.retain(|group| seen.insert(group.clone()));
     let (allowed, denied): (Vec<_>, Vec<_>) = message

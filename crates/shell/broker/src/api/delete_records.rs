@@ -1,12 +1,12 @@
-//! DeleteRecords (key 21), versions 0–2: lets partitions begin later (KIP-107).
+//! DeleteRecords (key 21), versions 0–2: advances log start offsets (KIP-107).
 //!
 //! v2 flexible. An offset of −1 is the high watermark.
 //!
-//! Differs from Kafka in one point: the new starts are in `log-start-offset-checkpoint` before the answer, so that a kill
-//! does not bring the records back; Kafka writes that file once a minute.
+//! Difference from Kafka: the new offsets are written to `log-start-offset-checkpoint` before the response, so that a crash does not
+//! bring the records back. Kafka writes that file once a minute.
 //!
-//! Followers hear of the new start with their next fetch, and tell with the one after that that they have it too. The answer waits for
-//! all whose brokers are at work, as long as the client allows.
+//! Followers learn the new log start offset in their next fetch and confirm it in the one after. The response waits for all followers
+//! on live brokers, up to the request timeout.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -30,7 +30,7 @@ use crate::replication::isr::eligible;
 
 pub const ROW: Row = Row { key: ApiKey::DeleteRecords, decides: Decides::Broker(handle) };
 
-/// Where the logs of all replicas begin, and what went wrong.
+/// The low watermark and error code of one partition.
 #[derive(Clone, Copy)]
 struct Outcome {
     low_watermark: Offset,
@@ -45,7 +45,7 @@ impl From<ErrorCode> for Outcome {
 
 type Outcomes = BTreeMap<(String, i32), Outcome>;
 
-/// A partition whose log begins at `start` here.
+/// A partition whose local log start offset was advanced to `start`.
 #[derive(Clone)]
 struct Deletion {
     partition: Arc<Partition>,
@@ -60,7 +60,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let patience = Duration::from_millis(u64::try_from(message.timeout_ms).unwrap_or(0));
     let deadline = broker.runtime.now() + patience;
     Ok(request.answerer.later(async move {
-        // Of a partition that is named twice the last offset counts, as in the reference.
+        // If a partition is listed twice, the last offset applies, as in Kafka.
         let mut wanted: BTreeMap<(String, i32), Offset> = BTreeMap::new();
         for topic in &message.topics {
             for partition in &topic.partitions {
@@ -101,7 +101,7 @@ fn delete(broker: &Broker, topic: &str, index: i32, offset: Offset) -> Result<De
 }
 
 impl Deletion {
-    /// Waits until the other replicas have made it too.
+    /// Waits until the other replicas have also advanced their log start offsets.
     async fn everywhere(self, broker: &Broker, deadline: Tick) -> Outcome {
         let look = || self.partition.wait_for_deletion(self.start, &eligible(broker));
         let waited = match look() {
@@ -113,14 +113,14 @@ impl Deletion {
             Err(error) => Err(error),
         };
         match waited.and_then(|()| look()) {
-            // A replica that has come to life since has not said where its log begins.
+            // A replica that came online in the meantime has not reported its log start offset yet.
             Ok((lowest, _)) => Outcome { low_watermark: lowest.max(self.start), error: ErrorCode::None },
             Err(error) => error.into(),
         }
     }
 }
 
-/// Writes the new starts down, for each directory once.
+/// Checkpoints the new log start offsets, with one write per directory.
 async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
     let mut moved: Vec<Arc<Partition>> = deletions.into_iter().map(|it| it.partition).collect();
     while let Some(first) = moved.first() {
@@ -130,8 +130,8 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         moved = elsewhere;
         let (disk, of_job, partitions) = (Arc::clone(&directory.disk), Arc::clone(&directory), here.clone());
         let write = move || {
-            // An exchange of directories that is not going to take place is taken back first: a kill in the middle of it
-            // would let the copy count, which begins where the log began before.
+            // First let an abandoned directory swap roll back: a crash during the swap would promote the future replica, which has the
+            // old log start offset.
             partitions.iter().for_each(|it| drop(it.reshaping()));
             of_job.checkpoints.write_starts(&*disk, partitions)
         };
@@ -141,11 +141,11 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         });
         for partition in here {
             if written.is_ok() && !Arc::ptr_eq(&partition.directory(), &directory) {
-                // It was moved meanwhile, and what was written here says nothing of it.
+                // The partition moved to another directory meanwhile, so this checkpoint does not cover it.
                 moved.push(partition);
                 continue;
             }
-            // Nor is anything written of one that was closed meanwhile: its records may come back.
+            // The checkpoint also omits a partition that was closed meanwhile, so its records may come back.
             let kept = written.and_then(|()| partition.offsets(LeaderEpoch::NONE).map(drop));
             if let Err(why) = kept {
                 outcomes.insert((partition.name.topic.clone(), partition.name.partition.0), why.into());

@@ -2,8 +2,8 @@
 //!
 //! v5 error messages; refused beyond a quota (KIP-599) · v6 topics by id.
 //!
-//! The controller decides (`headwater_controller`, `delete_topics.rs`); when the answer comes, this node serves the
-//! topics no more, and their folders have lost their names.
+//! The controller decides (`headwater_controller`, `delete_topics.rs`). When the response is sent, this node no longer serves the
+//! topics, and their directories have been renamed.
 
 use headwater_base::{AclOperation, ErrorCode, Resource, Uuid};
 use headwater_controller::{ApiError, DeleteTopics, OfClient};

@@ -1,6 +1,6 @@
-//! DescribeAcls (key 29), versions 1 to 3: the ACLs that a filter takes, by resource (`AclApis.handleDescribeAcls`).
+//! DescribeAcls (key 29), versions 1 to 3: the ACLs that match a filter, by resource (`AclApis.handleDescribeAcls`).
 //!
-//! The reference has them in the order of a Java hash map, which is another one in each process; here they stand by resource.
+//! Kafka returns them in hash map order, which differs between processes; here they are sorted by resource.
 
 use std::collections::BTreeMap;
 

@@ -20,12 +20,12 @@ use super::{Close, Decides, Reply, Request, Row};
 
 pub const ROW: Row = Row { key: ApiKey::DescribeClientQuotas, decides: Decides::Broker(handle) };
 
-/// What a component of the filter asks of its part of an entity.
+/// How a filter component matches one part of a quota entity.
 #[derive(Clone, Copy)]
 enum Match<'a> {
     /// This name, or the default entity.
     Exact(Option<&'a str>),
-    /// Any.
+    /// Any name.
     Specified,
 }
 
@@ -103,7 +103,7 @@ fn entries(quotas: &QuotasImage, filter: &BTreeMap<&str, Match<'_>>, strict: boo
                 (Some(_), Match::Specified) => true,
             })
     };
-    // The reference goes through the map of all entities and leaves out the others.
+    // Kafka iterates over the hash map of all entities and filters it, which determines the order.
     let all = order_by_hash(quotas.iter().collect(), 1, |(entity, _)| quota_entity::hash(entity));
     let found = all.into_iter().filter(|(entity, _)| matches(entity));
     found.map(|(entity, values)| entry(entity, values)).collect()

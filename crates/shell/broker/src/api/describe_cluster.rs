@@ -2,7 +2,7 @@
 //!
 //! v1 endpoint type: brokers or controllers (KIP-919) · v2 fenced brokers.
 //!
-//! A broker's listener tells of brokers, a controller's of controllers.
+//! A broker listener returns brokers, a controller listener returns controllers.
 
 use headwater_base::AclOperation;
 use headwater_base::error_code::ErrorCode;
@@ -23,7 +23,7 @@ const CONTROLLERS: i8 = 2;
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeClusterRequest = request.decode(body)?;
-    // A controller tells only administrators where the controllers are.
+    // Listing the controllers requires ALTER on the cluster.
     if request.peer.scope == Scope::Controller
         && let Err(error) = request.check_cluster(AclOperation::Alter)
     {
@@ -54,7 +54,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.now(&answer))
 }
 
-/// Version 0 does not know the codes.
+/// Builds an error response. Version 0 lacks the endpoint type errors and gets INVALID_REQUEST.
 fn refuse(version: i16, error: ErrorCode, why: String) -> DescribeClusterResponse {
     let error = if version == 0 { ErrorCode::InvalidRequest } else { error };
     DescribeClusterResponse {
@@ -71,8 +71,8 @@ fn describe(request: &ControllerRequest<'_>, message: &DescribeClusterRequest) -
         Scope::Broker => brokers(&image, listener, message.include_fenced_brokers),
         Scope::Controller => controllers(&image, listener),
     };
-    // To brokers any one that is alive is as good as the controller, as all forward; a controller names the leader.
-    // A node that is not in the list would confuse the client.
+    // All brokers forward requests, so a broker reports any live broker as the controller; a controller reports the quorum leader. A
+    // node that is not in the list would confuse the client.
     let own = request.server.node_id.0;
     let alive = |wanted: i32| nodes.iter().any(|node| node.broker_id == wanted && !node.is_fenced);
     let controller_id = match request.peer.scope {

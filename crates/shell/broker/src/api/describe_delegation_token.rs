@@ -1,7 +1,7 @@
 //! DescribeDelegationToken (key 41), versions 1 to 3 (KIP-48): tokens with their secrets (`DelegationTokenManager.filterToken`).
 //!
-//! Version 3 tells who asked for each (KIP-373). They stand by their ids; the reference has the order of a hash map. Its controllers
-//! advertise this API and do not answer it; ours answer.
+//! Version 3 adds the requester (KIP-373). Tokens are sorted by id; Kafka uses hash map order. Kafka's controllers advertise this API
+//! but do not handle it; ours do.
 
 use std::collections::BTreeSet;
 
@@ -55,7 +55,7 @@ fn tokens(
     Ok(tokens.map(|token| described(token, key.hmac(&token.token_id), request.version)).collect())
 }
 
-/// Its owner, who asked for it, and its renewers.
+/// The token's owner, requester and renewers.
 fn concerned(token: &DelegationTokenRecord) -> impl Iterator<Item = &String> {
     [&token.owner, &token.requester].into_iter().chain(&token.renewers)
 }

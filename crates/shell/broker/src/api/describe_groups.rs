@@ -1,6 +1,6 @@
 //! DescribeGroups (key 15), versions 0–6: classic groups with their members.
 //!
-//! v3 authorized operations · v4 static members · v6 a group that does not exist is an error with words (KIP-1043).
+//! v3 authorized operations · v4 static members · v6 an unknown group is an error with a message (KIP-1043).
 
 use std::rc::Rc;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
-//! DescribeLogDirs (key 35), versions 1–5: what lies in the node's log directories (KIP-113).
+//! DescribeLogDirs (key 35), versions 1–5: the replicas in the node's log directories (KIP-113).
 //!
-//! v2 flexible · v3 error of the whole answer · v4 total and usable bytes (KIP-827) · v5 cordoned directories (KIP-1066).
+//! v2 flexible · v3 top-level error · v4 total and usable bytes (KIP-827) · v5 cordoned directories (KIP-1066).
 //!
-//! The sizes of logs that rest are looked up on disk, so the work is done by the directories' background threads.
+//! The sizes of idle logs are read from disk, so the work runs on the directories' background threads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -49,8 +49,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Where a partition lies and where it is moved to. That is looked up once, before the first directory is described: a move
-/// that ends meanwhile would else be seen neither under way nor done.
+/// A replica's current directory and its move, if any. Looked up once before any directory is described; otherwise a move that
+/// completes meanwhile would appear neither in progress nor complete.
 struct Lying {
     partition: Arc<Partition>,
     holder: Arc<LogDirectory>,
@@ -59,7 +59,7 @@ struct Lying {
 
 impl Lying {
     fn find(broker: &Broker, partition: Arc<Partition>) -> Self {
-        // In this order: a move stays in the list until the partition lies where it was moved to.
+        // The order matters: a move stays listed until the partition is in its target directory.
         let moving = broker.storage.moves.of(&partition);
         let holder = partition.directory();
         let moving = moving.filter(|moving| !Arc::ptr_eq(&moving.target, &holder));
@@ -67,7 +67,7 @@ impl Lying {
     }
 }
 
-/// The partitions that are asked for and are here; all without a list.
+/// The requested partitions that this broker hosts; all of them if the topic list is null.
 fn partitions(broker: &Broker, topics: Option<Vec<DescribableLogDirTopic>>) -> Vec<Arc<Partition>> {
     let Some(topics) = topics else { return broker.partitions.all() };
     let mut wanted: BTreeMap<String, BTreeSet<i32>> = BTreeMap::new();
@@ -112,7 +112,7 @@ fn describe(broker: &Broker, directory: &Arc<LogDirectory>, wanted: &[Lying]) ->
         let current = here.map(|size| described(partition, size, 0, false));
         let future = moving.as_ref().filter(|moving| Arc::ptr_eq(&moving.target, directory));
         let future = future.and_then(|moving| {
-            // One that ended since has all that the log has.
+            // If the move has completed since, the future replica has the whole log.
             let Some((end, bytes)) = moving.standing() else {
                 return size(partition).map(|size| described(partition, size, 0, true));
             };
@@ -139,7 +139,7 @@ fn describe(broker: &Broker, directory: &Arc<LogDirectory>, wanted: &[Lying]) ->
     }
 }
 
-/// The lag of the current replica is none: it has all that is committed.
+/// Builds the entry for one replica. The current replica has no lag, because it has all committed records.
 fn described(
     partition: &Partition,
     partition_size: i64,

@@ -1,4 +1,4 @@
-//! DescribeProducers (key 61), version 0: who writes to a partition, and which transactions are open (KIP-664). Followers answer too.
+//! DescribeProducers (key 61), version 0: a partition's producers and open transactions (KIP-664). Followers also respond.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};

@@ -3,7 +3,7 @@
 //! v1 when replicas fetched and caught up (KIP-836) · v2 directory ids, error messages, and where the voters listen
 //! (KIP-853).
 //!
-//! Exactly the one partition of the metadata log can be asked for.
+//! Only the single partition of the metadata log can be requested.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::quorum::QuorumDescription;
 pub const ROW: Row = Row { key: ApiKey::DescribeQuorum, decides: Decides::Controller(handle) };
 
 const PARTITION: i32 = 0;
-/// From here on the answer tells directories and listeners.
+/// The first version whose response has directory ids and listeners.
 const FIRST_VERSION_WITH_NODES: i16 = 2;
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -37,7 +37,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.later(async move {
         match server.quorum.describe().await {
             Some(description) => describe(server.node_id, &description, version),
-            // It was forwarded, and no controller has answered.
+            // The request was forwarded, and no controller responded.
             None if scope == Scope::Broker => refused(ErrorCode::RequestTimedOut),
             None => response(failed(PARTITION, ErrorCode::NotLeaderOrFollower), Vec::new()),
         }

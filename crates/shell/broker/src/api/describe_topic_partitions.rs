@@ -1,8 +1,7 @@
 //! DescribeTopicPartitions (key 75), version 0 (KIP-966): topics in pages.
 //!
-//! Topics come in the order of their names, partitions in the order of their indexes, until the limit is reached; the
-//! cursor of the answer says where the next page begins. Names that do not exist come after all others of the page and
-//! do not count.
+//! Topics are sorted by name and partitions by index, up to the limit; the response's cursor marks the start of the next page. Unknown
+//! and unauthorized topics do not count toward the limit, and unauthorized ones come last on the page.
 
 use std::collections::BTreeSet;
 
@@ -38,7 +37,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.now(&describe(&image, request.peer, &message, limit)))
 }
 
-/// The answer to a cursor that points nowhere: every topic that was asked for is in error.
+/// The response to an invalid cursor: every requested topic gets INVALID_REQUEST.
 fn refuse(request: &DescribeTopicPartitionsRequest) -> DescribeTopicPartitionsResponse {
     let topic = |name: &str| DescribeTopicPartitionsResponseTopic {
         error_code: ErrorCode::InvalidRequest.code(),
@@ -73,14 +72,14 @@ fn describe(
             false => peer.allows(AclOperation::Describe, topic),
         };
         if !may_see {
-            // Whether it exists is not told.
+            // Do not reveal whether the topic exists.
             denied.push(name);
             continue;
         }
         let first = if name == from_topic { from_partition } else { 0 };
         match image.topics.by_name(name) {
             Some(topic) => page.add(topic, first),
-            // A topic that went away between two pages is no error of this one.
+            // When all topics are listed, a topic deleted between two pages is not an error.
             None if !all => page.topics.push(unknown(peer, name)),
             None => {}
         }
@@ -139,7 +138,7 @@ impl Page<'_> {
         index: PartitionIndex,
         partition: &Partition,
     ) -> DescribeTopicPartitionsResponsePartition {
-        // That a client cannot reach the leader shows in its id alone.
+        // An unreachable leader is reported as leader id −1, without an error code.
         let is_led = leader_error(partition, self.image, &self.peer.listener) == ErrorCode::None;
         DescribeTopicPartitionsResponsePartition {
             error_code: ErrorCode::None.code(),

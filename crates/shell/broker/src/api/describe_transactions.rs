@@ -1,4 +1,4 @@
-//! DescribeTransactions (key 65), version 0: how far the transactions of these ids are.
+//! DescribeTransactions (key 65), version 0: the transaction state of the given transactional ids.
 
 use std::rc::Rc;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! DescribeUserScramCredentials (key 50), version 0 (KIP-554): which users may log in by SCRAM (`ScramImage.describe`).
+//! DescribeUserScramCredentials (key 50), version 0 (KIP-554): the users that have SCRAM credentials (`ScramImage.describe`).
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// The reference tells the error for each user too, without his name.
+/// Kafka repeats the authorization error for each user, without the user name.
 fn unauthorized(message: &DescribeUserScramCredentialsRequest) -> DescribeUserScramCredentialsResponse {
     let error_code = Resource::Cluster.authorization_error().code();
     let result = DescribeUserScramCredentialsResult { error_code, ..Default::default() };

@@ -1,8 +1,8 @@
 //! ElectLeaders (key 43), versions 0–2.
 //!
-//! v1 unclean elections, and an error for the whole · v2 flexible.
+//! v1 unclean elections and a top-level error · v2 flexible.
 //!
-//! The controller decides (`headwater_controller`, `elect_leaders.rs`); when the answer comes, this node knows the leaders.
+//! The controller decides (`headwater_controller`, `elect_leaders.rs`). This node knows the new leaders before it responds.
 
 use headwater_base::AclOperation;
 use headwater_controller::elect_leaders;
@@ -22,7 +22,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         return Ok(request.answerer.now(&for_version(version, answer)));
     }
     Ok(request.answerer.later(async move {
-        // Nothing is asked, so nothing can come too late.
+        // An empty request cannot time out.
         if message.topic_partitions.as_ref().is_some_and(Vec::is_empty) {
             return ElectLeadersResponse::default();
         }
@@ -32,7 +32,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Version 0 has no error for the whole.
+/// Version 0 has no top-level error.
 fn for_version(version: i16, answer: ElectLeadersResponse) -> ElectLeadersResponse {
     ElectLeadersResponse { error_code: if version == 0 { 0 } else { answer.error_code }, ..answer }
 }

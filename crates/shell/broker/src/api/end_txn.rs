@@ -1,11 +1,11 @@
 //! EndTxn (key 26), versions 0–5: a transaction commits or aborts.
 //!
-//! v2 PRODUCER_FENCED · v5 the second protocol (KIP-890): the answer has the producer's next epoch.
+//! v2 PRODUCER_FENCED · v5 transaction protocol v2 (KIP-890): the response has the producer's next epoch.
 //!
-//! Answered when the decision is committed. The markers follow, and requests of the next transaction wait for them.
+//! The response is sent once the decision is committed. The markers follow, and requests of the next transaction wait for them.
 //!
-//! Unlike in the reference, a deposed coordinator returns NOT_COORDINATOR instead of a fatal error (`coordinator/fatal_errors.rs`). In
-//! the second protocol the leaders begin a transaction at the new coordinator while the client still knows the old one.
+//! Unlike in Kafka, a deposed coordinator returns NOT_COORDINATOR instead of a fatal error (`coordinator/fatal_errors.rs`). In protocol
+//! v2, partition leaders can begin a transaction at the new coordinator while the client still uses the old one.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: Decides::Broker(handle)
 
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;
-/// The first version of the second protocol, and its level of `transaction.version`.
+/// The first request version of transaction protocol v2, and its `transaction.version` level.
 const EPOCH_PER_TRANSACTION: (i16, i16) = (5, 2);
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -1,7 +1,7 @@
-//! Envelope (key 58), version 0 (KIP-590): a broker passes on what a client has asked it, and says who that is.
+//! Envelope (key 58), version 0 (KIP-590): a broker forwards a client's request together with the client's identity.
 //!
-//! The request in it is answered as if the client had come here, and the answer goes back as it is. If it says that the controller is
-//! another node, the envelope says so itself: the broker looks for that one then, and the client hears nothing of it.
+//! The embedded request is handled as if the client had sent it directly, and the response is returned unchanged. NOT_CONTROLLER
+//! becomes an error of the envelope, so that the broker retries at the active controller and the client does not see it.
 
 use std::net::{IpAddr, SocketAddr};
 use std::rc::Rc;
@@ -39,7 +39,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     })
 }
 
-/// Reads what is in the envelope, and begins to answer it.
+/// Decodes and dispatches the embedded request.
 fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(ApiKey, Reply), ErrorCode> {
     let EnvelopeRequest { mut request_data, request_principal, client_host_address } = message;
     let principal = principal(request_principal.as_deref().unwrap_or_default())?;
@@ -58,12 +58,12 @@ fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(Ap
         return Err(ErrorCode::InvalidRequest);
     }
     let server = Server::Controller(Arc::clone(request.server));
-    // What cannot be read is the client's fault, not that of the broker whose connection this is.
+    // A malformed request is the client's fault, so keep the forwarding broker's connection open.
     let reply = dispatch(&server, &Rc::new(peer), header, body).map_err(|_| ErrorCode::UnsupportedVersion)?;
     Ok((key, reply))
 }
 
-/// What a broker passes on: clients ask it there, and the controller decides.
+/// Whether brokers accept this API and forward it to the controller.
 fn is_forwardable(key: ApiKey) -> bool {
     let mut rows = ROWS.iter().filter(|row| row.key == key);
     rows.any(|row| matches!(row.decides, Decides::Controller(_)) && row.serves(Scope::Broker))
@@ -84,7 +84,7 @@ fn address(bytes: &[u8]) -> Option<IpAddr> {
     v4.or_else(|_| <[u8; 16]>::try_from(bytes).map(IpAddr::from)).ok()
 }
 
-/// The answer for the client, unless it says that another node is the controller.
+/// Wraps the response for the client, or fails the envelope if another node is the active controller.
 fn refused_or_sealed(key: Option<ApiKey>, response: Response) -> EnvelopeResponse {
     let elsewhere = match key {
         Some(ApiKey::DescribeQuorum | ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter) => {
@@ -102,6 +102,6 @@ fn refused_or_sealed(key: Option<ApiKey>, response: Response) -> EnvelopeRespons
             Piece::File { .. } => unreachable!("a controller answers without records of partitions"),
         }
     }
-    // An answer has its length in front; the envelope has one of its own.
+    // Strip the length prefix of the embedded response.
     EnvelopeResponse { response_data: Some(data.split_off(size_of::<i32>())), ..EnvelopeResponse::default() }
 }

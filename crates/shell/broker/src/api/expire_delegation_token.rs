@@ -1,6 +1,6 @@
-//! ExpireDelegationToken (key 40), versions 1 and 2 (KIP-48): a token ends now, or at another time.
+//! ExpireDelegationToken (key 40), versions 1 and 2 (KIP-48): expires a token now or changes its expiry time.
 //!
-//! No ACL has a say: its owner and its renewers may. The controller decides (`headwater_controller`, `delegation_tokens.rs`).
+//! Allowed for the owner and the renewers, regardless of ACLs. The controller decides (`headwater_controller`, `delegation_tokens.rs`).
 
 use headwater_base::ErrorCode;
 use headwater_controller::{ExpireDelegationToken, TokenChange};

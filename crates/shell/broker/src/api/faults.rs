@@ -1,5 +1,5 @@
-//! Faults on demand (`headwater.faults`): answers that carry an error and nothing else, as the reference's `getErrorResponse` makes
-//! them, late answers, and none.
+//! Fault injection (`headwater.faults`): error responses like those of Kafka's `getErrorResponse`, delayed responses and dropped
+//! responses.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -30,7 +30,7 @@ use super::{Answerer, Close, Reply, RequestHeader, Scope, Server};
 use crate::faults::What;
 use crate::request::Peer;
 
-/// Answers a request, or starts to, as [`super::dispatch`] does, unless a fault strikes. What nodes say to each other is left alone.
+/// Dispatches a request like [`super::dispatch`], unless a fault is injected. Controller listeners are exempt.
 ///
 /// # Errors
 /// Why the connection must be closed.
@@ -75,17 +75,17 @@ fn late(reply: Reply, by: Duration) -> Reply {
     }
 }
 
-/// Makes the answer to a request, whose body it may have to read.
+/// Builds the error response to a request, decoding the body if necessary.
 type Refuse = fn(&Answerer, i16, &[u8]) -> Result<Reply, DecodeError>;
 
-/// For answers with one error code.
+/// For responses with a single error code.
 macro_rules! plain {
     ($response:ident) => {
         |answerer, error_code, _| Ok(answerer.now(&$response { error_code, ..$response::default() }))
     };
 }
 
-/// Who refuses requests of an API.
+/// The error response builder for an API, if it has one.
 fn refusal(key: ApiKey) -> Option<Refuse> {
     Some(match key {
         ApiKey::Produce => produce,
@@ -126,7 +126,7 @@ fn produce(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, D
     Ok(answerer.now(&ProduceResponse { responses: topics.collect(), ..ProduceResponse::default() }))
 }
 
-/// From version 7 on the error is the whole answer's, and the client begins a new session.
+/// From version 7 on the error is top-level, and the client starts a new fetch session.
 fn fetch(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     const FIRST_WITH_SESSIONS: i16 = 7;
     if answerer.version >= FIRST_WITH_SESSIONS {
@@ -192,7 +192,7 @@ mod tests {
     use crate::faults::REFUSABLE;
 
     #[test]
-    fn what_may_be_asked_for_can_be_answered() {
+    fn every_refusable_api_has_an_error_response() {
         let keys = ApiKey::rows().iter().map(|row| row.key).filter(|key| refusal(*key).is_some());
         assert_eq!(keys.collect::<Vec<_>>(), REFUSABLE);
     }

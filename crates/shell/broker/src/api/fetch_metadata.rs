@@ -21,7 +21,8 @@ pub(super) fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result
         .ask_raft(message, |error| FetchResponse { error_code: error.code(), ..FetchResponse::default() }))
 }
 
-/// Before there were ids, and at first no error for the whole, each partition has it (`FetchRequest.getErrorResponse`).
+/// Builds an error response. Versions without topic ids also set the error on each partition, since the oldest have no top-level error
+/// (`FetchRequest.getErrorResponse`).
 fn refused(version: i16, request: FetchRequest, error: ErrorCode) -> FetchResponse {
     let partition = |partition_index| PartitionData {
         partition_index,

@@ -2,10 +2,10 @@
 //!
 //! v1 key types · v4 many keys in one request.
 //!
-//! Groups are coordinated by the leader of their partition of `__consumer_offsets`, transactional ids by that of
-//! `__transaction_state`. Both topics are made when somebody looks for one. Kafka sends him away until the topic is there. So does a node that lets new groups wait for their members; with
-//! `group.initial.rebalance.delay.ms=0` (`headwater start`) he waits for the topic, which takes less than his retry.
-//! The state of a share partition is coordinated by the leader of its partition of `__share_group_state`; only brokers ask for it.
+//! A group's coordinator is the leader of its `__consumer_offsets` partition; transactional ids use `__transaction_state`. Each topic
+//! is created on the first lookup. As in Kafka, the client gets an error until the topic exists. With
+//! `group.initial.rebalance.delay.ms=0` (`headwater start`) the request waits for the topic instead, which is faster than a retry.
+//! Share partitions use `__share_group_state`; only brokers look up their coordinators.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::FindCoordinator, decides: Decides::Broker(handle) };
 
-/// How long an answer waits for a coordinator that is being made.
+/// How long a request waits for a coordinator whose topic is being created.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 const GROUP: i8 = 0;
@@ -107,7 +107,7 @@ async fn find_all(
     join_all(found).await
 }
 
-/// Error and words for a client that may not know the coordinator of a key.
+/// The error code and message if the client is not authorized to look up a key's coordinator.
 fn unauthorized(peer: &Peer, version: i16, key_type: i8, key: &str) -> Option<(ErrorCode, &'static str)> {
     let (operation, resource) = match key_type {
         GROUP => (AclOperation::Describe, Resource::Group(key)),
@@ -116,12 +116,12 @@ fn unauthorized(peer: &Peer, version: i16, key_type: i8, key: &str) -> Option<(E
         _ => return None,
     };
     let error = resource.authorization_error();
-    // Since version 4 Kafka has words only for what fails the request as a whole.
+    // From version 4 on, Kafka sets a message only for errors that fail the whole request.
     let has_words = version < 4 || key_type == SHARE;
     (!peer.allows(operation, resource)).then_some((error, if has_words { error.message() } else { "" }))
 }
 
-/// Whether there can be coordinators of a kind; if not, their topic is being made.
+/// Whether a coordinator's internal topic exists. If not, starts to create it.
 async fn has_topic(broker: &Arc<Broker>, topic: InternalTopic) -> bool {
     if broker.partitions.topic(topic.name).is_some() || broker.image().topics.by_name(topic.name).is_some() {
         return true;
@@ -131,7 +131,7 @@ async fn has_topic(broker: &Arc<Broker>, topic: InternalTopic) -> bool {
     }
     let creator = Arc::clone(broker);
     broker.runtime.spawn_detached("internal topic", async move {
-        // Why it failed is logged there; who asks again tries again.
+        // `ensure` logs a failure, and the next lookup retries.
         let _ = topic.ensure(&creator.partitions, &creator.quorum, &creator.runtime).await;
     });
     false
@@ -147,11 +147,10 @@ fn leader(broker: &Broker, listener: &str, topic: &str, index: Option<i32>) -> O
     Some((leader.id.0, endpoint.host.clone(), i32::from(endpoint.port)))
 }
 
-/// Error and words for a key that has no coordinator. Kafka knows three types: groups, transactions and, since version 6,
-/// share groups' partitions.
+/// The error code and message for an invalid key. Kafka has three key types: group, transaction and, from version 6, share partition.
 fn refusal(version: i16, key_type: i8) -> (ErrorCode, &'static str) {
     match key_type {
-        // Since version 4 Kafka has no words for a share key that is none.
+        // From version 4 on, Kafka sets no message for an invalid share key.
         SHARE if version >= 4 => (ErrorCode::InvalidRequest, ""),
         _ => (ErrorCode::InvalidRequest, ErrorCode::InvalidRequest.message()),
     }

@@ -1,7 +1,7 @@
-//! A client's request that the active controller answers, on its way to another node (KIP-590, `ForwardingManager`).
+//! Forwards client requests to the active controller on another node (KIP-590, `ForwardingManager`).
 //!
-//! The request goes as it came, in an Envelope that says whose it is, and the answer comes back untouched: versions, codes and
-//! messages are the controller's.
+//! The request is sent unchanged in an Envelope with the client's identity. The response is returned unchanged, so versions, error
+//! codes and messages are the controller's.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,11 +20,11 @@ use crate::shared_server::SharedServer;
 
 /// The version of the serialized principal.
 const PRINCIPAL_VERSION: i16 = 0;
-/// How long an answer waits for its effect to show on this broker, which its client is likely to ask next.
+/// How long a response waits for the change to become visible on this broker, which the client is likely to query next.
 const EFFECT_WAIT: Duration = Duration::from_secs(1);
 
-/// Gives a request to the controller. `unreached` is what this broker says itself: at once if the request is refused here, and
-/// else when the active controller is on this node or none has answered in time. It has done nothing yet.
+/// Forwards a request to the controller. `unreached` is the local handler's reply, which has had no effect yet. It is used if the
+/// request is rejected locally, the active controller is on this node, or no controller responds in time.
 pub(super) fn forward(
     server: &Arc<SharedServer>,
     peer: &Peer,
@@ -64,7 +64,7 @@ pub(super) fn forward(
     }))
 }
 
-/// The levels of a node's log are its own; no controller knows them. Kafka's tools ask for nothing else in the same request.
+/// Whether the request changes log levels, which are local to a node. Kafka's tools put no other changes in such a request.
 fn changes_loggers(answerer: Answerer, body: &[u8]) -> bool {
     let is_logger = |kind: i8| ResourceType(kind) == ResourceType::BROKER_LOGGER;
     let mut reader = Reader::new(body);
@@ -103,14 +103,14 @@ fn envelope(
     Ok(EnvelopeRequest { request_data, request_principal: Some(request_principal), client_host_address })
 }
 
-/// An answer with its header, as it goes to the client.
+/// Adds the length prefix to a response that already has its header.
 fn framed(answerer: Answerer, data: &[u8]) -> Response {
     let len = u32::try_from(data.len()).unwrap_or(u32::MAX);
     let response = Response::bytes([len.to_be_bytes().as_slice(), data].concat());
     Response { throttle_time_at: throttle_time_at(answerer, response.len() as usize), ..response }
 }
 
-/// Where an answer of the controller with so many bytes tells its client how long to wait: most begin with it.
+/// The position of `throttle_time_ms` in a controller response of `len` bytes. It is usually the first field.
 pub(super) fn throttle_time_at(Answerer { key, version, .. }: Answerer, len: usize) -> Option<usize> {
     // The length, the correlation id, and in flexible versions an empty set of tagged fields.
     let tags = usize::from(key.response_header_version(version) > 0);
@@ -135,7 +135,7 @@ mod tests {
     use crate::authorizer::Authorizer;
 
     #[test]
-    fn a_request_lies_in_the_envelope_as_it_came() {
+    fn the_envelope_contains_the_request_unchanged() {
         let address: SocketAddr = "[::ffff:10.1.2.3]:5555".parse().expect("an address");
         let peer = Peer::accepted(address, "PLAINTEXT".into(), Scope::Broker, Authorizer::AllowAll);
         let message = DeleteTopicsRequest { timeout_ms: 77, ..DeleteTopicsRequest::default() };

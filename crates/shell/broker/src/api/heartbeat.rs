@@ -1,4 +1,4 @@
-//! Heartbeat (key 12), versions 0–4: a member of a classic group is alive, and hears whether the group rebalances.
+//! Heartbeat (key 12), versions 0–4: keeps a classic group member's session alive and reports a rebalance.
 //!
 //! v3 static members.
 
@@ -22,7 +22,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let error = match asked.await {
             Ok(error) => error,
-            // The member knows nobody else to ask; it joins again if the group is lost (`handleOperationException`).
+            // Heartbeats succeed while the coordinator loads; the member rejoins if the group is lost (`handleOperationException`).
             Err(ErrorCode::CoordinatorLoadInProgress) => ErrorCode::None,
             Err(error) => error,
         };

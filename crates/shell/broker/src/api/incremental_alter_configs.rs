@@ -2,9 +2,8 @@
 //!
 //! v1 is flexible.
 //!
-//! This broker looks at the request first (`config_changes.rs`), the controller decides the rest
-//! (`headwater_controller`, `incremental_alter_configs.rs`). The answer comes when the change is committed and in force
-//! here.
+//! This broker validates the request first (`config_changes.rs`), and the controller decides the rest (`headwater_controller`,
+//! `incremental_alter_configs.rs`). The response is sent once the change is committed and applied on this node.
 
 use headwater_base::ErrorCode;
 use headwater_controller::{AlterConfigOp, AlterMode, ApiError, ConfigChange, IncrementalAlterConfigs};
@@ -74,7 +73,7 @@ async fn decide(
             operations: asked.keys.iter().map(operation).collect::<Option<_>>()?,
         })
     };
-    // As in Kafka an operation that is none fails all that goes to the controller.
+    // As in Kafka, an unknown operation fails all resources that would go to the controller.
     let Some(changes) = asked.iter().map(change).collect() else {
         return vec![Err(ApiError::of(ErrorCode::UnknownServerError)); asked.len()];
     };

@@ -1,9 +1,9 @@
-//! InitProducerId (key 22), versions 0–5: an identity for an idempotent producer.
+//! InitProducerId (key 22), versions 0–5: assigns a producer id and epoch.
 //!
-//! v3 producer id and epoch to go on with · v4 PRODUCER_FENCED.
+//! v3 the current producer id and epoch · v4 PRODUCER_FENCED.
 //!
-//! A producer without a transactional id always gets a new identity in epoch 0. With one it gets the next epoch of the id's
-//! producer, and whoever had the epoch before is fenced (`headwater_transaction`, `init_producer_id.rs`).
+//! A producer without a transactional id always gets a new producer id with epoch 0. A transactional producer gets the next epoch,
+//! which fences the previous instance (`headwater_transaction`, `init_producer_id.rs`).
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Some(transactional_id) = message.transactional_id.clone() {
         return Ok(transactional(request, transactional_id, &message));
     }
-    // The last question is the first one again: only now its answer is a refusal.
+    // The last check repeats the first one in order to log the denial.
     if !request.allows_silently(AclOperation::IdempotentWrite, Resource::Cluster)
         && !request.peer.allows_with_some_topic(AclOperation::Write)
         && !request.allows(AclOperation::IdempotentWrite, Resource::Cluster)

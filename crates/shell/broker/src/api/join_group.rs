@@ -1,10 +1,10 @@
 //! JoinGroup (key 11), versions 0–9: a member joins the next generation of a classic group.
 //!
-//! v1 rebalance timeout · v4 members without an id are given one first (KIP-394) · v5 static members · v7 protocol type
-//! in the answer · v8 reasons (KIP-800) · v9 a static leader need not assign again (KIP-814).
+//! v1 rebalance timeout · v4 members without an id are given one first (KIP-394) · v5 static members · v7 protocol type in the response
+//! · v8 reasons (KIP-800) · v9 a static leader need not assign again (KIP-814).
 //!
-//! The answer comes when the generation begins (`headwater_group`, `classic/join.rs`); the connection's later answers wait
-//! behind it, as they do with Kafka.
+//! The response is sent when the generation begins (`headwater_group`, `classic/join.rs`). Later responses on the connection wait for
+//! it, as in Kafka.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use super::{Close, Decides, Reply, Request, Row};
 
 pub const ROW: Row = Row { key: ApiKey::JoinGroup, decides: Decides::Broker(handle) };
 
-/// The first version in which the answer may do without a protocol.
+/// The first version whose response may have a null protocol name.
 const NULL_PROTOCOL_FROM: i16 = 7;
 
 /// The first version with a rebalance timeout of its own.

@@ -1,4 +1,4 @@
-//! LeaveGroup (key 13), versions 0–5: members leave a classic group, by themselves or by an administrator's will.
+//! LeaveGroup (key 13), versions 0–5: members leave a classic group, or an administrator removes them.
 //!
 //! v3 many members, static ones by their instance · v5 reasons (KIP-800).
 

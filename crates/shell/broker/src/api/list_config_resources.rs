@@ -15,7 +15,7 @@ use super::{Close, Decides, Reply, Request, Row};
 
 pub const ROW: Row = Row { key: ApiKey::ListConfigResources, decides: Decides::Broker(handle) };
 
-/// What can be asked for, in the order of the answer.
+/// The supported resource types, in response order.
 const TYPES: [ResourceType; 5] = [
     ResourceType::GROUP,
     ResourceType::CLIENT_METRICS,
@@ -38,7 +38,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let image = request.broker.image();
         for kind in TYPES.into_iter().filter(|kind| asked.contains(kind)) {
             response.config_resources.extend(names(&image, kind).into_iter().map(|resource_name| {
-                // A version without types cannot carry any but its own.
+                // Version 0 has no type field and can only encode the default, client metrics.
                 ConfigResource { resource_name, resource_type: kind.0 }
             }));
         }

@@ -3,8 +3,8 @@
 //! v2 isolation level · v4 epochs · v7 max timestamp (−3) · v8 earliest local (−4) · v9 last tiered (−5) · v11 earliest
 //! pending upload (−6).
 //!
-//! Differs from Kafka in one point: the latest offset (−1) waits, at most [`SYNC_WAIT`], for records that only wait for
-//! a sync, so that whoever was answered at acks=1 finds his record.
+//! Difference from Kafka: a request for the latest offset (−1) waits up to [`SYNC_WAIT`] for a pending sync, so that the result covers
+//! records acknowledged with acks=1.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,7 +48,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let denied = request.peer.denied_topics(AclOperation::Describe, names);
     Ok(request.answerer.later(async move {
         let bound = match message.isolation_level {
-            // A replica cuts its log where the leader's ends, committed or not (KIP-101).
+            // A follower truncates to the leader's log end offset, committed or not (KIP-101).
             _ if message.replica_id >= 0 => FetchBound::LogEnd,
             1 => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,
@@ -71,15 +71,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Whether records are looked for by their time. Old ones are read from the disk for that, and their batch is unpacked,
-/// which is not to hold up those who are served beside.
+/// Whether the request searches by timestamp. That can read from disk and decompress a batch, which must not block other connections.
 fn searches_times(request: &ListOffsetsRequest) -> bool {
     let mut wanted = request.topics.iter().flat_map(|topic| &topic.partitions);
     wanted.any(|wanted| wanted.timestamp >= 0 || wanted.timestamp == MAX_TIMESTAMP)
 }
 
-/// The answer with what `find` gives for each partition: each topic once, and each partition once; one that is asked
-/// for twice is in error.
+/// Builds the response from the results of `find`. Each topic and partition appears once; a duplicate partition gets an error.
 fn answers(
     version: i16,
     request: &ListOffsetsRequest,
@@ -131,7 +129,7 @@ async fn wait_for_syncs(
     }
     let all = async {
         for ticket in tickets {
-            // A partition that closed meanwhile says so itself when it is asked for its offsets.
+            // If the partition closed meanwhile, the offset lookup reports the error.
             let _ = ticket.await;
         }
     };
@@ -200,7 +198,7 @@ fn find(
             at(offsets.log_start, partition.epoch_for_offset(offsets.log_start))
         }
         (MAX_TIMESTAMP, 7..) => visible_one(partition.max_timestamp()?),
-        // Without tiered storage nothing is tiered and nothing waits to be.
+        // Without tiered storage these offsets do not exist.
         (LATEST_TIERED, 9..) | (EARLIEST_PENDING_UPLOAD, 11..) => Ok(Found::NOTHING),
         (0.., _) => visible_one(partition.offset_for_timestamp(wanted.timestamp)?),
         _ => Err(ErrorCode::UnsupportedVersion),
@@ -216,7 +214,7 @@ mod tests {
     use super::*;
     use headwater_storage::partition::sample;
 
-    /// What a killed process wrote is read once it is synced. Until then its end cannot be told.
+    /// Records written before a crash become readable once synced. Until then the latest offset is unavailable.
     #[test]
     fn no_end_is_given_before_the_high_watermark_has_reached_the_leaders_epoch() {
         let sim = Sim::new(1);
@@ -241,7 +239,7 @@ mod tests {
             assert_eq!(ask(4, timestamp), Err(ErrorCode::LeaderNotAvailable));
         }
         assert_eq!(ask(5, EARLIEST), Ok((0, 0)));
-        // A replica would cut off what lies behind, committed or not.
+        // A follower gets the log end offset, because it would truncate everything after the result.
         let wanted = ListOffsetsPartition { timestamp: LATEST, ..ListOffsetsPartition::default() };
         let end = find(11, &partition, &wanted, FetchBound::LogEnd).map(|found| found.offset);
         assert_eq!(end, Ok(Offset(3)));

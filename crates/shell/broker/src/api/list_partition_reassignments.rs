@@ -1,6 +1,6 @@
 //! ListPartitionReassignments (key 46), version 0 (KIP-455).
 //!
-//! The controller answers (`headwater_controller`, `list_partition_reassignments.rs`), with what is committed.
+//! The controller responds from committed state (`headwater_controller`, `list_partition_reassignments.rs`).
 
 use headwater_base::AclOperation;
 use headwater_controller::ApiError;
@@ -24,7 +24,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let controller = request.controller();
     Ok(request.answerer.later(async move {
         let asked = message.topics.clone().unwrap_or_default();
-        // The reference looks at no timeout here.
+        // Kafka ignores the timeout of this request.
         match controller.ask(message, None).await {
             Ok(answer) => answer,
             Err(error) => failed(asked, error),

@@ -9,16 +9,16 @@ use headwater_runtime::Runtime;
 
 use crate::request::{Piece, Response};
 
-/// Ranges up to this size are copied into the answer: a system call less, and one packet for many partitions.
+/// Ranges up to this size are copied into the response, which saves a system call and lets partitions share a packet.
 const COPY_BYTES: u64 = 32 * 1024;
-/// So much of one answer is copied at most: thousands of small ranges would be all of `fetch.max.bytes` in memory.
+/// The most bytes copied per response. Otherwise thousands of small ranges would hold all of `fetch.max.bytes` in memory.
 pub(super) const COPY_ALL_BYTES: u64 = 4 * 1024 * 1024;
 /// How much of a cold range an I/O thread reads at a time.
 const WARM_BYTES: usize = 256 * 1024;
-/// What is read behind a cold range.
+/// How many bytes are read ahead after an uncached range.
 const NEXT_BYTES: u64 = 4096;
 
-/// How the bytes of one partition leave.
+/// How the records of one partition are sent.
 pub(super) enum Carried {
     Nothing,
     Copied(Vec<u8>),
@@ -71,7 +71,7 @@ pub(super) fn carry(
     Ok(Some(Carried::Copied(bytes)))
 }
 
-/// Brings a range into the page cache, and the page behind it: there the next fetch looks for its first batch.
+/// Loads a range into the page cache, plus the following page, where the next fetch looks for its first batch.
 pub(super) fn warm(slice: &LogSlice) -> io::Result<()> {
     let mut buffer = vec![0; WARM_BYTES];
     let end = slice.position + slice.len;
@@ -86,7 +86,7 @@ pub(super) fn warm(slice: &LogSlice) -> io::Result<()> {
     Ok(())
 }
 
-/// Puts the file ranges where the encoded answer left gaps.
+/// Inserts the file ranges into the gaps of the encoded response.
 pub(super) fn splice(bytes: Vec<u8>, gaps: &[Gap], slices: &[LogSlice]) -> Response {
     if gaps.is_empty() {
         return Response::bytes(bytes);

@@ -1,12 +1,12 @@
-//! Metadata (key 3), versions 0–13: brokers, topics, and who leads what.
+//! Metadata (key 3), versions 0–13: brokers, topics and partition leaders.
 //!
 //! v0 an empty list means all topics, since v1 null does; replicas that the client cannot reach are left out, with
 //! REPLICA_NOT_AVAILABLE · v4 auto-creation can be declined · v5 offline replicas · v6 LISTENER_NOT_FOUND, before it
 //! LEADER_NOT_AVAILABLE · v7 leader epochs · v8 authorized operations · v10 topic ids · v12 topics by id · v13 error code of
 //! its own.
 //!
-//! Differs from Kafka in one point: a topic that is created by being asked for is answered once it is there. Kafka
-//! answers UNKNOWN_TOPIC_OR_PARTITION at once and lets the client ask again.
+//! Difference from Kafka: the response waits until an auto-created topic exists. Kafka returns UNKNOWN_TOPIC_OR_PARTITION immediately
+//! and lets the client retry.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -30,11 +30,11 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::Metadata, decides: Decides::Broker(handle) };
 
-/// Topics that one request may create by naming them.
+/// The most topics that one request may auto-create.
 const MAX_AUTO_CREATED: usize = 1_000;
 /// The first version in which topics can be asked for by id.
 const TOPIC_IDS_FROM: i16 = 12;
-/// The first version that can tell that the leader lacks the client's listener.
+/// The first version that supports LISTENER_NOT_FOUND.
 const LISTENER_NOT_FOUND_FROM: i16 = 6;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -54,12 +54,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Whether topics that do not exist are created by being asked for.
+/// Whether this request auto-creates missing topics.
 fn creates_topics(broker: &Broker, version: i16, message: &MetadataRequest) -> bool {
     broker.limits.auto_create_topics && (version < 4 || message.allow_auto_topic_creation)
 }
 
-/// Whether the client may create a topic by asking for it.
+/// Whether the client is authorized to auto-create a topic.
 fn may_create(peer: &Peer, name: &str) -> bool {
     peer.uncreatable_topics([name]).is_empty()
 }
@@ -68,7 +68,7 @@ fn may_describe(peer: &Peer, name: &str) -> bool {
     peer.allows(AclOperation::Describe, Resource::Topic(name))
 }
 
-/// Names that are asked for, do not exist, may exist, and that the client allows and is allowed to create.
+/// The requested topics to auto-create: missing, validly named, not internal, and authorized for the client.
 fn missing_topics(request: &Request<'_>, message: &MetadataRequest, image: &Image) -> Vec<String> {
     if !creates_topics(request.broker, request.version, message) {
         return Vec::new();
@@ -109,14 +109,14 @@ fn answer(
         Wanted::Names(names) => names
             .into_iter()
             .map(|name| match image.topics.by_name(name) {
-                // Whether it exists is not told.
+                // Do not reveal whether the topic exists.
                 _ if !may_describe(peer, name) => unauthorized(Some(name), Uuid::ZERO),
                 Some(topic) => found(topic),
                 None if creates && !may_create(peer, name) => MetadataResponseTopic {
                     is_internal: is_internal(name),
                     ..unauthorized(Some(name), Uuid::ZERO)
                 },
-                // Kafka tells what the client may do with a topic also of one that is not there.
+                // Kafka returns the authorized operations even for a missing topic.
                 None => MetadataResponseTopic {
                     topic_authorized_operations: topic_operations(name),
                     ..missing_name(name)
@@ -151,7 +151,7 @@ enum Wanted<'a> {
     All,
     Names(BTreeSet<&'a str>),
     Ids(BTreeSet<Uuid>),
-    /// Ids, or null as a name, in a version that cannot carry them in its answer.
+    /// Topic ids or a null name, in a version whose response cannot encode them.
     Invalid,
 }
 
@@ -192,7 +192,7 @@ fn invalid(message: &MetadataRequest) -> MetadataResponse {
     }
 }
 
-/// A topic that the client may not know of, by what it named it with.
+/// The entry for an unauthorized topic, with only the name or id that the client sent.
 fn unauthorized(name: Option<&str>, topic_id: Uuid) -> MetadataResponseTopic {
     MetadataResponseTopic {
         error_code: ErrorCode::TopicAuthorizationFailed.code(),
@@ -316,7 +316,7 @@ pub(super) fn offline(partition: &Partition, image: &Image, listener: &str) -> V
     partition.replicas.iter().filter(|id| !online(id)).map(|id| id.0).collect()
 }
 
-/// Node ids as the wire has them.
+/// Node ids as plain integers.
 pub(super) fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|id| id.0).collect()
 }
@@ -331,7 +331,7 @@ mod tests {
 
     use super::*;
 
-    /// Partition 0 lies on broker 1 alone, partition 1 also on broker 2, which is not known.
+    /// Partition 0 is only on broker 1; partition 1 is also on broker 2, which is not registered.
     fn image() -> Image {
         let end_point = BrokerEndpoint { name: "OPEN".to_owned(), ..BrokerEndpoint::default() };
         let partition = |partition_id, replicas: &[i32]| PartitionRecord {
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn each_version_has_its_word_for_what_a_client_cannot_reach() {
+    fn errors_for_unreachable_replicas_depend_on_the_version() {
         use ErrorCode::{LeaderNotAvailable, ListenerNotFound, None, ReplicaNotAvailable};
         assert_eq!(seen("OPEN", 0), [(None, 1, vec![1]), (ReplicaNotAvailable, 1, vec![1])]);
         assert_eq!(seen("OPEN", 1), [(None, 1, vec![1]), (None, 1, vec![1, 2])]);

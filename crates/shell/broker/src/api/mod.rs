@@ -1,10 +1,10 @@
-//! What clients ask: one file per API key, one row per file.
+//! Request handlers: one file per API key, one [`Row`] per file.
 //!
-//! [`ROWS`] is the list from which everything else follows: which keys are advertised, in which versions, on which
-//! listeners, and who handles them. A key without a row is not advertised, and a request for it ends the connection.
+//! [`ROWS`] determines which keys are advertised, in which versions, on which listeners, and with which handlers. A key without a row
+//! is not advertised, and a request for it closes the connection.
 //!
-//! A handler is called with the frame in hand and must not wait. It gives the answer, or a future of it; what it starts
-//! before it returns (an append, a place in a queue) happens in the order of the frames.
+//! A handler borrows the request frame and must not block. It returns the response or a future of it. Work that it starts before
+//! returning (an append, a queued operation) happens in request order.
 
 mod add_offsets_to_txn;
 mod add_partitions_to_txn;
@@ -104,17 +104,17 @@ use crate::request::{Peer, Response};
 use crate::shared_server::SharedServer;
 pub use answer::{Answer, Answerer};
 
-/// What answers on a listener.
+/// The role that serves a listener.
 #[derive(Clone)]
 pub enum Server {
     /// The broker.
     Broker(Arc<Broker>),
-    /// The controller. There is no broker where the node has not got as far, or has not the role.
+    /// The controller. The node may lack the broker role, or its broker may not have started yet.
     Controller(Arc<SharedServer>),
 }
 
 impl Server {
-    /// What both have.
+    /// The state that both roles share.
     #[must_use]
     pub fn shared(&self) -> &Arc<SharedServer> {
         match self {
@@ -123,7 +123,7 @@ impl Server {
         }
     }
 
-    /// What is reached through the listener.
+    /// Whether the listener is a broker listener or a controller listener.
     #[must_use]
     pub fn scope(&self) -> Scope {
         match self {
@@ -133,50 +133,49 @@ impl Server {
     }
 }
 
-/// Reads a request behind its header and answers it, or starts to.
+/// A request handler: decodes the body and returns the response or a future of it.
 type Handle<B> = fn(&Request<'_, B>, &mut [u8]) -> Result<Reply, Close>;
 
-/// Who knows the answer to an API, and the handler that gives it.
+/// The role that handles an API, and the handler.
 #[derive(Clone, Copy)]
 pub enum Decides {
     /// The broker: its partitions, groups and sessions. A controller's listener does not serve it.
     Broker(for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>),
-    /// The active controller. A broker passes a client's request on to it, and its answer back.
+    /// The active controller. A broker forwards the request to it and relays the response.
     Controller(Handle<NoBroker>),
-    /// Each answers for itself.
+    /// Brokers and controllers both handle the request locally, with the same handler.
     Both(Handle<NoBroker>),
-    /// The same, and what they are asked about has little in common.
+    /// Brokers and controllers both handle the request locally, with different handlers.
     Each {
-        /// On a broker's listener.
+        /// The handler on a broker listener.
         broker: for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>,
-        /// On a controller's.
+        /// The handler on a controller listener.
         controller: Handle<NoBroker>,
     },
 }
 
-/// What a handler gives back.
+/// The result of a handler.
 pub enum Reply {
-    /// The answer.
+    /// An immediate response.
     Now(Response),
-    /// The answer, when there is one.
+    /// A pending response.
     Later(Answer),
-    /// Nothing is answered (Produce with acks=0).
+    /// No response (Produce with acks=0).
     Silent,
 }
 
-/// Why a connection must be closed instead of answered.
+/// The reason to close a connection without responding.
 #[derive(Debug)]
 pub struct Close(pub String);
 
 /// One API that is served.
 pub struct Row {
-    /// Which.
     pub key: ApiKey,
-    /// Who answers it.
+    /// The responsible role and the handler.
     pub decides: Decides,
 }
 
-/// Everything that is served, in the order of keys.
+/// All supported APIs, sorted by key.
 pub const ROWS: &[Row] = &[
     produce::ROW,
     fetch::ROW,
@@ -268,7 +267,7 @@ pub const ROWS: &[Row] = &[
 ];
 
 impl Row {
-    /// The versions that are served: those of the reference that are stable.
+    /// The supported version range: Kafka's stable versions.
     #[must_use]
     pub fn versions(&self) -> (i16, i16) {
         let spec = self.key.row();
@@ -288,12 +287,11 @@ impl Row {
     }
 }
 
-/// A request's header. It is read once, where the frame is cut, and goes with the request from there.
+/// A request header. It is decoded once, when the frame is complete, and passed along with the request.
 #[derive(Clone, Debug)]
 pub struct RequestHeader {
     /// The API, its version and the correlation id.
     pub answerer: Answerer,
-    /// Name that the client gives itself.
     pub client_id: Option<String>,
 }
 
@@ -319,32 +317,31 @@ impl RequestHeader {
 
 /// A request whose header is read. `B` is the broker, or [`NoBroker`]: see [`ControllerRequest`].
 pub struct Request<'a, B = &'a Arc<Broker>> {
-    /// The metadata, and what else the controller's answers need.
+    /// The state shared by the broker and controller roles, including the metadata.
     pub server: &'a Arc<SharedServer>,
     /// The broker: partitions, groups and sessions.
     pub broker: B,
-    /// The other end.
+    /// The client of the connection.
     pub peer: &'a Rc<Peer>,
-    /// Version of the request, and of the answer.
+    /// The API version of the request and the response.
     pub version: i16,
-    /// Name that the client gives itself.
     pub client_id: Option<String>,
-    /// Makes the answer.
+    /// Encodes the response.
     pub answerer: Answerer,
 }
 
-/// In the place of the broker where a handler has none.
+/// The placeholder for the broker in handlers that also run on a controller listener.
 #[derive(Clone, Copy, Debug)]
 pub struct NoBroker;
 
-/// A request that can be answered without partitions, groups and sessions: on a controller's listener there are none.
+/// A request whose handler needs no partitions, groups or sessions, which a controller listener lacks.
 pub type ControllerRequest<'a> = Request<'a, NoBroker>;
 
 impl<B> Request<'_, B> {
     /// Reads the body.
     ///
     /// # Errors
-    /// Bytes that are no such message end the connection, as they do in Kafka.
+    /// A malformed body closes the connection, as in Kafka.
     pub fn decode<M: Message>(&self, body: &[u8]) -> Result<M, Close> {
         M::decode_message(&mut Reader::new(body), self.version).map_err(|error| self.malformed(error))
     }
@@ -356,7 +353,7 @@ impl<B> Request<'_, B> {
         self.server.client_quotas.of(&self.peer.limits, user, self.client_id.as_deref())
     }
 
-    /// Why the connection must be closed.
+    /// The reason for closing the connection after a malformed request.
     pub fn malformed(&self, error: impl std::fmt::Display) -> Close {
         Close(format!("{} v{}: {error}", self.answerer.key.row().name, self.version))
     }

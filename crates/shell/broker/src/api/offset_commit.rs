@@ -3,8 +3,8 @@
 //! v2–v4 a retention time of the client's · v6 leader epochs · v7 static members · v9 member epochs (KIP-848) · v10 topic
 //! ids.
 //!
-//! What does not exist is refused here, partition by partition; the rest goes to the group's coordinator and is
-//! answered when it is committed.
+//! Unknown topics and partitions are rejected here individually. The rest goes to the group coordinator, which responds after the
+//! commit.
 
 use std::sync::Arc;
 
@@ -50,8 +50,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Takes topics out that the client may not read, and topics and partitions that do not exist; topics that are left have
-/// both a name and an id.
+/// Removes unauthorized topics and unknown topics and partitions, and returns their errors. The remaining topics have both a name and
+/// an id.
 fn take_refused(request: &Request<'_>, message: &mut OffsetCommitRequest) -> Vec<OffsetCommitResponseTopic> {
     let image = request.broker.image();
     let mut refused = Vec::new();
@@ -69,7 +69,7 @@ fn take_refused(request: &Request<'_>, message: &mut OffsetCommitRequest) -> Vec
             return false;
         };
         topic.name = known.name.to_string();
-        // A client that named it by name means this one, and the record says so.
+        // Store the current topic id in the offset record, even if the client sent only the name.
         topic.topic_id = known.id;
         let exists = |index: i32| usize::try_from(index).is_ok_and(|index| index < known.partition_count());
         let mut strange = topic.clone();
@@ -83,7 +83,7 @@ fn take_refused(request: &Request<'_>, message: &mut OffsetCommitRequest) -> Vec
     refused
 }
 
-/// One entry for each topic, with what was refused before.
+/// Merges the coordinator's results with the earlier rejections, into one entry per topic.
 fn merged(
     mut topics: Vec<OffsetCommitResponseTopic>,
     answered: Vec<OffsetCommitResponseTopic>,

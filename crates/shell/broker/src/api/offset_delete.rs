@@ -1,4 +1,4 @@
-//! OffsetDelete (key 47), version 0: committed offsets of topics that nobody in the group consumes.
+//! OffsetDelete (key 47), version 0: deletes committed offsets of topics that the group does not subscribe to.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
@@ -52,7 +52,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// One entry for each topic, with what was refused before.
+/// Merges the coordinator's results with the earlier rejections, into one entry per topic.
 fn merged(
     mut topics: Vec<OffsetDeleteResponseTopic>,
     answered: Vec<OffsetDeleteResponseTopic>,

@@ -1,4 +1,4 @@
-//! OffsetFetch (key 9), versions 1–10: what groups have committed.
+//! OffsetFetch (key 9), versions 1–10: the committed offsets of groups.
 //!
 //! v2 all topics, and an error for the group · v5 leader epochs · v7 stable offsets alone · v8 many groups · v9 member
 //! epochs (KIP-848) · v10 topic ids.
@@ -93,7 +93,7 @@ fn ask(
             Err(error) => refused(version, group_id, wanted.as_deref(), error),
         };
         if wanted.is_none() {
-            // What the client may not describe is left out where it has not named it.
+            // A request for all topics omits those that the client may not describe.
             answer
                 .topics
                 .retain(|topic| peer.allows_silently(AclOperation::Describe, Resource::Topic(&topic.name)));
@@ -106,7 +106,7 @@ fn ask(
     }
 }
 
-/// Gives topics their names; takes those out that do not exist.
+/// Resolves topic ids to names. Removes unknown ids and returns their errors.
 fn resolve(image: &Image, group: &mut OffsetFetchRequestGroup) -> Vec<OffsetFetchResponseTopics> {
     let mut unknown = Vec::new();
     if let Some(topics) = &mut group.topics {
@@ -124,7 +124,7 @@ fn resolve(image: &Image, group: &mut OffsetFetchRequestGroup) -> Vec<OffsetFetc
     unknown
 }
 
-/// Topics of all that a group has committed need their ids; of those that are deleted meanwhile nothing is told.
+/// Fills in missing topic ids, and omits topics that have been deleted.
 fn name_by_id(image: &Image, answer: &mut OffsetFetchResponseGroup) {
     answer.topics.retain_mut(|topic| {
         if topic.topic_id == Uuid::ZERO {
@@ -165,7 +165,7 @@ fn without_offsets(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> Offset
     }
 }
 
-/// The form of before version 8.
+/// Converts a group's result to the response format before version 8.
 fn flat(version: i16, answer: OffsetFetchResponseGroup) -> OffsetFetchResponse {
     let topics = answer.topics.into_iter().map(|topic| OffsetFetchResponseTopic {
         name: topic.name,

@@ -1,5 +1,5 @@
-//! OffsetForLeaderEpoch (key 23), versions 2–4: where an epoch ended, so that a reader finds out what of his records
-//! a change of leaders took back (KIP-101, KIP-279, KIP-320).
+//! OffsetForLeaderEpoch (key 23), versions 2–4: the end offset of a leader epoch, which lets a fetcher detect log truncation after a
+//! leader change (KIP-101, KIP-279, KIP-320).
 //!
 //! v3 replica id · v4 flexible.
 
@@ -19,7 +19,7 @@ pub const ROW: Row = Row { key: ApiKey::OffsetForLeaderEpoch, decides: Decides::
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: OffsetForLeaderEpochRequest = request.decode(body)?;
-    // The question of replicas, which consumers ask too since KIP-320.
+    // Followers send this request, and since KIP-320 consumers do too.
     let is_replica = request.allows_silently(AclOperation::ClusterAction, Resource::Cluster);
     let topics = message.topics.into_iter().map(|topic| {
         let allowed = is_replica || request.allows(AclOperation::Describe, Resource::Topic(&topic.topic));

@@ -14,11 +14,11 @@ use super::transactional_appends::VerifiedAppend;
 use crate::broker::Broker;
 use crate::request::OrderedAppends;
 
-/// Where a batch of a Produce request goes.
+/// The target partition and options of one batch in a Produce request.
 pub(super) struct Append {
     pub(super) partition: Arc<Partition>,
     pub(super) acks: Acks,
-    /// Of the request.
+    /// The Produce request version.
     pub(super) version: i16,
 }
 
@@ -50,7 +50,7 @@ impl OrderedAppends {
         let (broker, mut batch) = (Arc::clone(broker), batch.to_vec());
         broker.clone().runtime.spawn_detached("ordered append", async move {
             if let Some(before) = before {
-                // Made or refused: either way it is this one's turn.
+                // Proceed whether the previous append succeeded or failed.
                 let _ = before.await;
             }
             let append = async {
@@ -67,7 +67,7 @@ impl OrderedAppends {
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))
             };
             let pending = append.await.unwrap_or_else(|refused| PendingAppend::Made(Err(refused)));
-            // A queued append has its place already. If the connection has ended, there is no receiver.
+            // A queued append's order is already fixed. If the connection has closed, there is no receiver.
             let _ = made.send(());
             let _ = sender.send(pending.made().await);
         });

@@ -2,8 +2,8 @@
 //!
 //! v5 log start offset · v8 errors per record · v9 flexible · v10 current leader · v13 topic ids instead of names.
 //!
-//! acks=1 is answered when the leader's log has the batch, acks=all when it is durable (or, in memory mode, as in
-//! Kafka). With acks=0 nothing is answered, and a failure closes the connection.
+//! With acks=1 the response is sent once the leader's log has the batch; with acks=all once it is durable (or, in memory mode, as in
+//! Kafka). With acks=0 there is no response, and a failure closes the connection.
 //!
 //! The first batch of a transaction waits until the transaction's coordinator has said that the partition belongs to it
 //! (`transactional_appends.rs`). From v12 on that adds the partition (KIP-890). In a topic with
@@ -35,25 +35,25 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: Decides::Broker(handle) };
 
-/// A request for more partitions than this lets those for fewer go first.
+/// A request with more partitions than this yields to smaller requests.
 const MANY: usize = 16;
 
 /// The client id whose requests may write to internal topics.
 const ADMIN_CLIENT: &str = "__admin_client";
 
-/// The first version that names other leaders.
+/// The first version whose response includes the current leader.
 const LEADERS_FROM: i16 = 10;
 
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
 
-/// What a request says about all of its partitions.
+/// The request fields that apply to all partitions.
 #[derive(Clone, Copy)]
 struct Terms<'a> {
-    /// `None` where the number has no meaning.
+    /// `None` if the `acks` value is invalid.
     acks: Option<Acks>,
     transactional_id: Option<&'a str>,
-    /// There are batches of a transaction in it, but no transactional id that the client may write with.
+    /// The request has transactional batches but no transactional id that the client is authorized to use.
     has_foreign_records: bool,
 }
 
@@ -105,7 +105,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Names the leader where this broker is not, so that clients go there without a pause (KIP-951).
+/// Builds the response. NOT_LEADER_OR_FOLLOWER includes the current leader, so clients retry without back-off (KIP-951).
 fn response(
     broker: &Broker,
     peer: &Peer,
@@ -189,7 +189,7 @@ fn start_partition(
     )
 }
 
-/// Where a batch is to go, in the reference's order of questions.
+/// Authorizes a batch and finds its partition, with the checks in Kafka's order.
 fn admit<'b>(
     request: &Request<'_>,
     body: &'b mut [u8],
@@ -218,7 +218,7 @@ fn admit<'b>(
     Ok((partition, batch, acks))
 }
 
-/// With acks=0 the only way to tell of an error is to hang up, so that the client looks for the leader anew.
+/// With acks=0 the only way to report an error is to close the connection, which makes the client refresh its metadata.
 fn silent(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
         for (index, append) in &topic.appends {
@@ -233,7 +233,7 @@ fn silent(topics: &[Topic]) -> Result<Reply, Close> {
 }
 
 impl Topic {
-    /// The answer of a topic whose appends are all over.
+    /// The response for a topic whose appends have all completed.
     fn into_answer(mut self) -> TopicProduceResponse {
         for (index, append) in self.appends {
             if let PendingAppend::Made(result) = append {

@@ -1,14 +1,14 @@
-//! What the raft machine answers (KIP-595, 630, 853, 996). Each API has its file in `headwater_raft`; here are the rows, and who may ask.
+//! Routing and authorization of the Raft APIs (KIP-595, 630, 853, 996). Each is implemented in its own file in `headwater_raft`.
 //!
 //! | API | Key | Versions |
 //! |---|---|---|
 //! | Vote | 52 | 0–2: v1 directory ids and where the leader listens · v2 pre-votes |
 //! | BeginQuorumEpoch, EndQuorumEpoch | 53, 54 | 0–1: v1 the same as for Vote |
 //! | FetchSnapshot | 59 | 0–1: v1 the same |
-//! | AddRaftVoter | 80 | 0–1: v1 can be answered before the commit |
+//! | AddRaftVoter | 80 | 0–1: v1 can respond before the commit |
 //! | RemoveRaftVoter, UpdateRaftVoter | 81, 82 | 0 |
 //!
-//! Administrators add and remove voters, also through a broker. The others are asked by nodes, on a controller's listener.
+//! Administrators add and remove voters, also through a broker. Only nodes send the other requests, on a controller listener.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use headwater_raft::messages as raft;
 
 use super::{ControllerRequest, Decides, Reply, Row, Scope};
 
-/// The row of an API that needs `$operation` on the cluster, and says a refusal in its `error_code` and perhaps in `$message`.
+/// The row of an API that needs `$operation` on the cluster, and reports errors in `error_code` and optionally `$message`.
 macro_rules! row {
     ($request:ty, $operation:ident $(, $message:ident)?) => {
         Row {
@@ -51,7 +51,7 @@ pub const REMOVE_RAFT_VOTER: Row =
 pub const UPDATE_RAFT_VOTER: Row = row!(m::update_raft_voter_request::UpdateRaftVoterRequest, ClusterAction);
 
 impl ControllerRequest<'_> {
-    /// Gives a request to this node's raft machine. `failed` makes the response where that has ended.
+    /// Passes a request to this node's Raft state machine. `failed` builds the response if that has stopped.
     pub(super) fn ask_raft<R>(&self, message: R, failed: fn(ErrorCode) -> R::Response) -> Reply
     where
         R: Request + Into<raft::Request> + 'static,
@@ -61,7 +61,7 @@ impl ControllerRequest<'_> {
         let listener = Arc::clone(&self.peer.listener);
         self.answerer.later(async move {
             if scope == Scope::Broker && !quorum.status().is_active {
-                // It was forwarded, and no controller has answered.
+                // The request was forwarded, and no controller responded.
                 return failed(ErrorCode::RequestTimedOut);
             }
             let response = quorum.serve(message.into(), listener).await.and_then(|mut response| {

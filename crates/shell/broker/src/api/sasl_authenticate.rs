@@ -1,8 +1,8 @@
 //! SaslAuthenticate (key 36), versions 0–2: a message of the mechanism that SaslHandshake chose.
 //!
-//! v1 how long the login holds (KIP-368) · v2 is flexible.
+//! v1 session lifetime (KIP-368) · v2 is flexible.
 //!
-//! On a listener with logins it never comes here: see `connection/authentication.rs`. What does is out of place.
+//! `connection/authentication.rs` handles this request during authentication. At any other time it gets ILLEGAL_SASL_STATE here.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::api::ApiKey;

@@ -1,8 +1,8 @@
-//! SaslHandshake (key 17), versions 0–1: a client chooses how it logs in.
+//! SaslHandshake (key 17), versions 0–1: a client selects a SASL mechanism.
 //!
-//! v0 is followed by the mechanism's messages as they are · v1 by SaslAuthenticate.
+//! v0 is followed by raw SASL messages · v1 by SaslAuthenticate.
 //!
-//! On a listener with logins it never comes here: see `connection/authentication.rs`. What does is out of place.
+//! `connection/authentication.rs` handles this request during authentication. At any other time it gets ILLEGAL_SASL_STATE here.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::api::ApiKey;

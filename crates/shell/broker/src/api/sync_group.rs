@@ -1,4 +1,4 @@
-//! SyncGroup (key 14), versions 0–5: the leader brings the assignment, every member fetches its own.
+//! SyncGroup (key 14), versions 0–5: the group leader submits the assignments, and each member receives its own.
 //!
 //! v3 static members · v5 protocol type and name.
 

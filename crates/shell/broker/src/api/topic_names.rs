@@ -1,4 +1,4 @@
-//! What the names of topics tell.
+//! Helpers for topic names in requests.
 
 use std::collections::BTreeMap;
 

@@ -17,15 +17,15 @@ const ADDS_FROM: i16 = 12;
 /// The first version of Produce whose clients know TRANSACTION_ABORTABLE.
 const ABORTABLE_FROM: i16 = 11;
 
-/// How soon a producer's last transaction is asked about again. Its markers take as long as the disk, often far less than
-/// `add.partitions.to.txn.retry.backoff.ms`, which is the longest pause.
+/// The first back-off after CONCURRENT_TRANSACTIONS. Markers take one disk write, often far less than
+/// `add.partitions.to.txn.retry.backoff.ms`, which is the longest back-off.
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 
 /// A batch whose transaction is not open in the partition's log yet.
 pub(super) struct VerifiedAppend {
     question: Question,
     verification: Verification,
-    /// Of the Produce request.
+    /// The Produce request version.
     version: i16,
 }
 
@@ -65,17 +65,17 @@ impl VerifiedAppend {
     }
 }
 
-/// Whether a partition belongs to a transaction, asked by the leader of the partition.
+/// A partition leader's request to verify that the partition belongs to a transaction.
 pub(super) struct Question {
     pub(super) transactional_id: String,
     pub(super) producer: ProducerIdAndEpoch,
     pub(super) partition: TopicPartition,
-    /// It is added if it does not.
+    /// Whether to add the partition instead of only verifying it.
     pub(super) adds: bool,
 }
 
 impl Question {
-    /// The answer, in the words that a producer understands; NETWORK_EXCEPTION if another broker has not given any.
+    /// Returns the coordinator's result as an error code for producers; NETWORK_EXCEPTION if a remote coordinator did not respond.
     pub(super) async fn ask(self, broker: &Broker) -> ErrorCode {
         let values = broker.config.current().transactions();
         if !self.adds && !values.verifies {
@@ -86,7 +86,7 @@ impl Question {
         let mut pause = FIRST_PAUSE.min(longest);
         loop {
             let answer = self.attempt(broker).await;
-            // The markers of the producer's last transaction are on their way: sooner than the producer would come again.
+            // The previous transaction's markers are being written. Retrying here is faster than a retry by the producer.
             if answer == ErrorCode::ConcurrentTransactions && self.adds && broker.runtime.now() < deadline {
                 broker.runtime.sleep(pause).await;
                 pause = (pause * 2).min(longest);
@@ -95,7 +95,7 @@ impl Question {
             return match answer {
                 ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
                 ErrorCode::ConcurrentTransactions if self.adds => answer,
-                // Old producers repeat a request for this alone, and do not ask for metadata before.
+                // NOT_ENOUGH_REPLICAS is the error that old producers retry without refreshing their metadata.
                 ErrorCode::ConcurrentTransactions
                 | ErrorCode::CoordinatorLoadInProgress
                 | ErrorCode::CoordinatorNotAvailable

@@ -1,7 +1,6 @@
-//! TxnOffsetCommit (key 28), versions 0–5: the offsets that a transaction has consumed count when it commits.
+//! TxnOffsetCommit (key 28), versions 0–5: stores offsets that take effect when the transaction commits.
 //!
-//! v3 members of groups say who they are (KIP-447) · v4 TRANSACTION_ABORTABLE · v5 adds the offsets to the transaction
-//! (KIP-890).
+//! v3 member id and generation (KIP-447) · v4 TRANSACTION_ABORTABLE · v5 adds the offsets to the transaction (KIP-890).
 //!
 //! They are transactional records in the group's partition of `__consumer_offsets`, so the transaction's coordinator is asked
 //! first, as for the records of a producer.
@@ -102,9 +101,9 @@ async fn commit(
             ErrorCode::TransactionAbortable if version < ABORTABLE_FROM => {
                 return Err(ErrorCode::InvalidTxnState);
             }
-            // What a producer repeats is another word for those who commit offsets.
+            // Map the retriable error of Produce to the retriable error of offset commits.
             ErrorCode::NotEnoughReplicas => return Err(ErrorCode::CoordinatorNotAvailable),
-            // They need not look for the group's coordinator again.
+            // With this error the client retries without looking up the group coordinator again.
             ErrorCode::NetworkException => return Err(ErrorCode::CoordinatorLoadInProgress),
             error => return Err(error),
         }
@@ -114,7 +113,7 @@ async fn commit(
     broker.runtime.timeout(patience, asked).await.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))
 }
 
-/// Takes out what the client may not read, or does not exist.
+/// Removes unauthorized and unknown topics and partitions, and returns their errors.
 fn take_refused(
     request: &Request<'_>,
     message: &mut TxnOffsetCommitRequest,

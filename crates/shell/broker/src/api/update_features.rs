@@ -1,10 +1,10 @@
 //! UpdateFeatures (key 57), versions 0–2 (KIP-584).
 //!
-//! v0 may allow a downgrade, which the reference reads and does not look at · v1 types of upgrades, and trying without
-//! doing · v2 has no result for each feature, as all change or none.
+//! v0 has `allow_downgrade`, which Kafka ignores · v1 upgrade types and `validate_only` · v2 has no per-feature results, because the
+//! update is atomic.
 //!
-//! The controller decides (`headwater_controller`, `update_features.rs`); when the answer comes, this node's ApiVersions
-//! says the new levels.
+//! The controller decides (`headwater_controller`, `update_features.rs`). When the response is sent, this node's ApiVersions reports
+//! the new levels.
 
 use headwater_base::AclOperation;
 use headwater_controller::{ApiError, UpdateFeatures};
@@ -23,7 +23,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let (controller, version) = (request.controller(), request.version);
     Ok(request.answerer.later(async move {
-        // The reference looks at no timeout here.
+        // Kafka ignores the timeout of this request.
         match controller.ask(UpdateFeatures { request: message, version }, None).await {
             Ok(answer) => answer,
             Err(error) => failed(error),

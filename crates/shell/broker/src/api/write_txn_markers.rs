@@ -1,4 +1,4 @@
-//! WriteTxnMarkers (key 27), versions 1–2: the ends of transactions for partitions that this broker leads.
+//! WriteTxnMarkers (key 27), versions 1–2: appends commit and abort markers to partitions that this broker leads.
 //!
 //! v2 the level of `transaction.version` (KIP-1228). Coordinators on other brokers send it, and `kafka-transactions --abort` for
 //! a transaction that hangs.
@@ -40,7 +40,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
     let may_be_late = may_be_late(&broker, &last_heard);
     Ok(request.answerer.later(async move {
-        // All are begun before the first is waited for: a coordinator sends many, and each is committed by other brokers too.
+        // Start all appends before awaiting any: a coordinator sends many markers, and each waits for replication.
         let mut begun = Vec::new();
         for marker in message.markers {
             let end = TransactionEnd {
@@ -80,7 +80,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Whether another broker may have given this request up: it does so after its `request.timeout.ms`. See [`LastHeard`].
+/// Whether the sending broker may have abandoned this request after its `request.timeout.ms`. See [`LastHeard`].
 fn may_be_late(broker: &Broker, last_heard: &LastHeard) -> bool {
     let silence_ms = u128::try_from(broker.runtime.wall_clock_ms() - last_heard.get()).unwrap_or(0);
     2 * silence_ms > broker.config.file().request_timeout().as_millis()

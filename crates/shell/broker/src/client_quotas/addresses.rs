@@ -1,4 +1,4 @@
-//! How many connections a second may come from an address.
+//! Connection rate quotas per IP address.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -23,7 +23,7 @@ impl AddressRates {
     }
 }
 
-/// Takes over what the metadata have. Names of hosts follow when they are looked up.
+/// Applies the quotas from the metadata. Quotas for host names apply once the names are resolved.
 pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &QuotasImage) {
     let mut rates = AddressRates::default();
     let mut hosts = Vec::new();
@@ -52,7 +52,7 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
                 Err(error) => tracing::warn!(host, %error, "cannot find the address of a host with a quota"),
             }
         }
-        // Not if there was another change meanwhile.
+        // Skip the update if the quotas have changed again meanwhile.
         current.compare_and_swap(&rates, Arc::new(all));
     });
 }

@@ -1,4 +1,4 @@
-//! Measures what all connections of a client do together, and says how long they have to wait.
+//! Measures a client's usage across its connections and computes throttle times.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use headwater_runtime::Tick;
 #[derive(Debug)]
 pub struct ClientMeter {
     windows: Windows,
-    /// The longest time that a client is told to wait at once.
+    /// The longest single throttle time.
     longest_wait: Duration,
     state: Mutex<State>,
 }
@@ -18,25 +18,24 @@ pub struct ClientMeter {
 struct State {
     limit: f64,
     rate: Rate,
-    /// Milliseconds that clients were told to wait, and how often.
+    /// The total throttle time in milliseconds, and the number of throttles.
     waits: Rate,
     wait_count: Rate,
 }
 
-/// What was measured.
+/// A snapshot of a client's usage, for metrics.
 #[derive(Clone, Copy, Debug)]
 pub struct Measured {
-    /// A second.
+    /// Usage per second.
     pub rate: f64,
-    /// The mean of all waits, in milliseconds; not a number if there was none.
+    /// The mean throttle time in milliseconds; NaN if the client was not throttled.
     pub throttle_time_ms: f64,
 }
 
 impl ClientMeter {
-    /// Nothing measured yet.
     #[must_use]
     pub fn new(kind: QuotaKind, windows: Windows) -> Self {
-        // As in `ClientRequestQuotaManager`: time that was taken cannot be given back by waiting longer.
+        // As in `ClientRequestQuotaManager`, request throttling is capped at one window: waiting longer does not recover thread time.
         let longest_wait = if kind == QuotaKind::Request { windows.length } else { Duration::MAX };
         Self { windows, longest_wait, state: Mutex::default() }
     }
@@ -45,18 +44,17 @@ impl ClientMeter {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The limit from now on.
     pub fn set_limit(&self, limit: f64) {
         self.state().limit = limit;
     }
 
-    /// How much one answer may carry, so that its client does not wait much longer than a window.
+    /// The most bytes for one response, so that the client is not throttled for much longer than one quota window.
     #[must_use]
     pub fn at_a_time(&self) -> f64 {
         self.state().limit * self.windows.length.as_secs_f64()
     }
 
-    /// Counts something, and says how long the client has to wait.
+    /// Records usage and returns the throttle time.
     pub fn count(&self, value: f64, now: Tick) -> Duration {
         let (mut state, now_ms) = (self.state(), now.as_millis());
         state.rate.record(self.windows, value, now_ms);
@@ -69,13 +67,13 @@ impl ClientMeter {
         wait
     }
 
-    /// Whether nothing was counted lately.
+    /// Whether no usage was recorded recently.
     #[must_use]
     pub fn is_idle(&self, now: Tick) -> bool {
         self.state().rate.is_idle(self.windows, now.as_millis())
     }
 
-    /// What was measured.
+    /// The current rate and mean throttle time.
     #[must_use]
     pub fn measured(&self, now: Tick) -> Measured {
         let (mut state, now_ms) = (self.state(), now.as_millis());

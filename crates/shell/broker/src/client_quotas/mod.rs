@@ -1,11 +1,11 @@
-//! Quotas of users, clients and addresses, as this node has them in force (`ClientQuotaManager`, `ClientQuotaMetadataManager`).
+//! Enforces the quotas of users, client ids and IP addresses on this node (`ClientQuotaManager`, `ClientQuotaMetadataManager`).
 //!
 //! ```text
 //! metadata ─follow→ quotas, a new generation ─look-up, once for each connection→ ClientLimits ─every request→ ClientMeter
 //! ```
 //!
-//! A connection asks again when the generation is another one, or its client. Without a quota in the cluster a request costs the
-//! look at one number. `headwater_quota` has the rules.
+//! A connection looks up its limits again when the generation, user or client id changes. If the cluster has no quotas, a request costs
+//! one atomic load. `headwater_quota` has the rules.
 
 mod addresses;
 mod meter;
@@ -28,7 +28,7 @@ use crate::quorum::Subscriber;
 use addresses::AddressRates;
 pub use meter::{ClientMeter, Measured};
 
-/// So many clients are measured before those are looked for that need not be.
+/// The number of meters from which idle ones are removed.
 const SWEEP_FROM: usize = 1_000;
 
 /// Kind, user and client id; one of the names may be empty.
@@ -37,7 +37,7 @@ type MeterKey = (QuotaKind, String, String);
 pub struct ClientQuotas {
     runtime: Runtime,
     windows: Windows,
-    /// Not with `headwater.not.enforced=client.quotas`.
+    /// False with `headwater.not.enforced=client.quotas`.
     is_enforced: bool,
     /// Zero while no client has a quota; changes with each change of the quotas.
     generation: AtomicU64,
@@ -50,15 +50,15 @@ pub struct ClientQuotas {
 /// The limits of one client; it may have none of them.
 #[derive(Debug, Default)]
 pub struct ClientLimits {
-    /// Of records that it writes.
+    /// The `producer_byte_rate` quota.
     pub produce: Option<Arc<ClientMeter>>,
-    /// Of records that it reads.
+    /// The `consumer_byte_rate` quota.
     pub fetch: Option<Arc<ClientMeter>>,
-    /// Of the time that its requests take.
+    /// The `request_percentage` quota.
     pub request: Option<Arc<ClientMeter>>,
 }
 
-/// What a connection knows of its client's limits.
+/// A connection's cache of its client's limits.
 #[derive(Clone, Debug, Default)]
 pub struct KnownLimits(RefCell<Option<Known>>);
 
@@ -71,7 +71,7 @@ struct Known {
 }
 
 impl ClientQuotas {
-    /// No client has a quota yet.
+    /// Starts without quotas.
     #[must_use]
     pub fn new(runtime: &Runtime, config: &NodeConfig) -> Arc<Self> {
         let (count, seconds) = config.quota_windows();
@@ -87,13 +87,13 @@ impl ClientQuotas {
         })
     }
 
-    /// Over what time rates are measured.
+    /// The windows over which rates are measured.
     #[must_use]
     pub fn windows(&self) -> Windows {
         self.windows
     }
 
-    /// New connections a second from an address, if that has a limit.
+    /// The connection rate quota of an address, if any.
     #[must_use]
     pub fn connection_rate(&self, address: std::net::IpAddr) -> Option<f64> {
         self.addresses.load().of(address)
@@ -105,7 +105,7 @@ impl ClientQuotas {
         if generation == 0 {
             return None;
         }
-        // Kafka takes a client without an id for one with an empty one.
+        // Kafka treats a null client id as empty.
         let client_id = client_id.unwrap_or_default();
         let mut known = known.0.borrow_mut();
         if let Some(it) = &*known
@@ -133,7 +133,7 @@ impl ClientQuotas {
         self.meters.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What measures all connections that share a limit.
+    /// The meter of all connections that share a quota.
     fn meter(&self, kind: QuotaKind, limit: Limit) -> Arc<ClientMeter> {
         let mut meters = self.meters();
         let now = self.runtime.now();
@@ -146,7 +146,7 @@ impl ClientQuotas {
         Arc::clone(meter)
     }
 
-    /// What was measured lately, for metrics.
+    /// The recent usage of each client, for metrics.
     #[must_use]
     pub fn measured(&self, now: Tick) -> Vec<(QuotaKind, String, String, Measured)> {
         let mut meters = self.meters();
@@ -174,7 +174,7 @@ impl ClientQuotas {
     }
 }
 
-/// Has the quotas of the metadata in force.
+/// Applies quota changes from the metadata.
 pub struct QuotaFollower(pub Arc<ClientQuotas>);
 
 impl Subscriber for QuotaFollower {

@@ -1,16 +1,16 @@
-//! The login of a client on a listener with SASL (`org.apache.kafka.common.security.authenticator.SaslServerAuthenticator`).
+//! SASL authentication of a client connection (`org.apache.kafka.common.security.authenticator.SaslServerAuthenticator`).
 //!
 //! | state | served | next |
 //! | --- | --- | --- |
-//! | `Start` | ApiVersions, SaslHandshake | `Handshake` behind ApiVersions, `Exchange` once a mechanism is chosen |
+//! | `Start` | ApiVersions, SaslHandshake | `Handshake` after ApiVersions, `Exchange` once a mechanism is chosen |
 //! | `Handshake` | SaslHandshake | `Exchange` |
-//! | `Exchange` | the mechanism's messages, in SaslAuthenticate or, behind SaslHandshake v0, bare | everything, once it is known who it is |
+//! | `Exchange` | SASL messages, in SaslAuthenticate or, after SaslHandshake v0, raw | all requests, once authenticated |
 //!
-//! Anything else ends the connection. A failed login is answered after `connection.failed.authentication.delay.ms`, and ends
-//! it too. Who has logged in may do so again on the same connection, by the same mechanism and as the same user (KIP-368);
-//! who has shown a token must, before that expires.
+//! Any other request closes the connection. A failed authentication gets its response after
+//! `connection.failed.authentication.delay.ms`, and the connection is then closed. A client may re-authenticate with the same mechanism
+//! and user (KIP-368). A client that used a token must do so before the token expires.
 //!
-//! Until it has logged in, a client costs at most [`MAX_LOGIN_BYTES`] of memory for what it sends, one answer, and [`LOGIN_TIME`].
+//! An unauthenticated client is limited to [`MAX_LOGIN_BYTES`] of request memory, one response, and [`LOGIN_TIME`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,9 +34,9 @@ use crate::api::{Answerer, Close};
 use crate::request::{Response, Session};
 use crate::shared_server::SharedServer;
 
-/// The longest frame of a client that has not logged in, whatever `sasl.server.max.receive.size` says.
+/// The largest frame from an unauthenticated client, regardless of `sasl.server.max.receive.size`.
 pub const MAX_LOGIN_BYTES: i32 = SCRATCH_BYTES as i32 - 4;
-/// How long a client may take to log in. Kafka's clients give up after 30 seconds.
+/// The time limit for authentication. Kafka's clients give up after 30 seconds.
 pub const LOGIN_TIME: Duration = Duration::from_secs(60);
 
 enum State {
@@ -48,23 +48,23 @@ enum State {
 pub struct Login {
     state: State,
     logins: Arc<ListenerLogins>,
-    /// The session that is renewed.
+    /// The previous session and principal, during re-authentication.
     renewed: Option<(Session, Principal)>,
 }
 
-/// What follows a request.
+/// The outcome of one request during authentication.
 pub enum Progress {
-    /// ApiVersions, which is answered as everywhere.
+    /// An ApiVersions request, which goes to the normal handler.
     ApiVersions,
-    /// The login goes on.
+    /// Authentication continues after this response.
     Answer(Response),
-    /// The client is who it says.
+    /// Authentication succeeded.
     Complete(Response, Session, Authenticated),
-    /// It is not; the connection ends behind the answer.
+    /// Authentication failed; the connection is closed after the response.
     Failed(Response, String),
 }
 
-/// A request of a login, and what its answer needs.
+/// The context of a request during authentication.
 pub struct LoginRequest<'a> {
     pub server: &'a SharedServer,
     pub listener: &'a str,
@@ -73,19 +73,19 @@ pub struct LoginRequest<'a> {
 }
 
 impl Login {
-    /// A login that begins.
+    /// Starts the first authentication.
     #[must_use]
     pub fn new(logins: Arc<ListenerLogins>) -> Self {
         Self { state: State::Start, logins, renewed: None }
     }
 
-    /// A login of somebody who has logged in before.
+    /// Starts a re-authentication.
     #[must_use]
     pub fn renewing(logins: Arc<ListenerLogins>, session: Session, principal: Principal) -> Self {
         Self { state: State::Handshake, logins, renewed: Some((session, principal)) }
     }
 
-    /// The longest frame that is taken.
+    /// The largest accepted frame.
     #[must_use]
     pub fn max_bytes(&self) -> i32 {
         self.logins.max_receive_bytes.min(MAX_LOGIN_BYTES)
@@ -97,16 +97,16 @@ impl Login {
         matches!(self.state, State::Exchange { is_bare: true, .. })
     }
 
-    /// Why it fails, where that is known before its last message.
+    /// The reason that authentication will fail, if known before the last message.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
         if let State::Exchange { exchange, .. } = &self.state { exchange.refusal() } else { None }
     }
 
-    /// Takes a request.
+    /// Handles a request during authentication.
     ///
     /// # Errors
-    /// Why the connection is closed without an answer.
+    /// The reason to close the connection without responding.
     pub fn request(&mut self, request: &LoginRequest<'_>, body: &[u8]) -> Result<Progress, Close> {
         let Answerer { key, version, .. } = request.answerer;
         let (min, max) = (key.row().min_version, key.row().max_version);
@@ -115,7 +115,7 @@ impl Login {
         }
         match (&self.state, key) {
             (State::Start, ApiKey::ApiVersions) => {
-                // After a version that is not served the client asks once more.
+                // After an unsupported version the client sends ApiVersions again.
                 if version <= max {
                     self.state = State::Handshake;
                 }
@@ -161,7 +161,7 @@ impl Login {
         Ok(Progress::Answer(answer))
     }
 
-    /// Takes a message of the mechanism.
+    /// Handles one SASL message.
     pub fn message(&mut self, request: &LoginRequest<'_>, message: &[u8]) -> Progress {
         let State::Exchange { exchange, is_bare } = &mut self.state else {
             return failed(request, Response::bytes(Vec::new()), "no mechanism is chosen".to_owned());
@@ -217,7 +217,7 @@ impl Login {
         }
     }
 
-    /// A login that is repeated is that of the same user.
+    /// Rejects a re-authentication as a different user.
     fn same_principal(&self, step: Step) -> Result<Step, Refusal> {
         let (Step::Complete { client: Authenticated { user, .. }, .. }, Some((_, before))) =
             (&step, &self.renewed)
@@ -241,13 +241,13 @@ fn decode<M: Message>(request: &LoginRequest<'_>, body: &[u8]) -> Result<M, Clos
         .map_err(|error| Close(format!("{} v{version}: {error}", key.row().name)))
 }
 
-/// A login that failed: the delay slows down who tries passwords.
+/// Fails the authentication, with a delay that slows down password guessing.
 fn failed(request: &LoginRequest<'_>, answer: Response, why: String) -> Progress {
     let delay_ms = request.server.config.current().connection_failed_authentication_delay_ms();
     Progress::Failed(Response { delay: Duration::from_millis(delay_ms), ..answer }, why)
 }
 
-/// Those who may log in at a listener.
+/// The credentials that a listener accepts.
 struct Users<'a> {
     logins: &'a ListenerLogins,
     image: &'a Image,

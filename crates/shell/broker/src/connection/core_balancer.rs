@@ -1,12 +1,11 @@
-//! Which core serves which connection. [`core_balancing`] has the rules; this measures how busy the cores are, and tells their
-//! connections to migrate.
+//! Assigns connections to cores. [`core_balancing`] has the rules; this module measures core load and triggers migrations.
 //!
 //! ```text
 //! connection was served ─every 10 ms→ its core's load is measured ─Migration→ connections that are served there ─→ other core
 //! ```
 //!
-//! There is no timer: a core's load is measured only when it has served a connection, so a node at rest does nothing, and a
-//! load that was measured a while ago counts as none.
+//! There is no timer: a core's load is measured only after it has served a connection, so an idle node does no work. A stale
+//! measurement counts as zero load.
 
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,15 +15,15 @@ use headwater_runtime::{Runtime, Tick};
 
 use crate::machine::core_balancing::{self, Busy, Migration};
 
-/// How often a core looks how busy it is.
+/// How often a core measures its load.
 const LOOK_EVERY: Duration = Duration::from_millis(10);
-/// How long that is believed.
+/// How long a load measurement stays valid.
 const BELIEVED_FOR: Duration = Duration::from_millis(100);
 
-/// What is known of a core.
+/// The load and migration state of a core.
 #[derive(Debug, Default)]
 struct Core {
-    /// When it last looked, in nanoseconds of the runtime's clock, and how much processor time its thread had used then.
+    /// The time of the last measurement, in nanoseconds of the runtime's clock, and the thread's CPU time at that point.
     looked: AtomicU64,
     used: AtomicU64,
     busy: AtomicU32,
@@ -37,7 +36,7 @@ struct Core {
 struct Ongoing {
     migration: Migration,
     until: Tick,
-    /// How many connections have seen it.
+    /// How many connections have seen this migration.
     seen: usize,
 }
 
@@ -59,7 +58,6 @@ pub struct CoreBalancer {
 }
 
 impl CoreBalancer {
-    /// The balancer of so many cores.
     #[must_use]
     pub fn new(cores: usize) -> Arc<Self> {
         Arc::new(Self { cores: (0..cores.max(1)).map(|_| Core::default()).collect() })
@@ -83,15 +81,14 @@ impl CoreBalancer {
         self.cores.iter().map(|core| core.busy(now)).collect()
     }
 
-    /// Notes how busy core `me`, which is the caller's, has been since it last looked, and tells its connections if they are
-    /// to migrate.
+    /// Measures the load of the calling core, `me`, since its last measurement, and starts a migration if needed.
     fn look(&self, me: usize, runtime: &Runtime, now: Tick) {
         let core = &self.cores[me];
         let used = runtime.core_time();
         let since = now.since(Tick(core.looked.load(Ordering::Relaxed))).as_nanos().max(1);
         let before = Duration::from_nanos(core.used.load(Ordering::Relaxed));
         let share = used.saturating_sub(before).as_nanos() * 1_000 / since;
-        // Half of it is what was seen before, so that a short burst sends nobody away.
+        // Average with the previous value, so that a short burst does not trigger a migration.
         let busy = (core.busy(now) + Busy::try_from(share.min(1_000)).unwrap_or(1_000)) / 2;
         core.busy.store(busy, Ordering::Relaxed);
         core.used.store(u64::try_from(used.as_nanos()).unwrap_or(u64::MAX), Ordering::Relaxed);
@@ -103,7 +100,7 @@ impl CoreBalancer {
     }
 }
 
-/// That a connection is served on a core.
+/// A connection's assignment to a core.
 #[derive(Debug)]
 pub struct CoreSlot {
     balancer: Arc<CoreBalancer>,
@@ -113,13 +110,12 @@ pub struct CoreSlot {
 }
 
 impl CoreSlot {
-    /// The core.
     #[must_use]
     pub fn core(&self) -> usize {
         self.core
     }
 
-    /// For a connection that has done something until `now`: where it is to migrate to, if anywhere.
+    /// The core that the connection should migrate to, if any. Call after the connection has done work.
     pub fn next(&mut self, runtime: &Runtime, now: Tick) -> Option<CoreSlot> {
         let core = &self.balancer.cores[self.core];
         if now.since(Tick(core.looked.load(Ordering::Relaxed))) >= LOOK_EVERY {

@@ -1,4 +1,4 @@
-//! A connection between two cores, or between the listener and its first core.
+//! A connection in transit between two cores, or from the listener to its first core.
 
 use std::sync::Arc;
 
@@ -11,15 +11,14 @@ use crate::tls::Tls;
 pub struct ConnectionHandoff {
     /// The socket.
     pub(super) incoming: Incoming,
-    /// The other end.
     pub(super) peer: Peer,
-    /// The core that it goes to.
+    /// The destination core.
     pub(super) slot: CoreSlot,
-    /// What was read and not yet served.
+    /// Bytes that were read but not yet handled.
     pub(super) unread: Vec<u8>,
-    /// Whether a whole request has come.
+    /// Whether a complete request has been received.
     pub(super) has_request: bool,
-    /// What encrypts it. Such a connection stays on its first core.
+    /// The TLS configuration. A TLS connection stays on its first core.
     pub(super) tls: Option<Arc<Tls>>,
 }
 

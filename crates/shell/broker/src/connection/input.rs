@@ -1,22 +1,21 @@
-//! Cutting the byte stream of a connection into request frames.
+//! Splits the byte stream of a connection into request frames.
 //!
-//! A frame is a 32-bit length and so many bytes. Reads go into one scratch buffer per core, and frames that lie whole
-//! in it are handled there, in place: an idle connection owns no buffer, and a small request costs no allocation.
-//! What a read leaves over waits in the connection, at most [`SCRATCH_BYTES`] of it; only a frame of which that much
-//! has really arrived gets a buffer of its own size, and the room for it is reserved before. So a peer that announces
-//! a hundred megabytes and sends a byte costs a byte. Behind a large frame the next one is expected to be as large: then
-//! only its beginning passes through the scratch buffer, and the bytes are copied once less.
+//! A frame is a 32-bit length followed by that many bytes. Reads go into one scratch buffer per core, and complete frames are handled
+//! in place: an idle connection owns no buffer, and a small request needs no allocation. The connection keeps the remainder of a read,
+//! at most [`SCRATCH_BYTES`]. A frame gets a dedicated buffer, reserved first, only once that much of it has arrived, so a peer that
+//! announces 100 MB and sends one byte costs one byte. After a large frame the next is expected to be as large: only its beginning
+//! passes through the scratch buffer, which saves a copy.
 
 use std::cell::RefCell;
 
 /// Size of a core's scratch buffer, and the most that a connection holds of a frame without a reservation.
 pub const SCRATCH_BYTES: usize = 64 * 1024;
 
-/// How much is read into the scratch buffer behind a large frame.
+/// How many bytes are read into the scratch buffer after a large frame.
 pub const BEGINNING_BYTES: usize = 512;
 
-/// Whether a frame of `len` bytes, of which `arrived` are here with its length, gets a buffer of its own: the scratch is
-/// full of it, or the frame before it was as large and has come whole.
+/// Whether a frame of `len` bytes gets a dedicated buffer: it fills the scratch buffer, or the previous frame was as large and arrived
+/// completely. `arrived` includes the length prefix.
 #[must_use]
 pub fn is_real(len: usize, arrived: usize, last_large: usize) -> bool {
     arrived == SCRATCH_BYTES || (arrived >= 4 && len + 4 > SCRATCH_BYTES && len <= last_large)
@@ -59,7 +58,7 @@ pub fn recycle(mut buffer: Vec<u8>) {
     }
 }
 
-/// Why a stream cannot be cut into frames.
+/// An invalid frame length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BadLength {
     /// The length that the peer announced.
@@ -68,18 +67,18 @@ pub struct BadLength {
     pub allowed: i32,
 }
 
-/// What the bytes at hand begin with.
+/// The state of the first frame in a buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Head {
-    /// Less than a length.
+    /// The length prefix is incomplete.
     Nothing,
-    /// A frame of this many bytes lies whole behind the length.
+    /// A complete frame of this many bytes follows the length prefix.
     Whole(usize),
     /// A frame of this many bytes is announced, and not whole yet.
     Partial(usize),
 }
 
-/// Looks at the beginning of `bytes`.
+/// Inspects the first frame in `bytes`.
 ///
 /// # Errors
 /// A length of zero or below, or above `allowed`.
@@ -108,14 +107,14 @@ mod tests {
     }
 
     #[test]
-    fn frames_are_told_apart() {
+    fn complete_and_partial_frames_are_distinguished() {
         assert_eq!(head(b"\0\0\0", 10), Ok(Head::Nothing));
         assert_eq!(head(b"\0\0\0\x02a", 10), Ok(Head::Partial(2)));
         assert_eq!(head(b"\0\0\0\x02abc", 10), Ok(Head::Whole(2)));
     }
 
     #[test]
-    fn a_buffer_is_given_only_for_what_is_real() {
+    fn an_announced_length_alone_gets_no_dedicated_buffer() {
         assert!(!is_real(1 << 20, SCRATCH_BYTES - 1, 0), "announced, not sent");
         assert!(is_real(1 << 20, SCRATCH_BYTES, 0));
         assert!(is_real(1 << 20, 512, 1 << 20), "the one before was as large");

@@ -1,4 +1,4 @@
-//! Accepting connections, and having them served on one core after the other.
+//! Accepts connections and runs each on its assigned core.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,7 +15,7 @@ use crate::api::Server;
 use crate::shared_server::SharedServer;
 use crate::tls::Tls;
 
-/// How long accepting rests after it failed, as it does while the process has no file descriptors left.
+/// The back-off after a failed accept, for example when the process is out of file descriptors.
 const ACCEPT_REST: Duration = Duration::from_millis(100);
 
 /// Accepts until the task is dropped.
@@ -31,7 +31,7 @@ pub(crate) async fn accept(
     loop {
         match listener.accept().await {
             Ok(incoming) => {
-                // As in Kafka the one that is one too many is not refused: it waits, and with it all behind it.
+                // As in Kafka, a connection over the limit is not rejected: it waits, and so do all later ones.
                 quotas.wait_for_slot(&shared, &name).await;
                 if let Some((incoming, admission)) = admit(&shared, incoming, &name, &quotas) {
                     let (address, listener) = (incoming.peer_addr(), Arc::clone(&name));
@@ -79,7 +79,7 @@ fn admit(
     }
 }
 
-/// Has a connection served on one core after the other, until it ends.
+/// Serves a connection until it closes, across migrations between cores.
 fn serve(server: &Server, handoff: ConnectionHandoff, admission: Admission) {
     let server = server.clone();
     let runtime = server.shared().runtime.clone();
@@ -103,7 +103,7 @@ fn serve(server: &Server, handoff: ConnectionHandoff, admission: Admission) {
     });
 }
 
-/// Serves a connection as long as it stays on this core. What is left of it is for the next one.
+/// Serves a connection on this core. If it migrates, returns its state for the next core.
 async fn serve_here(
     runtime: &Runtime,
     server: &Server,
@@ -124,7 +124,7 @@ async fn serve_here(
     Err(ended)
 }
 
-/// Ends when the connection was quiet for the idle time.
+/// Resolves when the connection has been idle for `idle_ms`.
 async fn idle(runtime: &Runtime, idle_ms: i64, active: &AtomicU64) {
     let Some(idle_ms) = u64::try_from(idle_ms).ok().filter(|ms| *ms > 0) else {
         return std::future::pending().await;

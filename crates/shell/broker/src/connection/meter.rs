@@ -1,4 +1,4 @@
-//! What a connection tells the metrics: bytes, and the timings of its requests.
+//! Records a connection's metrics: bytes and request timings.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -18,7 +18,7 @@ pub(super) struct Meter {
     core: Arc<CoreMetrics>,
     listener: usize,
     peer: SocketAddr,
-    /// Answers in the output, each with the number of bytes that must have left until it is sent.
+    /// The queued responses, each with its end position in the output stream.
     sending: VecDeque<(u64, ApiKey, RequestTimings)>,
 }
 
@@ -41,13 +41,13 @@ impl Meter {
         self.core.traffic(self.listener).bytes_out.add(bytes as u64);
     }
 
-    /// A handler was called for a request of so many bytes.
+    /// Records that a request of `bytes` bytes was passed to its handler.
     pub(super) fn started(&self, request: Answerer, bytes: usize) {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
         self.core.requests.started(request.key, request.version, bytes);
     }
 
-    /// An answer's turn has come; with it, `queued` bytes were ever put into the output.
+    /// Records that a response is being queued. `queued` is its start position in the output stream.
     pub(super) fn answered(
         &mut self,
         request: Answerer,
@@ -64,19 +64,19 @@ impl Meter {
         self.sending.push_back((queued + bytes, key, timings));
     }
 
-    /// All that there is to do was done.
+    /// Records a completed request.
     pub(super) fn finished(&self, key: ApiKey, timings: &RequestTimings, sent: Tick) {
         self.core.requests.finished(key, timings, sent);
     }
 
-    /// Of all that was ever put into the output, so much has left.
+    /// Completes the requests whose responses end within the first `written` bytes of the output stream.
     pub(super) fn sent(&mut self, written: u64, now: Tick) {
         while let Some((_, key, timings)) = self.sending.pop_front_if(|(end, ..)| *end <= written) {
             self.core.requests.finished(key, &timings, now);
         }
     }
 
-    /// Nobody waits for this request any more.
+    /// Records a request whose connection closed before the response was sent.
     pub(super) fn abandoned(&self, key: ApiKey) {
         self.core.requests.abandoned(key);
     }

@@ -1,15 +1,15 @@
-//! One client's connection: frames in, answers out, in the order of the requests.
+//! One client connection: reads requests and writes the responses in request order.
 //!
-//! A connection is one task on one core. It reads while there is room, *starts* each request as soon as its frame is
-//! whole, and writes the answers in the order in which the requests came; a request that must wait (for a sync, for
-//! data, for the controller) does not keep the next frame from being started.
+//! A connection is one task on one core. It reads while within its limits, *starts* each request as soon as its frame is complete, and
+//! writes the responses in request order. A request that must wait (for a sync, for data, for the controller) does not keep the next
+//! one from starting.
 //!
 //! ```text
 //! Transport ─RequestReader→ frame ─api::dispatch→ Reply ─ResponseQueue, in order→ Output ─writer→ Transport
 //! ```
 //!
-//! Limits: [`MAX_IN_FLIGHT`] requests under way, [`MAX_OUTPUT_BYTES`] unwritten, and the request memory pool. Past one of
-//! them the connection is not read any more until there is room, so a peer that never reads its answers stops itself.
+//! Limits: [`MAX_IN_FLIGHT`] requests in flight, [`MAX_OUTPUT_BYTES`] unwritten, and the request memory pool. Reading pauses while a
+//! limit is exceeded, so a peer that never reads its responses blocks itself.
 
 mod authentication;
 pub mod core_balancer;
@@ -55,11 +55,11 @@ use reader::{LargeFrame, NextFrame, Read, RequestReader};
 use responses::{Pending, ResponseQueue, Slot};
 use throttle::Metered;
 
-/// Requests of one connection that may be under way.
+/// The most in-flight requests per connection.
 pub const MAX_IN_FLIGHT: usize = 128;
-/// Bytes of answers that may wait for the socket before the connection is no longer read.
+/// The unwritten response bytes at which reading pauses.
 pub const MAX_OUTPUT_BYTES: u64 = 4 * 1024 * 1024;
-/// How often a task goes round before it lets the others of its core run.
+/// The loop iterations after which a connection yields to the other tasks of its core.
 const MAX_ROUNDS: usize = 32;
 
 /// Why a connection ended.
@@ -69,18 +69,18 @@ pub enum Ended {
     ByPeer,
     /// The socket failed.
     Socket(io::Error),
-    /// The peer sent what cannot be served; the text says what.
+    /// The peer sent something that cannot be served, as described by the text.
     Refused(String),
-    /// Nothing came for `connections.max.idle.ms`.
+    /// The connection was idle for `connections.max.idle.ms`.
     Idle,
-    /// It made room for a connection among brokers.
+    /// The connection was closed to make room for an inter-broker connection.
     Displaced,
-    /// Another core is to serve it: see [`Connection::hand_off`].
+    /// The connection migrates to another core: see [`Connection::hand_off`].
     Moving,
 }
 
 impl Ended {
-    /// By what reading says. Bytes that are no TLS, or a client that trusts another authority, are worth a line in the log.
+    /// Classifies a read error. TLS errors, such as plaintext input or a client that trusts another CA, are worth logging.
     fn reading(error: io::Error) -> Self {
         if error.kind() == io::ErrorKind::InvalidData {
             return Self::Refused(format!("TLS: {error}"));
@@ -92,30 +92,30 @@ impl Ended {
 /// A connection's state.
 pub struct Connection {
     transport: Transport,
-    /// What answers.
+    /// The role that handles the requests.
     server: Server,
     shared: Arc<SharedServer>,
     peer: Rc<Peer>,
-    /// While keys have not been agreed on: when they must have been, and what encrypts.
+    /// During the TLS handshake: its deadline and the TLS configuration.
     handshake: Option<(Pin<Box<Sleep>>, Arc<Tls>)>,
-    /// What the client has to do before it is served, and by when.
+    /// During SASL authentication: its state and deadline.
     login: Option<(Login, Pin<Box<Sleep>>)>,
     /// Why the connection ends once everything is written.
     ending: Option<String>,
     reader: RequestReader,
     responses: ResponseQueue,
     output: Output,
-    /// Set to the time whenever bytes move, once a request has come.
+    /// The time of the last read or write. Updated only after the first complete request.
     active: Arc<AtomicU64>,
-    /// A whole request has come. Until then bytes that trickle do not count: the idle time is the deadline for it.
+    /// Whether a complete request has arrived. Until then bytes do not reset the idle timer, which acts as a deadline.
     has_request: bool,
-    /// The core that serves it, and the one that it migrates to. Before a migration no more requests are begun.
+    /// The current core and the migration target. No new requests start while a migration is pending.
     slot: CoreSlot,
     next_slot: Option<CoreSlot>,
     meter: Meter,
     /// When bytes were last read.
     read_at: Tick,
-    /// The moment as last looked at: where one request ends the next one begins.
+    /// The last clock reading, reused as both the end of one request and the start of the next.
     clock: Tick,
 }
 
@@ -123,7 +123,7 @@ impl Connection {
     /// A connection on the core of the calling task.
     ///
     /// # Errors
-    /// The socket's.
+    /// Socket errors.
     pub fn new(server: Server, active: Arc<AtomicU64>, handoff: ConnectionHandoff) -> io::Result<Self> {
         let ConnectionHandoff { incoming, peer, slot, unread, has_request, tls } = handoff;
         let shared = Arc::clone(server.shared());
@@ -158,23 +158,23 @@ impl Connection {
         })
     }
 
-    /// Serves the peer until one side ends it, or until another core is to.
+    /// Serves the peer until the connection closes or migrates to another core.
     pub async fn run(&mut self) -> Ended {
         let ended = std::future::poll_fn(|cx| self.poll(cx)).await;
-        // Whatever a client does when it is told that its token is not taken, that is why.
+        // If the client's token was rejected, report that as the cause, however the connection ended.
         let refusal = self.login.as_ref().and_then(|(login, _)| login.refusal());
         refusal.map_or(ended, |refusal| Ended::Refused(refusal.to_string()))
     }
 
-    /// Takes note of the end: nobody waits for the answers that are missing.
+    /// Records the pending requests of a closed connection as abandoned.
     pub fn end(self) {
         self.responses.keys().for_each(|key| self.meter.abandoned(key));
     }
 
-    /// Leaves its core, behind [`Ended::Moving`].
+    /// Detaches the connection from its core, after [`Ended::Moving`].
     ///
     /// # Errors
-    /// The socket's.
+    /// Socket errors.
     pub fn hand_off(self) -> io::Result<ConnectionHandoff> {
         let Self { transport, peer, slot, next_slot, reader, has_request, .. } = self;
         Ok(ConnectionHandoff {
@@ -203,7 +203,7 @@ impl Connection {
                 Err(ended) => return Poll::Ready(ended),
             };
             if !(answered || wrote || read) {
-                // A task that was only woken has done nothing, and does not know the time.
+                // A wake-up without any work has not refreshed `clock`, so skip the migration check.
                 let moves = round > 0 && self.is_to_move();
                 return if moves { Poll::Ready(Ended::Moving) } else { Poll::Pending };
             }
@@ -218,8 +218,8 @@ impl Connection {
         Poll::Pending
     }
 
-    /// Whether it migrates to another core and has nothing left to do here. One whose answers may take minutes stays: until
-    /// then no request behind them would be begun, and nothing would notice that the peer has gone.
+    /// Whether the connection should migrate and has no work left here. It stays if a response may take minutes: during that time no
+    /// later request would start, and a disconnect would go unnoticed.
     fn is_to_move(&mut self) -> bool {
         if !self.transport.can_move() {
             return false;
@@ -234,7 +234,7 @@ impl Connection {
         self.next_slot.is_some() && !is_busy
     }
 
-    /// Moves answers whose turn has come to the output.
+    /// Moves the ready responses at the head of the queue to the output.
     fn take_answers(&mut self, cx: &mut Context<'_>) -> bool {
         let mut now = None;
         while let Some((request, timings, metered, response)) =
@@ -245,7 +245,7 @@ impl Connection {
         now.is_some()
     }
 
-    /// Puts an answer behind the others.
+    /// Appends a response to the output.
     fn send(
         &mut self,
         request: Answerer,
@@ -261,7 +261,7 @@ impl Connection {
         self.output.push(response);
     }
 
-    /// Leaves the client alone until then.
+    /// Stops reading from a throttled client until `until`.
     fn mute(&mut self, until: Tick, now: Tick) {
         if until > now {
             self.responses.mute(&self.shared.runtime, until);
@@ -282,7 +282,7 @@ impl Connection {
         let is_paused = self.next_slot.is_some() || self.responses.is_muted();
         let is_stranger = self.login.is_some() && self.peer.session.is_none();
         if is_stranger && !(self.responses.is_empty() && self.output.is_empty()) {
-            // One request at a time: answers that nobody takes would cost memory.
+            // Allow an unauthenticated client one request at a time, because unread responses use memory.
             return false;
         }
         self.responses.len() < MAX_IN_FLIGHT
@@ -343,11 +343,11 @@ impl Connection {
         Ok(true)
     }
 
-    /// Takes note of the keys that were agreed on. Now it is known whose certificate the client has.
+    /// Completes the TLS handshake and derives the principal from the client certificate.
     fn opened(&mut self) -> Result<(), Ended> {
         let Some((_, tls)) = self.handshake.take() else { return Ok(()) };
         let name = self.transport.peer_name().map_err(Ended::reading)?;
-        // Where clients log in, it is the login that says who they are.
+        // On a SASL listener, SASL determines the principal.
         if let Some(name) = name.filter(|_| self.login.is_none()) {
             let peer = Peer::clone(&self.peer);
             let principal = tls.principal(&name).map_err(Ended::Refused)?;
@@ -356,14 +356,14 @@ impl Connection {
         Ok(())
     }
 
-    /// Takes note of bytes that may have ended a request.
+    /// Records received bytes and their arrival time.
     fn received(&mut self, bytes: usize) {
         self.meter.received(bytes);
         self.read_at = self.shared.runtime.now();
         self.clock = self.read_at;
     }
 
-    /// Starts every request that lies whole in `bytes`, and keeps the rest.
+    /// Starts every complete request in `bytes`, and keeps the rest.
     fn serve(&mut self, bytes: &mut [u8]) -> Result<(), Ended> {
         let mut at = 0;
         while self.may_read() {
@@ -391,13 +391,13 @@ impl Connection {
         Ok(())
     }
 
-    /// The longest frame that is taken.
+    /// The largest accepted frame.
     fn max_bytes(&self) -> i32 {
         let most = self.shared.limits.request_max_bytes;
         self.login.as_ref().map_or(most, |(login, _)| login.max_bytes().min(most))
     }
 
-    /// Why the connection ends although its peer has not closed it: a login has failed or takes too long.
+    /// The reason to close the connection, if authentication has failed or timed out.
     fn over(&mut self, cx: &mut Context<'_>) -> Option<String> {
         if self.ending.is_some() && self.responses.is_empty() && self.output.is_empty() {
             return self.ending.take();
@@ -418,7 +418,7 @@ impl Connection {
     fn start(&mut self, frame: &mut [u8]) -> Result<(), Ended> {
         let refused = |Close(why)| Ended::Refused(why);
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {
-            // The answer needs no header, and the metrics an API.
+            // A raw SASL message has no header, but the metrics need an API key.
             let answerer = Answerer { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
             let request = LoginRequest {
                 server: &self.shared,
@@ -469,7 +469,7 @@ impl Connection {
         (!throttle::is_of_nodes(header.answerer.key, peer.scope)).then_some(limits)
     }
 
-    /// Has a request answered when its turn comes.
+    /// Sends a response, or queues it after the pending ones.
     fn reply(&mut self, request: Answerer, timings: RequestTimings, metered: Option<Metered>, reply: Reply) {
         let answer = match reply {
             Reply::Now(response) if self.responses.is_empty() && response.delay.is_zero() => {
@@ -486,7 +486,7 @@ impl Connection {
         self.responses.push(Slot { request, timings, metered, answer });
     }
 
-    /// Begins another login where a client that has logged in asks for it. One that should have is not served any more.
+    /// Starts re-authentication if the client requests it, and closes the connection if the session has expired.
     fn renew_login(&mut self, key: ApiKey) -> Result<(), Ended> {
         let Some(session) = self.peer.session.as_ref().filter(|_| self.login.is_none()) else {
             return Ok(());
@@ -505,7 +505,7 @@ impl Connection {
         Ok(())
     }
 
-    /// Answers a step of a login.
+    /// Applies one authentication step and sends its response.
     fn log_in(&mut self, request: Answerer, bytes: usize, progress: Progress) -> Result<(), Ended> {
         let response = match progress {
             Progress::ApiVersions => return Ok(()),
@@ -536,7 +536,7 @@ impl Connection {
     }
 }
 
-/// A login with the time that it may take.
+/// Pairs an authentication with its deadline.
 fn begin(shared: &SharedServer, login: Login) -> (Login, Pin<Box<Sleep>>) {
     (login, Box::pin(shared.runtime.sleep(LOGIN_TIME)))
 }

@@ -1,4 +1,4 @@
-//! What a connection still has to write.
+//! The output queue of a connection.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,14 +10,14 @@ use crate::request::{Piece, Response};
 #[derive(Debug, Default)]
 pub struct Output {
     pieces: VecDeque<Piece>,
-    /// Bytes of the first piece that are written already, where it is bytes.
+    /// The bytes already written from the first piece, if it is a buffer.
     written: usize,
     pending: u64,
     /// All bytes that were ever queued.
     queued: u64,
 }
 
-/// Small answers are joined in one buffer up to this size, so that pipelined requests cost one write.
+/// Small responses are joined in one buffer up to this size, so that pipelined requests cost one write.
 const JOIN_BYTES: usize = 32 * 1024;
 
 impl Output {
@@ -27,7 +27,7 @@ impl Output {
         self.pending
     }
 
-    /// All bytes that were ever queued; those written are [`Output::pending`] fewer.
+    /// The total bytes ever queued, including the [`Output::pending`] ones.
     #[must_use]
     pub fn queued(&self) -> u64 {
         self.queued
@@ -39,7 +39,7 @@ impl Output {
         self.pieces.is_empty()
     }
 
-    /// Queues an answer behind the others.
+    /// Appends a response to the queue.
     pub fn push(&mut self, response: Response) {
         for piece in response.pieces {
             self.pending += piece.len();
@@ -70,7 +70,7 @@ impl Output {
         matches!(self.pieces.front(), Some(Piece::File { .. }))
     }
 
-    /// Takes note that `n` bytes of the front were written.
+    /// Records that `n` bytes of the first piece were written.
     pub fn advance(&mut self, n: u64) {
         self.pending -= n;
         let done = match self.pieces.front_mut() {
@@ -92,7 +92,7 @@ impl Output {
     }
 }
 
-/// What stands at the front of the output.
+/// The next piece to write.
 pub enum Front<'a> {
     /// Bytes to write.
     Bytes(&'a [u8]),

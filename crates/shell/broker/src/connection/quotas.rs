@@ -1,15 +1,15 @@
-//! How many connections there are, and how many there may be (`kafka.network.ConnectionQuotas`, KIP-402, KIP-612).
+//! Connection counts and limits (`kafka.network.ConnectionQuotas`, KIP-402, KIP-612).
 //!
-//! | limit | what happens to the connection that is one too many |
+//! | limit | what happens to a connection over the limit |
 //! |---|---|
-//! | `max.connections`, also for one listener | it is accepted and waits, and the listener accepts nobody else meanwhile |
-//! | `max.connection.creation.rate`, also for one listener | likewise, until the rate is kept, at most a second at a time |
+//! | `max.connections`, also per listener | it is accepted and waits, and the listener accepts no others meanwhile |
+//! | `max.connection.creation.rate`, also per listener | likewise, until the rate is within the limit, at most a second at a time |
 //! | `max.connections.per.ip` and its overrides | it is closed |
-//! | the quota `connection_creation_rate` of its address | nothing is read from it until the rate is kept, and then it is closed |
+//! | the quota `connection_creation_rate` of its address | it is not read until the rate is within the quota, and then closed |
 //!
-//! The inter-broker listener, when there are others, does not count for the node's limits: a connection there is always
-//! let in, and if there are too many then, the one of the other listeners that has been quiet for longest is closed. Limits
-//! are read when they are needed, so one that changes holds for the next connection.
+//! If there are several listeners, the inter-broker listener is exempt from the node-wide limits. Its connections are always admitted;
+//! if that exceeds the limit, the longest-idle connection of another listener is closed. Limits are read on each use, so a change
+//! applies to the next connection.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -26,19 +26,19 @@ use crate::machine::refused_peers::RefusedPeers;
 use crate::shared_server::SharedServer;
 use headwater_runtime::LineLimit;
 
-/// How long a listener that waits until it may accept goes without a look at limits that may have changed.
+/// How often a blocked listener checks whether the limits have changed.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
 
-/// What is known of a connection that somebody else might close.
+/// The shared state through which another task can close a connection.
 #[derive(Debug)]
 pub struct OpenConnection {
-    /// When bytes moved last, in milliseconds of the runtime's clock.
+    /// The time of the last read or write, in milliseconds of the runtime's clock.
     pub active: Arc<AtomicU64>,
     closing: Notify,
 }
 
 impl OpenConnection {
-    /// Ends when the connection has to make room.
+    /// Resolves when the connection must close to make room for an inter-broker connection.
     pub async fn displaced(&self) {
         self.closing.notified().await;
     }
@@ -48,32 +48,32 @@ impl OpenConnection {
 struct Counts {
     per_address: BTreeMap<IpAddr, usize>,
     per_listener: BTreeMap<Arc<str>, usize>,
-    /// Of all but the inter-broker listener, in the order of their arrival.
+    /// The connections of all listeners except the inter-broker listener, in arrival order.
     displaceable: BTreeMap<u64, Arc<OpenConnection>>,
     next: u64,
     rate: Rate,
     listener_rates: BTreeMap<Arc<str>, Rate>,
-    /// Of addresses with a quota.
+    /// The connection rates of addresses that have a quota.
     address_rates: BTreeMap<IpAddr, Rate>,
-    /// Connections that are held until they are closed.
+    /// The number of throttled connections that are waiting to be closed.
     held: usize,
 }
 
-/// So many addresses are measured before those are looked for that need not be.
+/// The number of tracked addresses from which idle ones are removed.
 const SWEEP_FROM: usize = 10_000;
-/// So many connections are held at a time; the others are closed at once.
+/// The most throttled connections that are held open at once; further ones are closed immediately.
 const MAX_HELD: usize = 1_000;
 
-/// Why a peer is not let in.
+/// The rejection of a new connection.
 #[derive(Debug)]
 pub struct NotAdmitted {
-    /// For the log.
+    /// The reason, for the log.
     pub why: String,
-    /// How long it is held before it is closed, so that it does not come again at once.
+    /// How long to hold the connection before closing it, so that the peer does not reconnect immediately.
     pub held: Option<(Duration, HeldConnection)>,
 }
 
-/// A connection that is counted among those that are held, until this is dropped.
+/// Counts a throttled connection toward [`MAX_HELD`] until dropped.
 #[derive(Debug)]
 pub struct HeldConnection(Arc<ConnectionQuotas>);
 
@@ -88,15 +88,14 @@ pub struct ConnectionQuotas {
     total: AtomicUsize,
     counts: Mutex<Counts>,
     left: Notify,
-    /// Lines about peers that are refused, or kept waiting.
+    /// Limits the log lines about rejected or delayed peers.
     lines: LineLimit,
-    /// The first line about each address. One that is refused for ever new causes cannot use these up.
+    /// A separate limit for the first log line about each address, which one address with many causes cannot exhaust.
     first_lines: LineLimit,
     refused: Mutex<RefusedPeers>,
 }
 
 impl ConnectionQuotas {
-    /// No connection.
     #[must_use]
     pub fn new() -> Arc<Self> {
         Arc::new(Self {
@@ -119,7 +118,7 @@ impl ConnectionQuotas {
         self.counts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits until a listener may let one more in. Counts for the rates.
+    /// Waits until a listener may admit another connection, and counts it toward the creation rates.
     pub async fn wait_for_slot(&self, server: &SharedServer, listener: &Arc<str>) {
         let runtime = &server.runtime;
         let begun = runtime.now();
@@ -141,7 +140,7 @@ impl ConnectionQuotas {
                 }
             }
             let wait = if now < until { until.since(now).min(LOOK_EVERY) } else { LOOK_EVERY };
-            // Whether somebody left or the time is up, everything is looked at anew.
+            // Check again after either a closed connection or the timeout.
             let _ = runtime.timeout(wait, left).await;
         }
     }
@@ -153,7 +152,7 @@ impl ConnectionQuotas {
             && (is_protected(config, listener) || self.total() < config.network.max_connections)
     }
 
-    /// Lets a peer in, unless its address has too many.
+    /// Admits a connection, unless its address is over a limit.
     pub fn admit(
         self: &Arc<Self>,
         server: &SharedServer,
@@ -191,7 +190,7 @@ impl ConnectionQuotas {
         Ok(Admission { quotas: Arc::clone(self), connection, number, listener, address })
     }
 
-    /// Counts a connection of an address with a quota. One that is too much counts for nothing, neither here nor for the listener.
+    /// Counts a connection toward its address's rate quota. A rejected one counts neither there nor for the listener.
     fn check_rate(
         self: &Arc<Self>,
         server: &SharedServer,
@@ -227,19 +226,19 @@ impl ConnectionQuotas {
     }
 }
 
-/// Whether a listener's connections are let in whatever the node's limits say.
+/// Whether a listener is exempt from the node-wide limits.
 fn is_protected(config: &NodeConfig, listener: &str) -> bool {
     let brokers = config.listeners.bound.iter().filter(|it| !config.listeners.is_controller(&it.name));
     config.listeners.is_controller(listener)
         || (config.listeners.inter_broker == *listener && brokers.count() > 1)
 }
 
-/// The highest number of a key's type is no limit.
+/// `i32::MAX` means unlimited.
 fn is_limit(most: usize) -> bool {
     most < i32::MAX as usize
 }
 
-/// Counts a connection, and says how long to wait until `most` a second are kept.
+/// Counts a connection and returns the delay that keeps the rate within `most` per second.
 fn record(rate: &mut Rate, windows: Windows, most: usize, now_ms: u64) -> Duration {
     if !is_limit(most) {
         return Duration::ZERO;
@@ -249,7 +248,7 @@ fn record(rate: &mut Rate, windows: Windows, most: usize, now_ms: u64) -> Durati
 }
 
 impl Counts {
-    /// Counts a connection, and says how long it has to wait for the rates' sake.
+    /// Counts a connection and returns the delay required by the node's and the listener's creation rates.
     fn throttle(
         &mut self,
         config: &NodeConfig,
@@ -266,7 +265,7 @@ impl Counts {
         wait.max(record(rate, windows, most, now_ms))
     }
 
-    /// Takes back what was counted for a connection that is not let in.
+    /// Removes a rejected connection from the rates.
     fn take_back(&mut self, config: &NodeConfig, windows: Windows, listener: &Arc<str>, now_ms: u64) {
         if !is_protected(config, listener) && is_limit(config.network.max_connection_creation_rate) {
             self.rate.record(windows, -1.0, now_ms);
@@ -277,7 +276,7 @@ impl Counts {
         }
     }
 
-    /// Has the connection closed that has been quiet for longest.
+    /// Closes the longest-idle connection.
     fn make_room(&mut self) {
         let quietest =
             self.displaceable.iter().min_by_key(|(_, connection)| connection.active.load(Ordering::Relaxed));
@@ -293,7 +292,7 @@ impl Counts {
 #[derive(Debug)]
 pub struct Admission {
     quotas: Arc<ConnectionQuotas>,
-    /// What others may know and do.
+    /// The connection's state that other tasks can access.
     pub connection: Arc<OpenConnection>,
     number: u64,
     listener: Arc<str>,
@@ -301,7 +300,7 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// Logs that the peer was refused after all.
+    /// Logs that the peer was rejected after admission.
     pub fn refused(&self, now: Tick, peer: SocketAddr, why: &str) {
         self.quotas.refused(now, peer, &self.listener, why);
     }

@@ -11,20 +11,20 @@ use headwater_runtime::sync::{MemoryPool, Reservation};
 
 use super::input::{self, BadLength, Head};
 
-/// The future of a request's memory.
+/// A pending memory reservation for a request.
 type Reserving = Pin<Box<dyn Future<Output = Reservation>>>;
 
 /// A frame too large for the scratch buffer.
 enum Large {
-    /// Its memory is not granted yet.
+    /// The frame waits for its memory reservation.
     Reserving { len: usize, reserving: Reserving },
-    /// It is being read.
+    /// The frame is being read.
     Reading { frame: Vec<u8>, len: usize, reservation: Reservation },
 }
 
-/// What a read from the transport gave.
+/// The result of a read from the transport.
 pub(super) enum Read<T> {
-    /// Something.
+    /// Data was read.
     Got(T),
     /// Nothing yet; it is worth trying again at once.
     Again,
@@ -34,35 +34,35 @@ pub(super) enum Read<T> {
     Closed,
 }
 
-/// What unserved bytes begin with.
+/// The next frame in the unhandled bytes.
 pub(super) enum NextFrame {
     /// A frame of this length.
     Whole(usize),
-    /// The beginning of a frame of this length, which is to have a buffer of its own.
+    /// The beginning of a frame of this length, which needs a dedicated buffer.
     Large(usize),
-    /// Too little to say, or a frame that will fit the scratch buffer.
+    /// Too few bytes to decide, or part of a frame that will fit the scratch buffer.
     Incomplete,
 }
 
-/// A large frame, as far as it has come.
+/// The progress of reading a large frame.
 pub(super) enum LargeFrame {
-    /// So many bytes more; none when its memory was granted.
+    /// This many more bytes were read.
     Part(usize),
-    /// All of it, with the last so many bytes. The memory is free again when the reservation is dropped.
+    /// The complete frame, its memory reservation (released on drop), and the size of the last read.
     Whole(Vec<u8>, Reservation, usize),
 }
 
 #[derive(Default)]
 pub(super) struct RequestReader {
-    /// What was read behind the last request that was served.
+    /// The bytes read after the last handled request.
     unread: Vec<u8>,
     large: Option<Large>,
-    /// Length of the last frame, if it was one for a buffer of its own: the next is expected to be like it.
+    /// The length of the last frame if it had a dedicated buffer; the next is expected to be similar.
     last_large: usize,
 }
 
 impl RequestReader {
-    /// Goes on with what another core has read.
+    /// Resumes with the bytes that another core has read.
     pub(super) fn new(unread: Vec<u8>) -> Self {
         Self { unread, ..Self::default() }
     }
@@ -72,29 +72,29 @@ impl RequestReader {
         self.large.is_some()
     }
 
-    /// What was read and not served, for another core.
+    /// The unhandled bytes, for the handoff to another core.
     pub(super) fn into_unread(self) -> Vec<u8> {
         self.unread
     }
 
-    /// Whether a whole frame lies here that was not served: it was cut off by a limit of the connection.
+    /// Whether a complete frame is buffered, left unhandled because the connection reached a limit.
     pub(super) fn has_frame(&self, max_bytes: i32) -> bool {
         matches!(input::head(&self.unread, max_bytes), Ok(Head::Whole(_)))
     }
 
-    /// Puts what was read before into `scratch`. Gives its length, and the room for more.
+    /// Copies the unhandled bytes into `scratch`. Returns their length and how much of `scratch` may be filled.
     pub(super) fn restore(&self, scratch: &mut [u8]) -> (usize, usize) {
-        // Behind a large frame only the beginning of the next is read here: the rest goes where it stays.
+        // After a large frame, read only the beginning of the next here; the rest goes directly into its dedicated buffer.
         let only_beginning = self.last_large > 0 && self.unread.is_empty();
         let room = if only_beginning { input::BEGINNING_BYTES } else { scratch.len() };
         scratch[..self.unread.len()].copy_from_slice(&self.unread);
         (self.unread.len(), room)
     }
 
-    /// What `bytes` begin with.
+    /// Classifies the first frame in `bytes`.
     ///
     /// # Errors
-    /// A length that is not served.
+    /// If the frame length is out of range.
     pub(super) fn next_frame(&mut self, bytes: &[u8], max_bytes: i32) -> Result<NextFrame, BadLength> {
         Ok(match input::head(bytes, max_bytes)? {
             Head::Whole(len) => {
@@ -106,14 +106,14 @@ impl RequestReader {
         })
     }
 
-    /// Begins a frame of `len` bytes, of which these are here, in a buffer of its own.
+    /// Starts reading a frame of `len` bytes into a dedicated buffer. `beginning` is the part already received.
     pub(super) fn begin_large(&mut self, len: usize, beginning: &[u8], pool: MemoryPool) {
         self.keep(beginning);
         let reserving = Box::pin(async move { pool.reserve(len as u64).await });
         self.large = Some(Large::Reserving { len, reserving });
     }
 
-    /// Keeps what was not served.
+    /// Saves the unhandled bytes.
     pub(super) fn keep(&mut self, rest: &[u8]) {
         self.unread.clear();
         self.unread.extend_from_slice(rest);
@@ -122,7 +122,7 @@ impl RequestReader {
         }
     }
 
-    /// Goes on with the frame that has a buffer of its own.
+    /// Continues reading a large frame.
     pub(super) fn read_large(
         &mut self,
         transport: &Transport,

@@ -1,7 +1,7 @@
-//! The requests of a connection that are under way, and their answers in the order of the requests.
+//! A connection's in-flight requests and their responses, in request order.
 //!
-//! This is the one place where an answer is held back: [`Response::delay`] says for how long, and all answers behind it
-//! wait too. A client that has used up its quota gets its answers, and is not read for a while ([`ResponseQueue::mute`]).
+//! Responses are delayed only here: [`Response::delay`] gives the duration, and all later responses wait too. A throttled client still
+//! gets its responses, but is not read for a while ([`ResponseQueue::mute`]).
 
 use std::collections::VecDeque;
 use std::pin::Pin;
@@ -15,16 +15,16 @@ use crate::api::{Answer, Answerer};
 use crate::metrics::requests::RequestTimings;
 use crate::request::Response;
 
-/// A request under way: its answer's place in the order.
+/// An in-flight request's entry in the response queue.
 pub(super) struct Slot {
     pub(super) request: Answerer,
     pub(super) timings: RequestTimings,
-    /// Where clients have quotas.
+    /// The request's quota accounting, if any client has a quota.
     pub(super) metered: Option<Metered>,
     pub(super) answer: Pending,
 }
 
-/// The answer to a request under way.
+/// The response to an in-flight request.
 pub(super) enum Pending {
     Ready(Response),
     Waiting(Answer),
@@ -33,9 +33,9 @@ pub(super) enum Pending {
 #[derive(Default)]
 pub(super) struct ResponseQueue {
     slots: VecDeque<Slot>,
-    /// Ends when the first answer, which is ready, may leave.
+    /// The timer that delays the first response.
     delay: Option<Pin<Box<Sleep>>>,
-    /// Ends when the client may ask again, and that moment.
+    /// The timer and end time of the client's throttling.
     mute: Option<(Pin<Box<Sleep>>, Tick)>,
 }
 
@@ -52,12 +52,12 @@ impl ResponseQueue {
         self.slots.push_back(slot);
     }
 
-    /// The APIs of the requests under way.
+    /// The APIs of the in-flight requests.
     pub(super) fn keys(&self) -> impl Iterator<Item = ApiKey> {
         self.slots.iter().map(|slot| slot.request.key)
     }
 
-    /// Whether an answer is held back although it is ready.
+    /// Whether a ready response is being delayed.
     pub(super) fn is_delayed(&self) -> bool {
         self.delay.is_some()
     }
@@ -67,19 +67,19 @@ impl ResponseQueue {
         self.mute.is_some()
     }
 
-    /// Nothing more is read until then.
+    /// Stops reading until `until`.
     pub(super) fn mute(&mut self, runtime: &Runtime, until: Tick) {
         if self.mute.as_ref().is_none_or(|(_, known)| *known < until) {
             self.mute = Some((Box::pin(runtime.sleep_until(until)), until));
         }
     }
 
-    /// Has the client read again when its time is over.
+    /// Resumes reading once the throttle time has passed.
     pub(super) fn unmute(&mut self, cx: &mut Context<'_>) {
         self.mute.take_if(|(sleep, _)| sleep.as_mut().poll(cx).is_ready());
     }
 
-    /// Whether what is under way waits for the disk at most. A fetch or a join may take minutes.
+    /// Whether the in-flight requests wait at most for the disk. A Fetch or JoinGroup may take minutes.
     pub(super) fn is_soon_done(&self) -> bool {
         self.slots.iter().all(|slot| match &slot.answer {
             Pending::Ready(response) => response.delay.is_zero(),
@@ -87,7 +87,7 @@ impl ResponseQueue {
         })
     }
 
-    /// The next answer whose turn has come. `now` is the moment, once it was looked at.
+    /// Takes the first response if it can be sent. `now` caches the clock reading.
     pub(super) fn next(
         &mut self,
         runtime: &Runtime,

@@ -1,4 +1,4 @@
-//! A connection on the simulated ground, with its client at the other end of the socket.
+//! Tests of a connection and its client on the simulated runtime backend.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -22,7 +22,7 @@ mod encryption;
 mod logins;
 mod quotas;
 
-/// A connection that nobody serves yet, and its client's end.
+/// A connection that is not running yet, and the client's socket.
 async fn connect(broker: &Arc<Broker>, name: &str) -> (Connection, Stream) {
     let runtime = &broker.runtime;
     let address = runtime.resolve("node", 7_000).await.expect("an address")[0];
@@ -44,7 +44,7 @@ fn frame<R: Request>(version: i16, request: &R) -> Vec<u8> {
     frame_of(None, version, request)
 }
 
-/// A request of a client that may give itself a name.
+/// Encodes a request frame with an optional client id.
 fn frame_of<R: Request>(client_id: Option<&str>, version: i16, request: &R) -> Vec<u8> {
     let mut writer = Writer::new();
     let at = writer.begin_frame();
@@ -54,7 +54,7 @@ fn frame_of<R: Request>(client_id: Option<&str>, version: i16, request: &R) -> V
     writer.into_bytes()
 }
 
-/// The next answer, without its length.
+/// The next response, without its length prefix.
 async fn body(client: &Stream) -> Vec<u8> {
     let mut length = [0; 4];
     client.read_exact(&mut length).await.expect("a length");
@@ -63,13 +63,13 @@ async fn body(client: &Stream) -> Vec<u8> {
     body
 }
 
-/// The correlation id of the next answer.
+/// The correlation id of the next response.
 async fn answer(client: &Stream) -> i32 {
     let body = body(client).await;
     i32::from_be_bytes([body[0], body[1], body[2], body[3]])
 }
 
-/// A message of an answer.
+/// Decodes a response.
 fn message<R: Request>(version: i16, body: &[u8]) -> R::Response {
     let mut reader = Reader::new(body);
     read_response_header(&mut reader, R::API, version).expect("a header");
@@ -77,7 +77,7 @@ fn message<R: Request>(version: i16, body: &[u8]) -> R::Response {
 }
 
 #[test]
-fn an_answer_that_is_delayed_holds_back_those_behind_it() {
+fn a_delayed_response_delays_later_responses() {
     with_node(|broker| async move {
         let (mut connection, client) = connect(&broker, "PLAINTEXT").await;
         let (now, delay) = (broker.runtime.now(), Duration::from_millis(700));

@@ -1,10 +1,9 @@
-//! What a request costs its client's quotas, and how long the client has to wait for it (`RequestHandlerHelper`, KIP-219).
+//! Charges requests to client quotas and computes throttle times (`RequestHandlerHelper`, KIP-219).
 //!
-//! The answer leaves at once and says `throttle_time_ms`, and for that time nothing more is read from the connection
-//! (`responses.rs`). Bytes that were written count when the request begins, all else when its answer leaves.
+//! The response is sent immediately with `throttle_time_ms`, and the connection is not read for that time (`responses.rs`). Produced
+//! bytes are charged when the request starts, everything else when the response is sent.
 //!
-//! Differs from Kafka in one point: a fetch that is too much is answered with its records, and the client waits afterwards. There
-//! the answer is empty.
+//! Difference from Kafka: a fetch that exceeds the quota gets its records and is throttled afterwards. Kafka returns an empty response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +14,7 @@ use headwater_runtime::{Runtime, Tick};
 use crate::client_quotas::ClientLimits;
 use crate::request::{Response, Scope};
 
-/// Whether only brokers and controllers ask this on a listener. Their traffic is not limited.
+/// Whether only brokers and controllers send this API on such a listener. Their traffic is exempt from quotas.
 pub(super) fn is_of_nodes(key: ApiKey, scope: Scope) -> bool {
     let is_metadata = scope == Scope::Controller && key == ApiKey::Fetch;
     is_metadata
@@ -42,12 +41,12 @@ pub(super) fn is_of_nodes(key: ApiKey, scope: Scope) -> bool {
         )
 }
 
-/// A request under way while there are quotas.
+/// The quota accounting of an in-flight request.
 pub(super) struct Metered {
     limits: Arc<ClientLimits>,
-    /// How long it kept a thread busy.
+    /// The thread time that the request has used.
     busy: Duration,
-    /// Until when its client has to wait for the bytes that it wrote.
+    /// The end of the throttling for the produced bytes.
     wait_until: Tick,
 }
 
@@ -65,12 +64,12 @@ impl Metered {
         Self { limits, busy, wait_until: now + wait }
     }
 
-    /// Until when the client has to wait although nothing is answered yet.
+    /// The end of the produce throttling, which applies even before the response is sent.
     pub(super) fn wait_until(&self) -> Tick {
         self.wait_until
     }
 
-    /// Does something for the request.
+    /// Runs `work` and adds its duration to the request's thread time.
     pub(super) fn busy_with<T>(&mut self, runtime: &Runtime, work: impl FnOnce() -> T) -> T {
         let begun = runtime.now();
         let done = work();
@@ -78,9 +77,9 @@ impl Metered {
         done
     }
 
-    /// Counts a request whose answer leaves, and tells the client how long to wait. Gives until when.
+    /// Charges a completed request and sets `throttle_time_ms` in its response. Returns the end of the throttling.
     pub(super) fn answered(self, key: ApiKey, response: &mut Response, now: Tick) -> Tick {
-        // What the controller says about changes of the metadata.
+        // The throttle time already set for the controller mutation quota.
         let told = response.throttle_time();
         if response.is_of_node {
             return now + told;

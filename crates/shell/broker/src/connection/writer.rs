@@ -1,4 +1,4 @@
-//! Writing answers to the transport: bytes, and ranges of log files that a plain transport sends without copying them.
+//! Writes responses to the transport: buffers, and log file ranges, which a plaintext transport sends without copying.
 
 use std::io::{self, IoSlice};
 use std::task::{Context, Poll};
@@ -8,10 +8,10 @@ use headwater_link::Transport;
 use super::meter::Meter;
 use super::output::{Front, Output};
 
-/// Writes as much as the transport takes. True if that was anything.
+/// Writes as much as the transport accepts. Returns whether anything was written.
 ///
 /// # Errors
-/// The transport's, or that of a file whose range was begun.
+/// Transport errors, and read errors in a file range.
 pub(super) fn write(
     output: &mut Output,
     transport: &Transport,
@@ -37,7 +37,7 @@ pub(super) fn write(
             },
             Err(error) => {
                 if output.is_at_file() && !is_of_socket(&error) {
-                    // The answer is begun and cannot be taken back. The client asks again, and then it is an answer.
+                    // The response is partly sent and cannot be changed. The client's retry gets a proper response.
                     tracing::error!(%error, "cannot send records from a segment file; closing the connection");
                 }
                 return Err(error);
@@ -47,7 +47,7 @@ pub(super) fn write(
     Ok(wrote)
 }
 
-/// Whether an error is one of a peer that has gone.
+/// Whether an error means that the peer has disconnected.
 fn is_of_socket(error: &io::Error) -> bool {
     use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, TimedOut, WriteZero};
     matches!(

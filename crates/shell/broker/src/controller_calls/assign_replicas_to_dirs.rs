@@ -1,4 +1,4 @@
-//! AssignReplicasToDirs: in which log directories replicas lie (KIP-858).
+//! AssignReplicasToDirs: reports the log directory of each replica (KIP-858).
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use headwater_storage::data::Placed;
 
 use crate::broker::Broker;
 
-/// Tells the controller.
+/// Sends the directory assignments to the controller.
 pub(crate) async fn assign_replicas_to_dirs(broker: &Broker, placed: &[Placed]) -> Result<(), String> {
     let mut directories: BTreeMap<Uuid, BTreeMap<Uuid, Vec<PartitionData>>> = BTreeMap::new();
     for Placed { partition, directory } in placed {
@@ -31,7 +31,7 @@ pub(crate) async fn assign_replicas_to_dirs(broker: &Broker, placed: &[Placed]) 
             .collect(),
     };
     match broker.quorum.ask(request).await {
-        // A partition that is refused alone is one that was deleted meanwhile.
+        // Ignore per-partition errors: such a partition was deleted meanwhile.
         Ok(answer) if answer.error_code == 0 => Ok(()),
         Ok(answer) => Err(ErrorCode::from_code(answer.error_code).name().to_owned()),
         Err(error) => Err(error.to_string()),

@@ -1,5 +1,5 @@
-//! BrokerHeartbeat: the broker stays unfenced, and says which log directories are offline or cordoned (KIP-631, KIP-858,
-//! KIP-1066). With the last ones it asks whether it may stop.
+//! BrokerHeartbeat: keeps the broker unfenced, reports offline and cordoned log directories (KIP-631, KIP-858, KIP-1066), and requests
+//! controlled shutdown.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +16,9 @@ use crate::silent_brokers;
 
 /// How long a stopping broker waits for the controller's permission.
 const SHUTDOWN_WAIT: Duration = Duration::from_secs(30);
-/// How long one of several controllers waits for an answer then. The last nodes of a cluster that is stopped have no majority.
+/// The shutdown heartbeat timeout on one of several voters. The last nodes of a stopping cluster have no majority.
 const MAJORITY_WAIT: Duration = Duration::from_millis(1_500);
-/// Pause between two questions whether it may stop.
+/// The interval between heartbeats during controlled shutdown.
 const SHUTDOWN_ASK: Duration = Duration::from_millis(50);
 
 /// Sends one heartbeat, with the directories that went offline since the registration and those that are cordoned now.
@@ -68,7 +68,8 @@ pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
     }
 }
 
-/// Whether this broker was taken for dead, or another one may stop when all have said that they know of it.
+/// Whether the controller awaits a heartbeat: this broker is fenced, or another broker's controlled shutdown waits until all brokers
+/// have seen it.
 fn is_awaited(image: &Image, own: NodeId) -> bool {
     image
         .cluster
@@ -76,14 +77,14 @@ fn is_awaited(image: &Image, own: NodeId) -> bool {
         .any(|it| if it.id == own { it.fenced } else { it.in_controlled_shutdown && !it.fenced })
 }
 
-/// Sends one heartbeat now. One that fails is followed by the next.
+/// Sends one heartbeat now. A failure is only logged, because the next heartbeat follows.
 pub(crate) async fn send(broker: &Broker) {
     if let Err(why) = heartbeat(broker, false).await {
         tracing::warn!(%why, "the controller rejected a heartbeat");
     }
 }
 
-/// Tells the controller that the broker leaves, and waits, bounded, until it may.
+/// Requests controlled shutdown and waits a limited time for the controller's permission.
 pub(crate) async fn controlled_shutdown(broker: &Broker) {
     let deadline = broker.runtime.now() + SHUTDOWN_WAIT;
     let needs_others = broker.config.file().roles.controller && !broker.quorum.is_only_voter();

@@ -1,4 +1,4 @@
-//! What a broker asks the controller for itself: blocks of producer ids, and topics that clients create by naming them.
+//! A broker's own requests to the controller: producer id blocks and topic auto-creation.
 
 pub(crate) mod assign_replicas_to_dirs;
 pub(crate) mod heartbeat;
@@ -19,7 +19,7 @@ impl Broker {
     /// Asks a transaction coordinator; once more with a new producer id if it needs one.
     ///
     /// # Errors
-    /// What the client is told.
+    /// The error to return to the client.
     pub(crate) async fn ask_transactions<O>(
         &self,
         operation: impl Fn(Option<ProducerId>) -> O,
@@ -37,7 +37,7 @@ impl Broker {
         }
     }
 
-    /// Transactions that end by themselves may need new producer ids too.
+    /// Gives the transaction coordinators a source of producer ids, which aborting a timed-out transaction may need.
     pub(crate) fn give_producer_ids_to_transactions(self: &Arc<Self>) {
         let broker = Arc::downgrade(self);
         self.transactions.service.take_producer_ids_from(Box::new(move || {
@@ -51,23 +51,23 @@ impl Broker {
         }));
     }
 
-    /// An id that no producer ever had.
+    /// Allocates an unused producer id.
     ///
     /// # Errors
-    /// Why the controller gave no new block.
+    /// If the controller does not allocate a new block.
     pub async fn new_producer_id(&self) -> Result<ProducerId, ErrorCode> {
         if let Some(id) = self.producer_ids.take() {
             return Ok(id);
         }
         let _turn = self.refilling.acquire(1).await;
         loop {
-            // Whoever had the turn before may have brought a block.
+            // The previous holder of the permit may have fetched a block.
             if let Some(id) = self.producer_ids.take() {
                 return Ok(id);
             }
             let request =
                 AllocateProducerIdsRequest { broker_id: self.node_id.0, broker_epoch: self.broker_epoch() };
-            // What brokers say while they have no block, whatever the reason.
+            // A broker without a block returns COORDINATOR_LOAD_IN_PROGRESS, whatever the cause.
             let answer = self.quorum.ask(request).await.map_err(|_| ErrorCode::CoordinatorLoadInProgress)?;
             match ErrorCode::from_code(answer.error_code) {
                 ErrorCode::None => {
@@ -78,8 +78,8 @@ impl Broker {
         }
     }
 
-    /// Creates topics with the cluster's defaults. Whoever asked finds out by looking whether they are there: another
-    /// client may have been first.
+    /// Creates topics with the cluster's defaults. The caller checks the metadata for the result, because another client may have
+    /// created them first.
     pub async fn auto_create(&self, names: Vec<String>) {
         let topics = names
             .into_iter()

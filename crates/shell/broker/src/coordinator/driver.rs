@@ -1,7 +1,7 @@
-//! One coordinator at work: decides, appends, applies, and releases what is committed.
+//! The task of one coordinator: decides, appends, applies, and releases replies after the commit.
 //!
-//! One decision is one batch, unless it has many independent records. Its replies and effects are released when everything that was applied about their key before, and
-//! their own records, are committed ([`super::pending`]): no answer tells and no effect uses what could still be lost. The task
+//! One decision is one batch, unless it has many independent records. Its replies and effects are released once its own records and all
+//! earlier records of the same key are committed ([`super::pending`]), so they never depend on state that could still be lost. The task
 //! ends with its leadership.
 
 use std::collections::BTreeMap;
@@ -30,15 +30,15 @@ use super::{
     TransactionEnd,
 };
 
-/// How long a deadline waits whose decision could not be written.
+/// The retry delay for a timer whose decision could not be written.
 const RETRY_MS: i64 = 1_000;
-/// The same for the outcome of an effect.
+/// The retry delay for an effect's outcome that could not be written.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
 
 /// A batch of independent records ends at this size: a quarter of the default of `max.message.bytes`.
 const BATCH_BYTES: usize = 256 * 1024;
 
-/// What a coordinator begins with.
+/// The dependencies of a coordinator task.
 pub(super) struct Start<S: CoordinatorService> {
     pub(super) service: Arc<S>,
     pub(super) image: SharedImage,
@@ -48,15 +48,15 @@ pub(super) struct Start<S: CoordinatorService> {
     pub(super) relocations: Arc<Relocations>,
 }
 
-/// Why a decision came to nothing.
+/// Why a decision was not applied.
 enum Failure {
-    /// Nothing has changed; the request is answered with this.
+    /// Nothing has changed; the request fails with this error.
     Refused(ErrorCode),
     /// The partition is not led any more: the coordinator ends.
     Ended(ErrorCode),
 }
 
-/// What waits for a commit.
+/// A reply or effect that waits for a commit.
 enum Release<M: Machine> {
     Reply(ReplySender, Reply),
     Ended(oneshot::Sender<Result<(), ErrorCode>>),
@@ -68,7 +68,7 @@ struct Driver<S: CoordinatorService> {
     start: Start<S>,
     machine: S::Machine,
     next_ticket: u64,
-    /// Requests without an answer, by ticket.
+    /// The requests that await a reply, by ticket.
     waiting: BTreeMap<u64, ReplySender>,
     pending: Pending<Release<S::Machine>>,
     /// Effects in the order of their commits; the first [`CoordinatorService::EFFECTS_AT_ONCE`] are under way.
@@ -76,7 +76,7 @@ struct Driver<S: CoordinatorService> {
     lines: LineLimit,
 }
 
-/// A coordinator's life: reads the partition, serves until its queue is closed or the partition is lost.
+/// Loads the partition, then serves requests until the queue closes or the leadership is lost.
 pub(super) async fn run<S: CoordinatorService>(
     runtime: Runtime,
     start: Start<S>,
@@ -116,7 +116,7 @@ pub(super) async fn run<S: CoordinatorService>(
         lines: LineLimit::new(),
     };
     if let Some(committed) = partition.wait_for_end() {
-        // What an earlier leader left uncommitted is as a batch of this one about any key.
+        // Treat the previous leader's uncommitted records as a pending batch that affects all keys.
         driver.pending.appended(committed, None);
     }
     driver.with_context(|machine, context| machine.loaded(context));
@@ -139,7 +139,7 @@ impl<S: CoordinatorService> Driver<S> {
         work(&mut self.machine, &context)
     }
 
-    /// Ends with the reason why the partition is not led any more, or when the queue is closed.
+    /// Serves until the queue closes, or returns the error with which the leadership ended.
     async fn serve(&mut self, mut messages: mpsc::Receiver<Message<S::Machine>>) -> Result<(), ErrorCode> {
         loop {
             if let Some(changed) = self.start.status.take_changed_topics() {
@@ -169,7 +169,7 @@ impl<S: CoordinatorService> Driver<S> {
         }
     }
 
-    /// The first batch has its outcome: what waited for it is released if it is committed.
+    /// Handles the outcome of the oldest pending batch, and releases its waiters if it committed.
     fn committed(&mut self, outcome: Result<Committed, Closed>) -> Result<(), ErrorCode> {
         outcome.unwrap_or(Err(ErrorCode::NotLeaderOrFollower))?;
         let released = self.pending.release();
@@ -216,7 +216,7 @@ impl<S: CoordinatorService> Driver<S> {
                 metrics.processing_time.record_shared(self.runtime.now().since(began));
             }
             Message::EndTransaction(end, sender) => match self.end_transaction(end).await {
-                // It may change any key.
+                // A transaction marker may change any key.
                 Ok(()) => {
                     if let Some(released) = self.pending.hold(None, Release::Ended(sender)) {
                         self.release(released);
@@ -226,13 +226,13 @@ impl<S: CoordinatorService> Driver<S> {
                 Err(Failure::Ended(error)) => return Err(error),
             },
             Message::Look(look) => look(&self.machine),
-            // They are looked for before the next message.
+            // Only a wake-up: the loop checks for changed topics before the next message.
             Message::TopicsChanged => {}
         }
         Ok(())
     }
 
-    /// Decides on what an effect has led to. Too few replicas and a full disk pass, so it is tried again then.
+    /// Applies the outcome of an effect. Retries after temporary errors such as too few replicas or a full disk.
     async fn follow_up(&mut self, outcome: Outcome<S::Machine>) -> Result<(), ErrorCode> {
         let refusal = self.operate(outcome(), None, None).await?;
         if refusal.is_some_and(|error| error != ErrorCode::UnknownServerError) {
@@ -246,7 +246,7 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// Decides on an operation, and gives the error if that came to nothing. Those that effects lead to have no sender.
+    /// Runs an operation and returns the error if it was not applied. Operations that result from effects have no sender.
     async fn operate(
         &mut self,
         operation: BoxedOperation<S::Machine>,
@@ -275,7 +275,7 @@ impl<S: CoordinatorService> Driver<S> {
         }
     }
 
-    /// Decides, appends and applies; what was decided about `key`, or about any, is released once it is committed.
+    /// Decides, appends and applies. Replies and effects are released once the records of `key` (all keys if `None`) are committed.
     async fn decide(
         &mut self,
         key: Option<&str>,
@@ -336,7 +336,7 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// Writes the end of a transaction and applies it.
+    /// Appends a transaction marker and applies it.
     async fn end_transaction(&mut self, end: TransactionEnd) -> Result<(), Failure> {
         let mut marker = end.batch(self.runtime.wall_clock_ms());
         let version = end.transaction_version;
@@ -361,7 +361,7 @@ impl<S: CoordinatorService> Driver<S> {
         })
     }
 
-    /// Waits until a batch about one key, or about any, is in the log; gives its offset.
+    /// Waits until a batch for `key` (any key if `None`) is appended, and returns its base offset.
     async fn appended(&mut self, key: Option<&str>, append: PendingAppend) -> Result<Offset, Failure> {
         let appended = append.made().await.map_err(|refused| match refused.code {
             ErrorCode::NotLeaderOrFollower => Failure::Ended(refused.code),
@@ -374,7 +374,7 @@ impl<S: CoordinatorService> Driver<S> {
     }
 }
 
-/// Waits for the first of what is under way; for ever if there is none.
+/// Awaits the future, or never resolves if there is none.
 async fn first<F: Future + Unpin>(first: Option<F>) -> F::Output {
     match first {
         Some(first) => first.await,
@@ -399,7 +399,7 @@ async fn any<T>(futures: &mut Vec<LocalBoxFuture<'static, T>>, count: usize) -> 
 /// The bytes of a batch, and the records in it.
 type Batch<'r, M> = (Vec<u8>, &'r [<M as Machine>::Record]);
 
-/// A batch may end after each of the first `independent` records.
+/// Encodes records into batches. A batch may end after each of the first `independent` records.
 fn encode<M: Machine>(
     records: &[M::Record],
     independent: usize,

@@ -26,7 +26,7 @@ use super::transactions::TransactionCoordinators;
 /// How long the proof may take before the client is sent to look up its coordinator again.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// An answer of the coordinator that may end a producer, its transaction or a static member.
+/// A coordinator result that may be fatal to a producer, its transaction or a static member.
 pub(crate) trait MayBeFatal {
     fn is_fatal(&self) -> bool;
 }
@@ -83,7 +83,7 @@ fatal_by_error_code!(JoinGroupResponse, SyncGroupResponse, ConsumerGroupHeartbea
 fatal_by_partition!(OffsetCommitResponse, TxnOffsetCommitResponse);
 
 impl GroupCoordinators {
-    /// As `ask_verified`, for an operation of a member. See the module.
+    /// Like `ask_verified`, but confirms the leadership before it returns a fatal error to a member.
     pub(crate) fn ask_confirmed<O>(
         self: &Arc<Self>,
         operation: O,
@@ -107,7 +107,7 @@ impl GroupCoordinators {
 }
 
 impl TransactionCoordinators {
-    /// As `ask`, for an operation of a producer. See the module.
+    /// Like `ask`, but confirms the leadership before it returns a fatal error to a producer.
     ///
     /// # Errors
     /// A retriable error, also if the coordinator cannot prove its leadership.

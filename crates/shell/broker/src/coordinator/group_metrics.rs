@@ -1,4 +1,4 @@
-//! What group coordinators count, for metrics.
+//! Metrics of the group coordinators.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -9,7 +9,7 @@ use headwater_runtime::sync::lock;
 use super::rebalance_log::RebalanceLog;
 use crate::metrics::Counter;
 
-/// Events by protocol of the group, kind, and the limit that was passed.
+/// Event counts by group protocol, event kind, and exceeded limit.
 pub type EventCounts = BTreeMap<(&'static str, &'static str, &'static str), u64>;
 
 /// Counts of all group coordinators of a node since its start.
@@ -21,9 +21,9 @@ pub struct GroupMetrics {
     pub offset_commits: Counter,
     /// Offsets that were deleted by request.
     pub offset_deletions: Counter,
-    /// Offsets that were too old.
+    /// Offsets that expired.
     pub offset_expirations: Counter,
-    /// Rebalances of classic groups that came to an end.
+    /// Completed rebalances of classic groups.
     pub classic_rebalances: Counter,
     /// New epochs of streams groups.
     pub streams_rebalances: Counter,
@@ -33,7 +33,7 @@ pub struct GroupMetrics {
 }
 
 impl GroupMetrics {
-    /// Counts what happened to a group of a protocol.
+    /// Counts a group event.
     pub(super) fn event(&self, protocol: &'static str, event: &GroupEvent) {
         match (protocol, event.kind) {
             ("classic", EventKind::Stable) => self.classic_rebalances.add_shared(1),
@@ -51,7 +51,7 @@ impl GroupMetrics {
     }
 }
 
-/// What the group coordinators of a node hold now.
+/// The current numbers of groups and offsets on a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupCounts {
     /// Groups by protocol and state.

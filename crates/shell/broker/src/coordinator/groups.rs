@@ -29,7 +29,7 @@ pub type GroupCoordinators = CoordinatorRuntime<GroupService>;
 
 pub struct GroupService {
     config: Arc<LiveConfig>,
-    /// What all group coordinators count.
+    /// The metrics shared by all group coordinators.
     pub metrics: GroupMetrics,
 }
 
@@ -42,7 +42,7 @@ impl GroupCoordinators {
 }
 
 impl GroupService {
-    /// `__consumer_offsets`, as the configuration wants it.
+    /// The configured definition of `__consumer_offsets`.
     #[must_use]
     pub fn topic(&self) -> InternalTopic {
         let topic = self.config.current().offsets_topic();
@@ -58,13 +58,12 @@ impl GroupService {
         }
     }
 
-    /// One line for what happened to a group and why. Where members come and go in great numbers most of it is logged at
-    /// debug alone.
+    /// Logs a group event and its reason. Events over the rate limit are logged at debug level.
     fn log(event: &GroupEvent, lines: &LineLimit, now: Tick) {
         let (group, generation, kind, why) =
             (&*event.group, event.generation, event.kind.name(), &event.reason);
         let eviction = event.eviction.as_deref();
-        // Only what there is becomes a field of the line.
+        // Fields that are `None` are omitted from the log line.
         let limit = eviction.map(|out| out.limit.name());
         let silent_ms = eviction.and_then(|out| out.silent_ms);
         match lines.admit(now) {
@@ -183,7 +182,7 @@ impl CoordinatorService for GroupService {
 }
 
 impl GroupCoordinators {
-    /// How the coordinators stand, and what they hold.
+    /// Counts the coordinators by state, and their groups and offsets.
     pub async fn counts(&self) -> (super::CoordinatorCounts, GroupCounts) {
         let look =
             |shard: &Shard| GroupCounts { groups: shard.counts_by_protocol(), offsets: shard.offset_count() };

@@ -9,16 +9,13 @@ use headwater_storage::partition::table::PartitionTable;
 
 use crate::quorum::QuorumHandle;
 
-/// The topic of one kind of coordinator, as it is created.
+/// The definition of a coordinator's internal topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InternalTopic {
-    /// Its name.
     pub name: &'static str,
-    /// How many partitions.
     pub partitions: i32,
-    /// How many replicas of each.
     pub replication_factor: i16,
-    /// Topic configuration keys and their values.
+    /// Topic settings and their values.
     pub configs: Vec<(&'static str, String)>,
 }
 
@@ -34,9 +31,9 @@ impl InternalTopic {
         controller: &QuorumHandle,
         runtime: &Runtime,
     ) -> Result<(), ErrorCode> {
-        /// Clients ask again and again for a topic that cannot be created.
+        /// Limits logging, because clients keep retrying if the topic cannot be created.
         static LINES: LineLimit = LineLimit::new();
-        // All of its partitions may lie elsewhere.
+        // Also check the metadata: all partitions may be on other brokers.
         if partitions.topic(self.name).is_some() || controller.image().topics.by_name(self.name).is_some() {
             return Ok(());
         }

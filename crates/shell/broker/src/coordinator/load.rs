@@ -1,4 +1,4 @@
-//! Reading a partition of an internal topic into a machine.
+//! Loads a partition of an internal topic into a coordinator's state machine.
 
 use std::sync::Arc;
 
@@ -10,12 +10,12 @@ use headwater_records::control::ControlType;
 use headwater_records::{BatchError, BatchView, Record, Scratch, batches};
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
 
-/// The most that a compressed batch of ours or of the reference's may expand to.
+/// The limit on the decompressed size of a batch, whether Headwater or Kafka wrote it.
 const MAX_BATCH_BYTES: usize = 64 * 1024 * 1024;
 
 /// Why a partition cannot be loaded.
 pub(super) enum LoadError {
-    /// This node does not lead it any more.
+    /// This node no longer leads the partition.
     Resigned,
     /// Damage, or a failure of the disk.
     Failed(String),
@@ -32,12 +32,12 @@ impl LoadError {
     }
 }
 
-/// What the records of a partition add up to.
+/// State that is built by replaying a partition's records.
 pub(super) trait Replay: Send + 'static {
-    /// A record, with the producer of the transaction that it is part of.
+    /// Applies a record. `transaction` is the producer id if the record is transactional.
     fn record(&mut self, key: &[u8], record: &Record<'_>, transaction: Option<ProducerId>);
 
-    /// The end of a producer's transaction.
+    /// Applies a transaction marker.
     fn transaction_end(&mut self, producer: ProducerId, committed: bool);
 }
 
@@ -47,7 +47,7 @@ impl<M: Machine> Replay for M {
         match M::decode(key, record.value) {
             Ok(Some(record)) => self.apply(offset, transaction, &record),
             Ok(None) => {}
-            // No coordinator can have acknowledged it; the other records still count.
+            // No coordinator can have acknowledged an undecodable record, and the other records remain valid.
             Err(error) => tracing::error!(%offset, %error, "skipping an unreadable record of a coordinator"),
         }
     }
@@ -57,7 +57,7 @@ impl<M: Machine> Replay for M {
     }
 }
 
-/// Everything that is in the partition, to the log's end. What is not committed yet may still be lost.
+/// Replays the partition up to the log end offset, including uncommitted records that may still be lost.
 pub(super) async fn load<R: Replay>(
     partition: &Arc<Partition>,
     buffer_bytes: usize,
@@ -89,9 +89,9 @@ pub(super) async fn load<R: Replay>(
     }
 }
 
-/// Applies the batches of a slice; gives the offset behind them, which is above `from`.
+/// Applies the batches of a slice and returns the next offset, which is greater than `from`.
 ///
-/// Damage ends it: with what lies before alone commits would go back, and members lose their places, without a word.
+/// Damage fails the load: a partial replay would silently roll back committed offsets and drop members.
 fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Result<(R, Offset), LoadError> {
     let length = usize::try_from(slice.len).map_err(|error| LoadError::Failed(error.to_string()))?;
     let mut bytes = vec![0; length];
@@ -101,7 +101,7 @@ fn apply_slice<R: Replay>(mut state: R, from: Offset, slice: &LogSlice) -> Resul
     for batch in batches(&bytes) {
         let batch = match batch {
             Ok(batch) => batch,
-            // The slice ends where its size says; the next one begins with this batch.
+            // The size limit cut this batch off; the next slice begins with it.
             Err(BatchError::Truncated { .. }) if next > from => break,
             Err(error) => return Err(LoadError::Failed(format!("batch at offset {next}: {error}"))),
         };

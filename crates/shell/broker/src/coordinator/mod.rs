@@ -1,9 +1,9 @@
 //! Coordinators: one for each partition of an internal topic that this node leads.
 //!
-//! A coordinator is a machine (`headwater_coordinator`) and the log of its partition. [`CoordinatorRuntime`] begins and ends
-//! them as the metadata says, and brings each request to the coordinator of its key. Each is a task of its own (`driver.rs`):
-//! it reads the partition, decides on requests in the order in which they came, appends, applies, and holds answers and effects
-//! back until what they tell is committed (`pending.rs`).
+//! A coordinator is a state machine (`headwater_coordinator`) and the log of its partition. [`CoordinatorRuntime`] starts and stops
+//! coordinators according to the metadata, and routes each request by its key. Each is a separate task (`driver.rs`): it loads the
+//! partition, decides on requests in arrival order, appends, applies, and holds responses and effects back until the records that they
+//! depend on are committed (`pending.rs`).
 //!
 //! A new kind of coordinator is a machine and a [`CoordinatorService`], as [`GroupService`] is for groups.
 
@@ -47,24 +47,24 @@ const APPEND_VERSION: i16 = 12;
 type Context<'a, M> = headwater_coordinator::Context<'a, <M as Machine>::Config>;
 type Decision<M> = headwater_coordinator::Decision<M>;
 
-/// What one kind of coordinator adds to its machine.
+/// The topic, configuration and effects of one kind of coordinator.
 pub trait CoordinatorService: Send + Sync + 'static {
-    /// What a partition adds up to.
+    /// The state machine that a partition's records are replayed into.
     type Machine: Machine;
 
     /// The internal topic.
     const TOPIC: &'static str;
 
-    /// What a coordinator is called in the node's log.
+    /// The coordinator's name in log messages.
     const NAME: &'static str;
 
-    /// What its records are about, for the node's log.
+    /// The name of its data in log messages, such as "transactions".
     const CONTENT: &'static str;
 
     /// How many effects of one coordinator are carried out side by side.
     const EFFECTS_AT_ONCE: usize = 1;
 
-    /// What decisions are configured by, as of now.
+    /// The current configuration of the state machine.
     fn config(&self) -> Arc<<Self::Machine as Machine>::Config>;
 
     /// How records are compressed.
@@ -80,20 +80,21 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// The keys of everything that a partition holds.
     fn keys(machine: &Self::Machine) -> BTreeSet<Arc<str>>;
 
-    /// What the record with this key is about. Only for kinds that earlier builds have had (`relocation`).
+    /// The group or transactional id that a record key belongs to. Needed only for coordinator kinds that earlier builds had
+    /// (`relocation`).
     fn subject(_record_key: &[u8]) -> Option<Subject> {
         None
     }
 
-    /// The record whose tombstone ends a key although it was never written, as with a group that has offsets alone.
+    /// The record key whose tombstone deletes `key` even if that record was never written, as for a group with only offsets.
     fn last_record_key(_key: &str) -> Option<Vec<u8>> {
         None
     }
 
-    /// A partition was read.
+    /// Called after a partition has been loaded.
     fn loaded(&self, _partition: &Partition, _machine: &Self::Machine, _took: Duration) {}
 
-    /// Something happened: logs and counts it. `lines` is the partition's own.
+    /// Logs and counts an event. `lines` is the partition's log rate limit.
     fn happened(
         &self,
         machine: &Self::Machine,
@@ -102,8 +103,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
         now: Tick,
     );
 
-    /// Carries out an effect, whose decision is committed. What comes of it is an operation. Effects begin in the
-    /// order of their decisions, and end with the coordinator's leadership.
+    /// Runs an effect whose decision is committed, and returns the follow-up operation. Effects start in decision order and are
+    /// cancelled when the leadership ends.
     fn carry_out(
         &self,
         effect: <Self::Machine as Machine>::Effect,
@@ -111,36 +112,36 @@ pub trait CoordinatorService: Send + Sync + 'static {
     ) -> LocalBoxFuture<'static, Outcome<Self::Machine>>;
 }
 
-/// What a record is about.
+/// The group or transactional id that a record belongs to.
 pub struct Subject {
     /// The group, or the transactional id.
     pub key: String,
-    /// `None` for a record that says something by itself. The others of a key hold together, and are deleted in this order.
+    /// `None` for a self-contained record. The other records of a key form a unit and are deleted in this order.
     pub part: Option<u8>,
 }
 
-/// What an effect may use.
+/// The resources available to an effect.
 pub struct Surroundings {
     /// Clocks and threads.
     pub runtime: Runtime,
     /// The coordinator's partition.
     pub partition: Arc<Partition>,
-    /// The metadata, as they are whenever somebody looks.
+    /// A handle to the current metadata image.
     pub image: SharedImage,
 }
 
-/// An operation of a type that only the asking side knows.
+/// A type-erased operation.
 pub type BoxedOperation<M> = Box<dyn AnyOperation<M>>;
 
-/// What comes of an effect: makes an operation, as often as its records cannot be written. Nobody else would ask again.
+/// Builds an effect's follow-up operation. Called again after each failed write, because no client would retry it.
 pub type Outcome<M> = Box<dyn Fn() -> BoxedOperation<M>>;
 
-/// The outcome that is this operation.
+/// Wraps an operation as an effect's outcome.
 pub fn outcome<M: Machine>(operation: impl Operation<M> + Clone) -> Outcome<M> {
     Box::new(move || Box::new(operation.clone()))
 }
 
-/// Every [`Operation`] is one.
+/// The object-safe form of [`Operation`].
 pub trait AnyOperation<M: Machine>: Send {
     /// [`Operation::key`].
     fn key(&self) -> Option<&str>;

@@ -1,14 +1,14 @@
-//! What waits for the commit of records: answers that tell of them, and effects that use them.
+//! Responses and effects that wait until the records that they depend on are committed.
 //!
-//! What is about one key waits for the last batch about this key, what is about any for the last batch of all. So a member's
-//! heartbeat does not wait for a disk that writes down the offsets of other groups.
+//! A waiter with a key waits for the last batch of that key; one without a key waits for the last batch overall. So a member's
+//! heartbeat does not wait for the offset commits of other groups.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_runtime::sync::oneshot;
 use headwater_storage::partition::Committed;
 
-/// A batch that is not committed yet, and what waits for it.
+/// An uncommitted batch and its waiters.
 struct Batch<T> {
     committed: oneshot::Receiver<Committed>,
     key: Option<String>,
@@ -17,11 +17,11 @@ struct Batch<T> {
 
 pub(super) struct Pending<T> {
     batches: VecDeque<Batch<T>>,
-    /// Number of the first of them.
+    /// The sequence number of the first pending batch.
     first: u64,
     /// The last batch of each key that has one.
     last: BTreeMap<String, u64>,
-    /// The last batch that may be about any key.
+    /// The last batch that may affect any key.
     last_of_all: Option<u64>,
 }
 
@@ -32,7 +32,7 @@ impl<T> Default for Pending<T> {
 }
 
 impl<T> Pending<T> {
-    /// A batch was appended, about one key or about any.
+    /// Registers an appended batch that affects `key`, or any key if `None`.
     pub(super) fn appended(&mut self, committed: oneshot::Receiver<Committed>, key: Option<&str>) {
         let number = self.first + self.batches.len() as u64;
         match key {
@@ -47,7 +47,7 @@ impl<T> Pending<T> {
         self.batches.front_mut().map(|batch| &mut batch.committed)
     }
 
-    /// The first batch is committed: gives what waited for it.
+    /// Removes the first batch after its commit and returns its waiters.
     pub(super) fn release(&mut self) -> Vec<T> {
         let Some(batch) = self.batches.pop_front() else { return Vec::new() };
         let number = self.first;
@@ -61,7 +61,7 @@ impl<T> Pending<T> {
         batch.waiting
     }
 
-    /// Holds back what is about one key or about any. Gives it back if there is nothing to wait for.
+    /// Holds `waits` until the batches of `key` (all batches if `None`) are committed. Returns it if none is pending.
     pub(super) fn hold(&mut self, key: Option<&str>, waits: T) -> Option<T> {
         let behind = match key {
             Some(key) => self.last.get(key).copied().max(self.last_of_all),
@@ -90,7 +90,7 @@ mod tests {
 
     impl World {
         fn append(&mut self, key: Option<&str>) {
-            // The outcome is nothing to the order.
+            // The commit result does not affect the ordering.
             self.pending.appended(oneshot::channel().1, key);
         }
 
@@ -102,14 +102,14 @@ mod tests {
             self.released.extend(self.pending.release());
         }
 
-        /// What was released since the last look.
+        /// The waiters released since the last call.
         fn released(&mut self) -> Vec<&'static str> {
             std::mem::take(&mut self.released)
         }
     }
 
     #[test]
-    fn what_has_nothing_uncommitted_is_released_at_once() {
+    fn a_waiter_without_pending_batches_is_released_at_once() {
         let mut world = World::default();
         world.hold("a", Some("a"));
         world.hold("all", None);
@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_about_any_key_holds_all_back() {
+    fn a_batch_without_a_key_blocks_all_waiters() {
         let mut world = World::default();
         world.append(Some("a"));
         world.append(None);

@@ -5,12 +5,12 @@ pub(super) fn place(key: &str, count: i32) -> i32 {
     java_hash(key).checked_abs().unwrap_or(0) % count
 }
 
-/// Where earlier builds had it: they took the sign away from negative hashes as `Utils.toPositive` does.
+/// The partition that earlier builds used: they cleared the sign bit of the hash, like `Utils.toPositive`.
 pub(super) fn former_place(key: &str, count: i32) -> i32 {
     (java_hash(key) & i32::MAX) % count
 }
 
-/// Where the keys belong that earlier builds had in `partition`, and the other way round: both numbers add up to 2³¹.
+/// The correct partition for the keys that earlier builds misplaced in `partition`, and vice versa: the two hashes add up to 2³¹.
 pub(super) fn partner(partition: i32, count: i32) -> i32 {
     ((i32::MAX - partition) % count + 1) % count
 }
@@ -36,7 +36,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_lie_where_java_puts_them() {
+    fn keys_map_to_the_same_partitions_as_in_kafka() {
         assert_eq!(java_hash(""), 0);
         assert_eq!(java_hash("group"), 98_629_247);
         assert_eq!(java_hash("orders"), -1_008_770_331);

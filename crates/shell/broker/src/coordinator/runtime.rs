@@ -27,20 +27,20 @@ const LOOK_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long requests take, over all coordinators of one kind.
 #[derive(Debug, Default)]
 pub struct CoordinatorMetrics {
-    /// From the queue to the decision.
+    /// The time that requests wait in the queue.
     pub queue_time: Histogram,
-    /// Decisions, with their appends.
+    /// The time for a decision and its appends.
     pub processing_time: Histogram,
 }
 
-/// How the coordinators of one kind stand.
+/// The number of coordinators of one kind in each state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CoordinatorCounts {
     /// Partitions that are served.
     pub active: usize,
-    /// Those that are being read.
+    /// Partitions that are loading.
     pub loading: usize,
-    /// Those that could not be read.
+    /// Partitions that failed to load.
     pub failed: usize,
     /// Requests that wait for a coordinator.
     pub queued: usize,
@@ -53,7 +53,7 @@ pub struct CoordinatorCounts {
 pub struct SharedImage(Arc<Mutex<Arc<Image>>>);
 
 impl SharedImage {
-    /// The newest.
+    /// The latest metadata image.
     #[must_use]
     pub fn get(&self) -> Arc<Image> {
         Arc::clone(&lock(&self.0))
@@ -70,7 +70,7 @@ pub struct CoordinatorRuntime<S: CoordinatorService> {
     image: SharedImage,
     shards: Mutex<BTreeMap<i32, Shard<S::Machine>>>,
     relocations: Arc<Relocations>,
-    /// What this kind of coordinator adds.
+    /// The behaviour specific to this kind of coordinator.
     pub service: Arc<S>,
     /// How long requests take.
     pub metrics: Arc<CoordinatorMetrics>,
@@ -96,7 +96,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
     pub fn partition_for(&self, key: &str) -> Option<i32> {
         let count = match self.table.topic(S::TOPIC) {
             Some(topic) => topic.partitions.len(),
-            // All of them may lie elsewhere.
+            // All partitions may be on other brokers.
             None => self.image.get().topics.by_name(S::TOPIC)?.partition_count(),
         };
         let count = i32::try_from(count).ok()?;
@@ -109,8 +109,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         found.is_some_and(|(index, topic)| topic.partition(index).is_ok_and(|it| it.leads() && it.is_alone()))
     }
 
-    /// Asks the coordinator of the operation's key. The request has its place in the queue when this returns; the future is
-    /// its answer.
+    /// Submits an operation to the coordinator of its key. It is queued before this returns; the future yields the result.
     pub fn ask<O: Operation<S::Machine>>(
         &self,
         operation: O,
@@ -142,8 +141,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         }
     }
 
-    /// Asks all coordinators of this node the same. One that ends meanwhile, or whose partition cannot be read, has no answer and
-    /// does not take away those of the others.
+    /// Submits an operation to all coordinators on this node. One that stops meanwhile or failed to load is skipped without failing the
+    /// others.
     pub fn ask_all<O: Operation<S::Machine> + Clone>(
         &self,
         operation: &O,
@@ -192,18 +191,18 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         }
     }
 
-    /// Waits until the coordinator of a key has read its partition, or `patience` is over.
+    /// Waits up to `patience` until the coordinator of a key has finished loading.
     pub async fn settled(&self, key: &str, patience: Duration) {
         let status = self
             .partition_for(key)
             .and_then(|partition| lock(&self.shards).get(&partition).map(|shard| Arc::clone(&shard.status)));
         if let Some(status) = status {
-            // After the timeout requests are answered with COORDINATOR_LOAD_IN_PROGRESS by the coordinator itself.
+            // After the timeout, requests get COORDINATOR_LOAD_IN_PROGRESS.
             let _ = self.runtime.timeout(patience, status.wait_until_settled()).await;
         }
     }
 
-    /// How the coordinators stand, and what `look` sees in the machine of each that is active.
+    /// Counts the coordinators by state, and applies `look` to the state machine of each active one.
     pub async fn look<T: Send + 'static>(&self, look: fn(&S::Machine) -> T) -> (CoordinatorCounts, Vec<T>) {
         let (mut counts, mut asked) = (CoordinatorCounts::default(), Vec::new());
         for shard in lock(&self.shards).values() {
@@ -230,7 +229,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         (counts, all)
     }
 
-    /// Begins and ends coordinators as the metadata says. The replicas have followed it already.
+    /// Starts and stops coordinators according to the metadata, which the replicas have already applied.
     pub(super) fn follow_metadata(&self, image: &Image, changed: &ChangedTopics) {
         self.image.set(image);
         let topic = self.table.topic(S::TOPIC);

@@ -1,4 +1,4 @@
-//! A coordinator as the rest of the node knows it: its queue, and how it stands.
+//! The handle to a coordinator task: its queue and status.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
@@ -13,40 +13,39 @@ use headwater_storage::partition::Verification;
 use super::BoxedOperation;
 use crate::transaction_end::TransactionEnd;
 
-/// Requests that may wait for one coordinator; more are told to come back later.
+/// The queue capacity of one coordinator; further requests get a retriable error.
 const QUEUE: usize = 4_096;
 
-/// Where the answer of a request goes.
+/// The channel for a request's result.
 pub(super) type ReplySender = oneshot::Sender<Result<Reply, ErrorCode>>;
 
-/// An operation that somebody waits for.
+/// A queued operation and its reply channel.
 pub(super) struct Request<M: Machine> {
     pub(super) operation: BoxedOperation<M>,
     pub(super) sender: ReplySender,
     /// When it was put into the queue.
     pub(super) sent: Tick,
-    /// What its records may begin a transaction with.
+    /// The verification that allows the operation's records to open a transaction in the partition.
     pub(super) verification: Option<Verification>,
 }
 
-/// What a coordinator takes from its queue.
+/// A message in a coordinator's queue.
 pub(super) enum Message<M: Machine> {
-    /// A request.
     Request(Request<M>),
-    /// The end of a transaction that has records in the partition. Answered when it is committed.
+    /// A marker for a transaction with records in the partition. The reply is sent after the commit.
     EndTransaction(TransactionEnd, oneshot::Sender<Result<(), ErrorCode>>),
-    /// Looks at the machine as it is, committed or not.
+    /// Inspects the current state, including uncommitted changes.
     Look(Box<dyn FnOnce(&M) + Send>),
-    /// [`Status::changed_topics`] has something.
+    /// A wake-up after [`Status::changed_topics`] was set.
     TopicsChanged,
 }
 
-/// How a coordinator stands.
+/// The status that a coordinator shares with other tasks.
 #[derive(Default)]
 pub(super) struct Status {
     loaded: AtomicBool,
     failed: AtomicBool,
-    /// One of the two has become true.
+    /// Notified when `loaded` or `failed` becomes true.
     settled: Notify,
     /// Messages that wait in the queue.
     pub(super) queued: AtomicUsize,
@@ -54,18 +53,18 @@ pub(super) struct Status {
     pub(super) load_ms: AtomicU64,
     /// The coordinator cannot begin before a transaction has ended.
     pub(super) awaits_markers: AtomicBool,
-    /// What the metadata has changed since the coordinator looked. Not in the queue, which may be full.
+    /// The topic changes that the coordinator has not processed yet. Kept outside the queue, which may be full.
     changed_topics: Mutex<Option<ChangedTopics>>,
 }
 
 impl Status {
-    /// Whether the coordinator is far enough for a message.
+    /// Whether the coordinator accepts this message in its current loading state.
     pub(super) fn takes<M: Machine>(&self, message: &Message<M>) -> bool {
         let is_marker = matches!(message, Message::EndTransaction(..));
         self.is_loaded() || is_marker && self.awaits_markers.load(Ordering::Relaxed)
     }
 
-    /// The partition is read.
+    /// Marks the partition as loaded.
     pub(super) fn set_loaded(&self) {
         self.loaded.store(true, Ordering::Release);
         self.settled.notify_waiters();
@@ -75,7 +74,7 @@ impl Status {
         self.loaded.load(Ordering::Acquire)
     }
 
-    /// The partition could not be read, and will not be.
+    /// Marks the load as permanently failed.
     pub(super) fn set_failed(&self) {
         self.failed.store(true, Ordering::Release);
         self.settled.notify_waiters();
@@ -85,7 +84,7 @@ impl Status {
         self.failed.load(Ordering::Acquire)
     }
 
-    /// Waits until the partition is read, or cannot be.
+    /// Waits until the load has succeeded or failed.
     pub(super) async fn wait_until_settled(&self) {
         let settled = self.settled.notified();
         if !self.is_loaded() && !self.has_failed() {
@@ -98,7 +97,7 @@ impl Status {
     }
 }
 
-/// A coordinator, from outside. It ends when this is dropped.
+/// The handle to a coordinator task, which stops when this is dropped.
 pub(super) struct Shard<M: Machine> {
     pub(super) epoch: LeaderEpoch,
     queue: mpsc::Sender<Message<M>>,
@@ -106,7 +105,7 @@ pub(super) struct Shard<M: Machine> {
 }
 
 impl<M: Machine> Shard<M> {
-    /// A coordinator that leads in this epoch, and its end of the queue.
+    /// Creates the handle for a leader epoch, and the receiver for the task.
     pub(super) fn new(epoch: LeaderEpoch) -> (Self, mpsc::Receiver<Message<M>>) {
         let (queue, messages) = mpsc::channel(QUEUE);
         (Self { epoch, queue, status: Arc::default() }, messages)
@@ -124,7 +123,7 @@ impl<M: Machine> Shard<M> {
         })
     }
 
-    /// Tells which topics changed.
+    /// Notifies the coordinator of changed topics.
     pub(super) fn topics_changed(&self, changed: &ChangedTopics) {
         let mut known = lock(&self.status.changed_topics);
         match &mut *known {
@@ -132,7 +131,7 @@ impl<M: Machine> Shard<M> {
             None => *known = Some(changed.clone()),
         }
         drop(known);
-        // Wakes a coordinator that waits. One whose queue is full looks anyway.
+        // Wake an idle coordinator. One with a full queue checks for changes anyway.
         let _ = self.send(Message::TopicsChanged);
     }
 }

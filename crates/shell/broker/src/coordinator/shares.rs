@@ -53,7 +53,7 @@ impl ShareCoordinators {
 }
 
 impl ShareService {
-    /// `__share_group_state`, as the configuration wants it. The coordinator itself deletes what it no longer needs.
+    /// The configured definition of `__share_group_state`. The coordinator itself deletes obsolete records.
     #[must_use]
     pub fn topic(&self) -> InternalTopic {
         let values = self.config.groups().share_coordinator;
@@ -96,7 +96,7 @@ impl CoordinatorService for ShareService {
         self.config.groups().share_coordinator.load_buffer
     }
 
-    /// Only relocation needs them, and no release has put share state into the wrong partition.
+    /// Only relocation needs the keys, and no release has put share state into the wrong partition.
     fn keys(_: &Shard) -> BTreeSet<Arc<str>> {
         BTreeSet::new()
     }

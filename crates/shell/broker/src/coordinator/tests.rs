@@ -1,4 +1,4 @@
-//! A coordinator of its own kind, to show what a new one needs: a number for each key, and a notice at each ten.
+//! A minimal example coordinator: it keeps a counter per key and emits a notice at each multiple of ten.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -54,7 +54,7 @@ impl Machine for Counters {
     }
 }
 
-/// Adds to the number of a key; the answer is the sum.
+/// Adds to a key's counter and returns the sum.
 #[derive(Clone)]
 struct Add(&'static str, u8);
 
@@ -79,7 +79,7 @@ impl Operation<Counters> for Add {
     }
 }
 
-// ---- what it adds to the runtime ----
+// ---- the coordinator service ----
 
 /// The notices, each with the partition's high watermark when it began.
 #[derive(Clone, Default)]
@@ -118,7 +118,7 @@ impl CoordinatorService for Notices {
     }
 }
 
-// ---- the ground ----
+// ---- the test fixture ----
 
 struct Ground {
     partition: Arc<Partition>,
@@ -176,7 +176,7 @@ impl Ground {
     }
 }
 
-/// Runs one life of the node; what it wrote is left on its disk.
+/// Runs the node once; its disk is kept for the next run.
 fn life<F: Future<Output = ()> + 'static>(sim: &Sim, node: Node, main: impl FnOnce(Runtime) -> F + 'static) {
     let over = Arc::new(Mutex::new(false));
     let ended = Arc::clone(&over);
@@ -190,7 +190,7 @@ fn life<F: Future<Output = ()> + 'static>(sim: &Sim, node: Node, main: impl FnOn
 }
 
 #[test]
-fn what_was_answered_is_there_after_a_kill() {
+fn acknowledged_operations_survive_a_kill() {
     let sim = Sim::new(1);
     let node = sim.add_node("node", 2);
     let notices = Notices::default();
@@ -208,9 +208,9 @@ fn what_was_answered_is_there_after_a_kill() {
     });
 }
 
-/// A coordinator loads to the log's end and does not wait for its commit; its answers do.
+/// A coordinator loads up to the log end offset without waiting for the commit, but its responses wait.
 #[test]
-fn what_was_not_committed_before_a_kill_is_answered_when_it_is() {
+fn responses_wait_for_records_left_uncommitted_by_a_kill() {
     let mut loaded_before_the_commit = 0;
     for seed in 0..20 {
         let sim = Sim::new(seed);
@@ -262,7 +262,7 @@ fn an_effect_begins_after_the_commit_and_leads_to_an_operation() {
     });
 }
 
-/// Else a transaction whose markers are written would never be complete.
+/// Without the retry, a transaction whose markers are written would never complete.
 #[test]
 fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     let sim = Sim::new(2);
@@ -271,7 +271,7 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
         let ground = Ground::new(&runtime, &Notices::default(), 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
         assert_eq!(ground.add("a", 1).await, Ok(10));
-        // While the effect is under way, a follower that is out of sync lets nothing more in.
+        // While the effect runs, an out-of-sync follower makes further appends fail.
         let with_replicas = |replicas: &[NodeId], partition_epoch| {
             let registration = headwater_metadata::Partition {
                 replicas: replicas.into(),
@@ -290,8 +290,8 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     });
 }
 
-/// Markers that leave before their decision is committed would end a transaction one way, and a restart another way. The simulation
-/// seldom loses its power just then, so the bug is planted here.
+/// If markers were sent before their decision is committed, a restart could decide the transaction differently. The simulation rarely
+/// loses power at that moment, so the bug is planted here.
 #[test]
 fn a_planted_effect_before_the_commit_is_seen() {
     let planted = PlantedBug::MarkersBeforeDecision;
@@ -312,7 +312,7 @@ fn a_planted_effect_before_the_commit_is_seen() {
 }
 
 #[test]
-fn the_end_of_leadership_is_told_and_the_next_epoch_loads_again() {
+fn losing_leadership_fails_requests_and_the_next_epoch_reloads() {
     let sim = Sim::new(3);
     let node = sim.add_node("node", 1);
     life(&sim, node, |runtime| async move {

@@ -1,7 +1,7 @@
 //! Transaction coordinators: the partitions of `__transaction_state`, with `headwater_transaction` as their machine.
 //!
-//! When a transaction is decided its end goes to each of its partitions as a marker: into the log where this node leads, else to the
-//! broker that does (`inter_broker`).
+//! Once a transaction is decided, a marker goes to each of its partitions: directly into the log if this node leads the partition,
+//! otherwise to the leader (`inter_broker`).
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
@@ -30,13 +30,13 @@ use crate::tls::links::Links;
 /// The topic that holds transactional ids and their transactions.
 pub const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 
-/// Pause before something is tried again that may succeed later.
+/// The retry delay after a temporary failure.
 const RETRY: Duration = Duration::from_millis(100);
 
 /// The transaction coordinators of this node.
 pub type TransactionCoordinators = CoordinatorRuntime<TransactionService>;
 
-/// Gives producer ids that nobody has.
+/// Allocates unused producer ids.
 pub type ProducerIdSource =
     Box<dyn Fn() -> LocalBoxFuture<'static, Result<ProducerId, ErrorCode>> + Send + Sync>;
 
@@ -67,7 +67,7 @@ impl TransactionCoordinators {
 }
 
 impl TransactionService {
-    /// `__transaction_state`, as the configuration wants it.
+    /// The configured definition of `__transaction_state`.
     #[must_use]
     pub fn topic(&self) -> InternalTopic {
         let topic = self.config.current().transaction_topic();
@@ -85,11 +85,11 @@ impl TransactionService {
         }
     }
 
-    /// Writes the end of a transaction into one partition that this node leads. It has its place when this returns; the future
-    /// tells of the commit, for which it waits as long as a coordinator on another broker does.
+    /// Writes a transaction marker to a partition that this node leads. The append is ordered before this returns. The future waits for
+    /// the commit up to `request.timeout.ms`, like a remote coordinator.
     ///
     /// # Errors
-    /// Why it is not there.
+    /// If the marker was not committed.
     pub fn write_marker(
         &self,
         runtime: &Runtime,
@@ -102,7 +102,7 @@ impl TransactionService {
             let outcome =
                 runtime.timeout_at(deadline, written).await.unwrap_or(Err(ErrorCode::RequestTimedOut));
             outcome.map_err(|error| match error {
-                // The coordinator of the transaction takes these for final.
+                // The transaction coordinator would treat these errors as non-retriable.
                 ErrorCode::CoordinatorNotAvailable
                 | ErrorCode::CoordinatorLoadInProgress
                 | ErrorCode::NotCoordinator => ErrorCode::NotLeaderOrFollower,
@@ -111,7 +111,7 @@ impl TransactionService {
         }
     }
 
-    /// Where new producer ids come from. A transaction whose time is up in the last epoch waits for one.
+    /// Sets the source of producer ids. Aborting a timed-out transaction with an exhausted epoch waits for a new id.
     pub fn take_producer_ids_from(&self, source: ProducerIdSource) {
         assert!(self.producer_ids.set(source).is_ok(), "a node has one source of producer ids");
     }
@@ -123,7 +123,7 @@ impl CoordinatorService for TransactionService {
     const TOPIC: &'static str = TRANSACTIONS_TOPIC;
     const NAME: &'static str = "transaction coordinator";
     const CONTENT: &'static str = "transactions";
-    /// A partition that cannot be written to holds up its own transactions alone.
+    /// Unlimited, so that an unwritable partition delays only its own transactions.
     const EFFECTS_AT_ONCE: usize = usize::MAX;
 
     fn config(&self) -> Arc<TransactionConfig> {
@@ -209,7 +209,7 @@ impl CoordinatorService for TransactionService {
     }
 }
 
-/// Brings the ends of transactions to their partitions.
+/// Writes transaction markers to local and remote partitions.
 #[derive(Clone)]
 struct MarkerWriter {
     config: Arc<LiveConfig>,
@@ -229,7 +229,7 @@ impl MarkerWriter {
             transaction_version: markers.transaction_version,
         };
         let runtime = &surroundings.runtime;
-        // All are begun before the first is waited for: their syncs run together, and each is retried by itself.
+        // Start all writes before awaiting any: their syncs overlap, and each is retried independently.
         let writing: Vec<_> = markers
             .partitions
             .into_iter()
@@ -252,11 +252,11 @@ impl MarkerWriter {
                 let again = || writer.attempt(&runtime, &image.get(), &partition, end);
                 match first.take().unwrap_or_else(again).await {
                     Ok(()) => return,
-                    // Another coordinator, or another producer, has gone on from here.
+                    // A newer coordinator or producer epoch has superseded this marker.
                     Err(ErrorCode::InvalidProducerEpoch | ErrorCode::TransactionCoordinatorFenced) => return,
-                    // Nothing of a transaction can have been written there.
+                    // The partition cannot contain transactional records.
                     Err(ErrorCode::UnsupportedForMessageFormat | ErrorCode::UnsupportedVersion) => return,
-                    // Deleted, with all that the transaction wrote there.
+                    // The partition was deleted, along with the transaction's records.
                     Err(ErrorCode::UnknownTopicOrPartition)
                         if leader_of(&image.get(), &partition).is_none() =>
                     {
@@ -271,7 +271,7 @@ impl MarkerWriter {
         })
     }
 
-    /// Writes the marker here, or has the partition's leader write it, whoever that is by now.
+    /// Writes the marker locally or sends it to the partition's current leader.
     fn attempt(
         &self,
         runtime: &Runtime,

@@ -1,5 +1,5 @@
-//! Brings errands of one kind to other brokers (`InterBrokerSendThread`): over one connection to each, one request at a time. What
-//! comes meanwhile goes together with the next.
+//! Sends per-partition operations of one kind to other brokers (`InterBrokerSendThread`), with one connection and one in-flight request
+//! per broker. Operations that arrive meanwhile are batched into the next request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -16,43 +16,42 @@ use headwater_runtime::sync::{lock, mpsc, oneshot};
 use super::Neighbor;
 use crate::tls::links::LinkSecurity;
 
-/// Errands that may wait for one broker; for more it counts as not reached.
+/// The queue capacity per broker. Further operations fail as if the broker were unreachable.
 pub(super) const QUEUE: usize = 4_096;
-/// Pauses before a broker is connected to again.
+/// The initial and maximum reconnect back-off.
 pub(super) const RECONNECT_MS: (u64, u64) = (50, 1_000);
-/// `socket.connection.setup.timeout.ms` and its most, by default.
+/// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
 pub(super) const SETUP_MS: (u64, u64) = (10_000, 30_000);
-/// More than any answer, in bytes.
+/// The response size limit, well above any real response.
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-/// What a kind of errand says in a request: for each key its terms, and the partitions.
+/// The contents of one request: the parameters and partitions of each key.
 pub(super) type Asked<K> =
     BTreeMap<<K as ErrandKind>::Key, (<K as ErrandKind>::Terms, BTreeSet<TopicPartition>)>;
 
-/// What the answer says.
+/// The error code in the response for each key and partition.
 pub(super) type Verdicts<K> = BTreeMap<(<K as ErrandKind>::Key, TopicPartition), ErrorCode>;
 
-/// A kind of errand.
+/// A kind of per-partition operation that can be batched.
 pub(crate) trait ErrandKind: 'static {
-    /// What a request has once at most.
+    /// Identifies an entry of the request; unique within one request.
     type Key: Ord + Clone + Send + 'static;
-    /// What holds for all partitions of a key.
+    /// The parameters shared by all partitions of a key.
     type Terms: PartialEq + Clone + Send + 'static;
-    /// The message.
     type Request: Request;
 
-    /// In the client id.
+    /// The suffix of the client id.
     const NAME: &'static str;
-    /// The first version that can say it.
+    /// The lowest usable request version.
     const LOWEST: i16;
 
     fn request(asked: &Asked<Self>) -> Self::Request;
 
-    /// What was said of each partition, or of the request as a whole.
+    /// Extracts the per-partition error codes, or the top-level error.
     fn verdicts(response: <Self::Request as Request>::Response) -> Result<Verdicts<Self>, ErrorCode>;
 }
 
-/// One partition, and what is to be said or asked about it.
+/// An operation on one partition.
 pub(crate) struct Errand<K: ErrandKind + ?Sized> {
     pub(crate) key: K::Key,
     pub(crate) terms: K::Terms,
@@ -69,7 +68,7 @@ pub(crate) struct Couriers<K: ErrandKind> {
     runtime: Runtime,
     node_id: NodeId,
     timeout: Duration,
-    /// What the other brokers ask of connections.
+    /// The security settings for inter-broker connections.
     security: LinkSecurity,
     queues: Mutex<BTreeMap<NodeId, mpsc::Sender<Waiting<K>>>>,
 }
@@ -80,7 +79,7 @@ impl<K: ErrandKind> Couriers<K> {
         Self { runtime, node_id, timeout, security, queues: Mutex::default() }
     }
 
-    /// Sends an errand. Its outcome is the broker's word, or NETWORK_EXCEPTION: then nobody knows whether the broker has heard of it.
+    /// Sends an operation. Returns the broker's error code, or NETWORK_EXCEPTION if it is unknown whether the broker received it.
     pub(crate) fn send(
         &self,
         to: Neighbor,
@@ -89,12 +88,12 @@ impl<K: ErrandKind> Couriers<K> {
         let (reply, outcome) = oneshot::channel();
         let mut queues = lock(&self.queues);
         let queue = queues.entry(to.id).or_insert_with(|| self.begin(to.id));
-        // A full queue drops the errand, and its outcome is that of a closed channel.
+        // A full queue drops the operation, which closes its reply channel.
         drop(queue.try_send(Waiting { errand, to, reply }));
         async move { outcome.await.unwrap_or(ErrorCode::NetworkException) }
     }
 
-    /// Starts the task for one broker; it ends with this.
+    /// Starts the task for one broker. It ends when its queue is dropped.
     fn begin(&self, to: NodeId) -> mpsc::Sender<Waiting<K>> {
         let (sender, queue) = mpsc::channel(QUEUE);
         let (timeout, client_id) = (self.timeout, format!("broker-{}-{}", self.node_id, K::NAME));
@@ -152,7 +151,7 @@ impl Courier {
                     Ok(verdicts) => verdicts.get(&(errand.key, errand.partition)).copied(),
                     Err(error) => Some(*error),
                 };
-                // Whoever gave up needs no answer.
+                // The caller may have timed out.
                 let _ = reply.send(verdict.unwrap_or(ErrorCode::UnknownServerError));
             }
         }
@@ -180,9 +179,9 @@ impl Courier {
     }
 }
 
-/// What can go in one request, and the errands that have to wait for the next: their key is in it with other terms. Those that nobody
-/// waits for any more are left out.
-#[allow(clippy::type_complexity)] // Three lists of one thing.
+/// Splits operations into those for this request and those deferred because it has their key with other parameters. Drops operations
+/// whose caller has stopped waiting.
+#[allow(clippy::type_complexity)] // A tuple of three related collections.
 fn gather<K: ErrandKind>(waiting: Vec<Waiting<K>>) -> (Asked<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
     let (mut asked, mut together, mut others) = (Asked::<K>::new(), Vec::new(), Vec::new());
     for one in waiting.into_iter().filter(|one| !one.reply.is_closed()) {
@@ -224,11 +223,11 @@ mod tests {
     }
 
     #[test]
-    fn one_request_has_one_end_of_each_producer() {
+    fn a_request_has_at_most_one_marker_per_producer() {
         let asked = [(1, 0, 0), (1, 0, 1), (2, 5, 0), (1, 1, 0), (3, 0, 0)];
         let (asked, mut outcomes): (Vec<_>, Vec<_>) =
             asked.into_iter().map(|(producer, epoch, index)| waiting(producer, epoch, index)).unzip();
-        // Nobody waits for the last one any more.
+        // The caller of the last operation stops waiting.
         drop(outcomes.pop());
         let (asked, together, others) = gather(asked);
         assert_eq!((together.len(), others.len()), (3, 1));

@@ -1,4 +1,4 @@
-//! The ends of transactions for partitions that another broker leads (`TransactionMarkerChannelManager`).
+//! Transaction markers for partitions that another broker leads (`TransactionMarkerChannelManager`).
 
 use headwater_base::{ErrorCode, PartitionIndex, ProducerId, TopicPartition};
 use headwater_protocol::messages::write_txn_markers_request::{
@@ -13,7 +13,7 @@ use crate::transaction_end::TransactionEnd;
 pub(crate) struct Markers;
 
 impl ErrandKind for Markers {
-    /// The answer has no more than this to tell one marker from another.
+    /// The response identifies markers only by producer id.
     type Key = ProducerId;
     type Terms = TransactionEnd;
     type Request = WriteTxnMarkersRequest;

@@ -1,9 +1,9 @@
-//! What brokers ask each other about transactions and share groups.
+//! Inter-broker requests for transactions and share groups.
 //!
 //! ```text
 //! markers.rs      WriteTxnMarkers: the coordinator is here, a partition is led by another broker
 //! partitions.rs   AddPartitionsToTxn: the partition is led here, the coordinator is on another broker
-//! courier.rs      brings errands of one kind to each broker; those that come while it is on its way go together
+//! courier.rs      sends per-partition operations to each broker, batching them while a request is in flight
 //! sender.rs       sends single requests, pipelined: share state, dead letters, end offsets
 //! ```
 
@@ -23,7 +23,7 @@ pub(crate) use markers::Markers;
 pub(crate) use partitions::{AddedPartitions, AddingProducer};
 pub(crate) use sender::InterBrokerSender;
 
-/// Another broker, and where it listens for this one.
+/// Another broker and its inter-broker address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Neighbor {
     pub(crate) id: NodeId,
@@ -31,20 +31,20 @@ pub(crate) struct Neighbor {
 }
 
 impl Neighbor {
-    /// A registered broker, by the name of the listener that brokers use among themselves.
+    /// Looks up a registered broker's address on the inter-broker listener.
     pub(crate) fn find(image: &Image, id: NodeId, listener: &str) -> Option<Self> {
         let endpoint = image.cluster.broker(id)?.listeners.get(listener)?;
         Some(Self { id, address: HostPort { host: endpoint.host.clone(), port: endpoint.port } })
     }
 }
 
-/// Who leads a partition, or [`NodeId::NONE`]; nothing where the metadata know no such partition.
+/// A partition's leader or [`NodeId::NONE`]; `None` if the partition is not in the metadata.
 pub(crate) fn leader_of(image: &Image, partition: &TopicPartition) -> Option<NodeId> {
     let topic = image.topics.by_name(&partition.topic)?;
     image.topics.partition(topic.id, partition.partition).map(|registration| registration.leader)
 }
 
-/// Partitions as messages have them: each topic with its indexes.
+/// Groups partition indexes by topic, as requests do.
 fn by_topic(partitions: &BTreeSet<TopicPartition>) -> Vec<(String, Vec<i32>)> {
     let mut topics: Vec<(String, Vec<i32>)> = Vec::new();
     for partition in partitions {

@@ -1,4 +1,4 @@
-//! Partitions that are led here, for transactions whose coordinator is on another broker (`AddPartitionsToTxnManager`).
+//! AddPartitionsToTxn from a partition leader to a coordinator on another broker (`AddPartitionsToTxnManager`).
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_protocol::messages::add_partitions_to_txn_request::{
@@ -12,11 +12,11 @@ use super::courier::{Asked, ErrandKind, Verdicts};
 
 pub(crate) struct AddedPartitions;
 
-/// Whose transaction it is.
+/// The producer and mode of an AddPartitionsToTxn entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AddingProducer {
     pub(crate) producer: ProducerIdAndEpoch,
-    /// The partition becomes part of the transaction; else the coordinator only says whether it is.
+    /// Whether to add the partition instead of only verifying it.
     pub(crate) adds: bool,
 }
 
@@ -27,7 +27,7 @@ impl ErrandKind for AddedPartitions {
     type Request = AddPartitionsToTxnRequest;
 
     const NAME: &'static str = "add-partitions-to-txn";
-    /// The first one that brokers send.
+    /// The first version that brokers send.
     const LOWEST: i16 = 4;
 
     fn request(asked: &Asked<Self>) -> AddPartitionsToTxnRequest {
@@ -50,7 +50,7 @@ impl ErrandKind for AddedPartitions {
     fn verdicts(response: AddPartitionsToTxnResponse) -> Result<Verdicts<Self>, ErrorCode> {
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {}
-            // What a broker may not do is nothing that a client has to know.
+            // Do not expose the broker's own authorization failure to the client.
             ErrorCode::ClusterAuthorizationFailed => return Err(ErrorCode::InvalidTxnState),
             error => return Err(error),
         }

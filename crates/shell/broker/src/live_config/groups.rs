@@ -1,4 +1,4 @@
-//! What the configuration says of groups, read once for each change: every commit and every heartbeat asks for it.
+//! Group settings, parsed once per configuration change because every offset commit and heartbeat reads them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,11 +13,11 @@ use headwater_group::{Bounded, ConsumerConfig, GroupConfig, MigrationPolicy};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupSettings {
-    /// What coordinators decide by.
+    /// The settings of the group state machine.
     pub machine: Arc<GroupConfig>,
-    /// What share partitions and sessions go by.
+    /// The settings of share partitions and sessions.
     pub share: ShareGroupValues,
-    /// What share coordinators go by.
+    /// The settings of share coordinators.
     pub share_coordinator: ShareCoordinatorValues,
     /// `offsets.commit.timeout.ms`.
     pub commit_timeout: Duration,
@@ -25,7 +25,7 @@ pub struct GroupSettings {
     pub codec: u8,
     /// Whether `group.coordinator.rebalance.protocols` names `consumer`.
     pub serves_consumer_protocol: bool,
-    /// Whether it names `streams`.
+    /// Whether `group.coordinator.rebalance.protocols` names `streams`.
     pub serves_streams_protocol: bool,
 }
 
@@ -36,7 +36,7 @@ impl GroupSettings {
         Duration::from_millis(self.share_coordinator.write_timeout_ms.unsigned_abs().into())
     }
 
-    /// What a configuration says.
+    /// Extracts the group settings from a node configuration.
     #[must_use]
     pub fn of(config: &NodeConfig) -> Self {
         let groups = config.groups();

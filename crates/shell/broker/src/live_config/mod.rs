@@ -1,8 +1,8 @@
-//! The node's configuration while it runs: its file, and what the metadata log lays over it.
+//! The node's effective configuration: its file, overlaid with the dynamic settings in the metadata log.
 //!
-//! Whoever obeys a key that can change takes it from [`LiveConfig::current`] each time, or waits for
-//! [`LiveConfig::subscribe`]. The metadata alone changes it ([`StorageFollower`](crate::storage_follower)): a change is in force on this
-//! node before the request that made it is answered.
+//! Code that uses a dynamic setting reads [`LiveConfig::current`] each time, or waits on [`LiveConfig::subscribe`]. Only the metadata
+//! changes it ([`StorageFollower`](crate::storage_follower)), and a change takes effect on this node before its request gets a
+//! response.
 
 mod groups;
 #[cfg(test)]
@@ -36,39 +36,39 @@ impl LiveConfig {
         Arc::new(Self { file, current: Arc::new(ArcSwap::new(current)), groups, changed })
     }
 
-    /// What the node was started with, without anything of the metadata's.
+    /// The static configuration, without dynamic settings.
     #[must_use]
     pub fn file(&self) -> &NodeConfig {
         &self.file
     }
 
-    /// What holds now. Costs no lock.
+    /// The effective configuration. Lock-free.
     #[must_use]
     pub fn current(&self) -> Arc<NodeConfig> {
         self.current.load_full()
     }
 
-    /// What holds now, at every moment, for whoever knows nothing of the metadata.
+    /// A live handle to the effective configuration, for code that does not depend on the metadata.
     #[must_use]
     pub fn shared(&self) -> Arc<ArcSwap<NodeConfig>> {
         Arc::clone(&self.current)
     }
 
-    /// What holds now for groups. Costs no lock, and nothing is parsed.
+    /// The effective group settings. Lock-free and already parsed.
     #[must_use]
     pub fn groups(&self) -> Arc<GroupSettings> {
         self.groups.load_full()
     }
 
-    /// A receiver of what holds from now on. It may skip a value when two follow each other quickly. The present value
-    /// counts as seen: subscribe first, then obey [`LiveConfig::current`].
+    /// Subscribes to configuration changes; rapid changes may be coalesced. The current value counts as seen, so subscribe first and
+    /// then read [`LiveConfig::current`].
     #[must_use]
     pub fn subscribe(&self) -> watch::Receiver<Arc<NodeConfig>> {
         self.changed.subscribe()
     }
 
-    /// Follows the metadata: this broker's dynamic configuration over that of all brokers over the file. True if what
-    /// holds has changed.
+    /// Applies metadata changes: per-broker settings override cluster-wide ones, which override the file. Returns whether the effective
+    /// configuration changed.
     pub(crate) fn follow(&self, node: NodeId, image: &Image, changes: &Changes) -> bool {
         let (all, own) = (ConfigResource::cluster(), ConfigResource::broker(node));
         if !changes.configs.contains(&all) && !changes.configs.contains(&own) {

@@ -1,4 +1,4 @@
-//! A change in the metadata holds for groups as soon as it was followed.
+//! Dynamic settings take effect for groups as soon as the metadata is applied.
 
 use headwater_base::NodeId;
 use headwater_base::config::node::{NodeConfig, start_properties};
@@ -8,7 +8,7 @@ use headwater_protocol::metadata::config_record::ConfigRecord;
 use super::LiveConfig;
 
 #[test]
-fn groups_follow_what_is_changed_and_taken_back() {
+fn group_settings_follow_dynamic_changes_and_deletions() {
     let (file, _) =
         NodeConfig::parse(&start_properties("127.0.0.1:9092", "/data")).expect("what `start` makes");
     let config = LiveConfig::new(file);

@@ -1,6 +1,6 @@
 //! Checks the tokens of OAUTHBEARER at one listener, with keys that are kept up to date (`RefreshingHttpsJwks`).
 //!
-//! No login waits for a provider. A token of an unknown key is refused, and has the keys fetched soon.
+//! Authentication never waits for the identity provider. A token with an unknown key is rejected and triggers an early key refresh.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use headwater_runtime::sync::{Notify, select2};
 use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
 use headwater_security::{Authenticated, quoted};
 
-/// The least time between two fetches, whatever tokens strangers show. A file, and a provider that failed, is asked so often.
+/// The minimum time between key fetches, whatever tokens clients present. Also the polling interval for a file or a failed provider.
 const PAUSE: Duration = Duration::from_secs(5);
 
 pub(crate) struct Validator {
@@ -28,7 +28,7 @@ impl Validator {
         Self { listener, validation, keys: ArcSwap::default(), unknown_key: Notify::new() }
     }
 
-    /// Whose a token is.
+    /// Validates a token and returns its identity.
     pub(crate) fn check(&self, token: &str, wall_clock_ms: i64) -> Result<Authenticated, InvalidToken> {
         let token = Jwt::parse(token).ok_or("it is no JWT")?;
         let claims = match &self.validation {
@@ -51,7 +51,7 @@ impl Validator {
         }))
     }
 
-    /// Fetches the first keys, and tells what is not checked.
+    /// Fetches the initial keys and warns about checks that are disabled.
     pub(super) async fn load(&self, runtime: &Runtime) -> Result<(), String> {
         let listener = &self.listener;
         let Validation::Signed { keys: endpoint, claims, .. } = &self.validation else {
@@ -82,7 +82,7 @@ impl Validator {
         Ok(())
     }
 
-    /// Fetches them again and again. While that fails the previous ones stay.
+    /// Refreshes the keys periodically. The previous keys stay in use while that fails.
     pub(super) async fn follow(self: Arc<Self>, runtime: Runtime) {
         let Validation::Signed { keys: endpoint, refresh_ms, .. } = &self.validation else { return };
         let (listener, mut failure) = (&self.listener, None);

@@ -1,4 +1,4 @@
-//! Logins with delegation tokens, and the removal of those that have expired (`DelegationTokenCache`).
+//! Authentication with delegation tokens, and the removal of expired tokens (`DelegationTokenCache`).
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -16,7 +16,7 @@ use crate::quorum::QuorumHandle;
 
 pub(crate) struct DelegationTokens {
     pub(crate) key: SecretKey,
-    /// Made at the first login with a token, since that takes long. Never more than two for each token of the metadata.
+    /// SCRAM credentials, cached on a token's first use because deriving them is slow. At most two per token in the metadata.
     credentials: Mutex<BTreeMap<(String, SaslMechanism), ScramCredential>>,
 }
 
@@ -25,7 +25,7 @@ impl DelegationTokens {
         Self { key: SecretKey(key), credentials: Mutex::default() }
     }
 
-    /// What checks a login with a token that has not expired, and who that is then.
+    /// The SCRAM credential and identity of an unexpired token.
     pub(crate) fn credential(
         &self,
         runtime: &Runtime,
@@ -50,7 +50,7 @@ impl DelegationTokens {
     }
 }
 
-/// Runs on every controller. One that is not active is refused, and asks again the next time.
+/// Removes expired tokens periodically. Runs on every controller; on a standby the operation fails until the next interval.
 pub(super) async fn remove_expired(runtime: Runtime, quorum: QuorumHandle, interval_ms: u64) {
     loop {
         runtime.sleep(Duration::from_millis(interval_ms)).await;

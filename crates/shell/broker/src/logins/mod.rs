@@ -1,6 +1,6 @@
-//! What a node keeps in order to check tokens: those of identity providers, and delegation tokens.
+//! The state for validating OAuth tokens and delegation tokens.
 //!
-//! All of it comes from the node's file. What is configured while it runs can name no address for it to ask.
+//! All settings come from the node's file, so dynamic configuration cannot make the node contact a new address.
 
 mod bearer;
 mod delegation;
@@ -17,7 +17,7 @@ use bearer::Validator;
 use delegation::DelegationTokens;
 
 pub(crate) struct Logins {
-    /// By the names of the listeners with OAUTHBEARER.
+    /// The OAUTHBEARER validators, by listener name.
     pub(crate) validators: BTreeMap<String, Arc<Validator>>,
     /// `None` without `delegation.token.secret.key`.
     pub(crate) delegation_tokens: Option<DelegationTokens>,
@@ -25,7 +25,7 @@ pub(crate) struct Logins {
 }
 
 impl Logins {
-    /// No signed token is taken before [`Self::start`].
+    /// Signed tokens are rejected until [`Self::start`] has run.
     pub(crate) fn new(config: &NodeConfig) -> Self {
         let validators = config.listeners.bound.iter().filter_map(|listener| {
             let validation = config.logins(&listener.name)?.bearer.clone()?;
@@ -35,10 +35,10 @@ impl Logins {
         Self { validators: validators.collect(), delegation_tokens, failures: Default::default() }
     }
 
-    /// Fetches the keys of identity providers, and starts what keeps keys and tokens up to date.
+    /// Fetches the identity providers' keys, and starts the tasks that refresh keys and remove expired tokens.
     ///
     /// # Errors
-    /// Which listener has no keys, and why.
+    /// If a listener's keys cannot be loaded.
     pub(crate) async fn start(
         &self,
         runtime: &Runtime,

@@ -1,29 +1,29 @@
-//! On how many cores connections are served: on one as long as it bears all of them, else on as many as it takes.
+//! The rules for spreading connections over cores: one core while it can handle the load, otherwise as many as needed.
 //!
-//! A core that sleeps between two requests begins each of them cold, and to wake a second one for an answer costs more than
-//! to make that answer. So where there is little to do, one core does it. One that has much to do gives every other of its
-//! busy connections to the core with the least, until the work is spread.
+//! A core that sleeps between requests starts each with cold caches, and waking a second core costs more than building a response. So
+//! one core handles light load. An overloaded core moves every other active connection to the least loaded core, until the load is
+//! balanced.
 
 /// A share of a core's time, in thousandths.
 pub type Busy = u32;
 
-/// Up to here, of all cores together, one core bears everything.
+/// The total load below which one core serves all connections.
 const LITTLE: Busy = 250;
-/// From here on a core has too much.
+/// The load above which a core is overloaded.
 const MUCH: Busy = 600;
-/// By so much another core must have less to do to be given some of it.
+/// The minimum load difference for a migration.
 const WORTH_IT: Busy = 300;
 
-/// Which of its busy connections a core sends away, and where to.
+/// Which active connections migrate, and the target core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Migration {
-    /// All.
+    /// All connections.
     All(usize),
-    /// Every other one. The first that is told stays: a connection alone on its core has nothing to gain.
+    /// Every other connection. The first stays, because a core's only connection gains nothing by moving.
     EveryOther(usize),
 }
 
-/// What core `me` asks of its connections, where `busy` says how busy each core has been of late.
+/// The migration that core `me` should start, given each core's recent load.
 #[must_use]
 pub fn migration(me: usize, busy: &[Busy]) -> Option<Migration> {
     if busy.iter().sum::<Busy>() < LITTLE {
@@ -33,7 +33,7 @@ pub fn migration(me: usize, busy: &[Busy]) -> Option<Migration> {
     (busy[me] > MUCH && busy[me] - least > WORTH_IT).then_some(Migration::EveryOther(to))
 }
 
-/// Where a new connection begins: on the first core, unless that has too much to do.
+/// The core for a new connection: the first, unless it is overloaded.
 #[must_use]
 pub fn first_core(busy: &[Busy]) -> usize {
     if busy[0] > MUCH { least_busy(busy).0 } else { 0 }
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn much_work_is_spread_to_who_has_least() {
+    fn an_overloaded_core_sheds_to_the_least_loaded_one() {
         assert_eq!(migration(0, &[900, 400, 100]), Some(Migration::EveryOther(2)));
         assert_eq!(migration(0, &[500, 0, 0]), None, "it bears that");
         assert_eq!(migration(0, &[900, 700, 800]), None, "nobody has much less");
@@ -64,13 +64,13 @@ mod tests {
 
     #[test]
     fn spread_work_does_not_come_back_before_there_is_little() {
-        // What one core had too much of is more than little, however it is divided.
+        // Load that overloaded one core stays above `LITTLE`, however it is divided.
         const { assert!(MUCH > 2 * LITTLE) };
         assert_eq!(migration(1, &[MUCH / 2, MUCH / 2]), None);
     }
 
     #[test]
-    fn newcomers_go_where_there_is_room() {
+    fn new_connections_avoid_an_overloaded_core() {
         assert_eq!(first_core(&[0, 0]), 0);
         assert_eq!(first_core(&[700, 300, 200]), 2);
     }

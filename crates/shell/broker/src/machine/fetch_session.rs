@@ -1,19 +1,19 @@
 //! Incremental fetch sessions (KIP-227; Kafka's `FetchSession.scala`).
 //!
-//! A client that fetches the same partitions again and again names them once: the first request (epoch 0) opens a
-//! session, the following ones carry only what changed, and the answers carry only partitions with news.
+//! A client that repeatedly fetches the same partitions lists them once. The first request (epoch 0) opens a session; later requests
+//! and responses contain only the partitions that changed.
 //!
 //! | request (id, epoch) | state              | result                                                        |
 //! |---------------------|--------------------|---------------------------------------------------------------|
-//! | (_, −1)             | any                | session `id` closed, sessionless answer                       |
+//! | (_, −1)             | any                | session `id` closed, sessionless response                     |
 //! | (_, 0)              | any                | session `id` closed, a new one opened if a slot can be had    |
 //! | (id, n > 0)         | unknown id         | FETCH_SESSION_ID_NOT_FOUND                                    |
 //! | (id, n > 0)         | epoch is not n     | INVALID_FETCH_SESSION_EPOCH                                   |
 //! | (id, n > 0)         | ids ↔ names differ | FETCH_SESSION_TOPIC_ID_ERROR                                  |
 //! | (id, n > 0)         | epoch is n         | updated, epoch becomes n + 1; closed if nothing is left in it |
 //!
-//! Limits: at most `slots` sessions. A full cache gives up a session that was not used for the eviction time, or one
-//! older than that time and smaller than the newcomer; otherwise the newcomer goes without a session.
+//! Limits: at most `slots` sessions. A full cache evicts a session that has been unused for the eviction time, or one that is older
+//! than that and smaller than the new one. Otherwise the request gets no session.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -41,35 +41,31 @@ pub struct PartitionKey {
     pub partition: i32,
 }
 
-/// What a client wants of one partition.
+/// The fetch parameters of one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wanted {
-    /// Which partition.
     pub key: PartitionKey,
-    /// From which offset on.
     pub fetch_offset: i64,
-    /// At most so many bytes, unless the first batch is larger.
+    /// The size limit, which the first batch may exceed.
     pub max_bytes: i32,
     /// The client's view of the leader epoch; −1 if it has none.
     pub current_leader_epoch: i32,
-    /// Epoch of the last record that the client has; −1 if it does not tell.
+    /// The leader epoch of the client's last record; −1 if not given.
     pub last_fetched_epoch: i32,
     /// Where the log of a follower begins; −1 for consumers.
     pub log_start_offset: i64,
 }
 
-/// What an answer says of a partition, as far as a session must remember it.
+/// The parts of a partition's response that a session tracks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Answered {
     /// Kafka's error code; 0 is none.
     pub error_code: i16,
-    /// Bytes of records that go along.
+    /// The size of the returned records.
     pub records_bytes: usize,
-    /// The partition's high watermark.
     pub high_watermark: i64,
-    /// The partition's log start offset.
     pub log_start_offset: i64,
-    /// The answer tells of a diverging epoch or another replica to read from.
+    /// The response has a diverging epoch or a preferred read replica.
     pub redirects: bool,
 }
 
@@ -85,14 +81,14 @@ impl Cached {
         Self { wanted, high_watermark: -1, log_start_offset: -1 }
     }
 
-    /// Takes over what an answer says; true if an incremental answer must carry it.
+    /// Updates the cached offsets. Returns whether an incremental response must include the partition.
     fn update(&mut self, answer: Answered) -> bool {
         let moved =
             self.high_watermark != answer.high_watermark || self.log_start_offset != answer.log_start_offset;
         self.high_watermark = answer.high_watermark;
         self.log_start_offset = answer.log_start_offset;
         if answer.error_code != 0 {
-            // The end of an error is news too: forget the watermark, so that the next answer differs from it.
+            // Reset the cached high watermark, so that the first response after the error includes the partition.
             self.high_watermark = -1;
         }
         moved || answer.records_bytes > 0 || answer.error_code != 0 || answer.redirects
@@ -130,7 +126,7 @@ impl Session {
         }
     }
 
-    /// Puts a partition that just got data behind the others: whoever waited longest is served first next time.
+    /// Moves a partition that returned data to the end, so that the longest-waiting partition is read first next time.
     fn move_to_end(&mut self, key: &PartitionKey) {
         let Some(order) = self.index.get_mut(key) else { return };
         if let Some(cached) = self.order.remove(order) {
@@ -145,19 +141,19 @@ impl Session {
     }
 }
 
-/// How an answer relates to a session.
+/// How a response relates to a fetch session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Context {
-    /// Every partition is answered, and nothing is remembered.
+    /// A full response without a session.
     Sessionless,
-    /// Every partition is answered, and a session with this id was opened.
+    /// A full response that opens the session with this id.
     Full(i32),
-    /// Only partitions with news are answered.
+    /// A response with only the changed partitions.
     Incremental(i32),
 }
 
 impl Context {
-    /// The session id that the answer carries; 0 is none.
+    /// The session id for the response; 0 means none.
     #[must_use]
     pub const fn session_id(self) -> i32 {
         match self {
@@ -167,7 +163,7 @@ impl Context {
     }
 }
 
-/// One request, as far as sessions see it.
+/// The session-related fields of a Fetch request.
 #[derive(Debug)]
 pub struct Request {
     /// The session that the client names; 0 is none.
@@ -191,25 +187,23 @@ pub struct FetchSessions {
 }
 
 impl FetchSessions {
-    /// No sessions yet, and never more than `slots`.
+    /// An empty cache for at most `slots` sessions.
     #[must_use]
     pub fn new(slots: usize) -> Self {
         Self { slots, sessions: BTreeMap::new(), by_last_use: BTreeMap::new() }
     }
 
-    /// How many sessions there are.
     #[must_use]
     pub fn len(&self) -> usize {
         self.sessions.len()
     }
 
-    /// True while there is none.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.sessions.is_empty()
     }
 
-    /// Decides what a request reads and how it will be answered. `random` gives the id of a new session.
+    /// Determines a request's partitions and response type. `random` provides the id of a new session.
     ///
     /// # Errors
     /// The three session errors of the table above.
@@ -261,7 +255,7 @@ impl FetchSessions {
         if self.sessions.len() >= self.slots && !self.evict(now_ms, partitions.len()) {
             return Context::Sessionless;
         }
-        // Positive and not zero, which stands for "none".
+        // A session id is positive; 0 means "none".
         let mut id = ((random & 0x7FFF_FFFF) as i32).max(1);
         while self.sessions.contains_key(&id) {
             id = if id == i32::MAX { 1 } else { id + 1 };
@@ -283,7 +277,7 @@ impl FetchSessions {
         Context::Full(id)
     }
 
-    /// Frees a slot for a session of `size` partitions; false if nobody is less worth keeping.
+    /// Frees a slot for a session of `size` partitions. Returns false if no session can be evicted.
     fn evict(&mut self, now_ms: u64, size: usize) -> bool {
         let Some((&(last_used_ms, id), ())) = self.by_last_use.first_key_value() else { return false };
         if now_ms.saturating_sub(last_used_ms) > EVICTION_MS {
@@ -311,8 +305,8 @@ impl FetchSessions {
         }
     }
 
-    /// Remembers what an answer says. Gives for each of `answers` whether the answer must carry it: always, except
-    /// in an incremental answer without news.
+    /// Records a response in its session. Returns for each partition whether to include it: always, unless it is unchanged in an
+    /// incremental response.
     pub fn finish(&mut self, context: Context, answers: &[(PartitionKey, Answered)]) -> Vec<bool> {
         let all = vec![true; answers.len()];
         let (Context::Full(id) | Context::Incremental(id)) = context else { return all };
@@ -360,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_answers_only_news_and_serves_whoever_waited() {
+    fn a_session_returns_only_changes_and_rotates_partitions() {
         let mut sessions = FetchSessions::new(10);
         let (context, wanted) =
             sessions.begin(0, 5, request(0, 0, vec![want(0, 0), want(1, 0)])).expect("opens");
@@ -379,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_an_error_is_news() {
+    fn a_partition_is_included_once_its_error_clears() {
         let mut sessions = FetchSessions::new(10);
         let (context, _) = sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
         let failed = Answered { error_code: 3, ..answer(0, 9) };

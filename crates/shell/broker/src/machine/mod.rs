@@ -1,4 +1,4 @@
-//! The broker's own stepping machines: values in, values out; no clock, no task, no lock.
+//! The broker's own pure state machines, without clocks, tasks or locks.
 
 pub mod core_balancing;
 pub mod fetch_session;

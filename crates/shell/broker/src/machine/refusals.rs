@@ -1,37 +1,36 @@
-//! What clients were refused for want of a right: each question once, with how often it was asked.
+//! Authorization denials, deduplicated and counted.
 //!
-//! Clients repeat themselves. The first refusal is a line in the log, and after that one every [`REPEAT_MS`].
+//! Clients retry, so a denial is logged the first time and then once per [`REPEAT_MS`].
 
 use std::collections::BTreeMap;
 
-/// Questions that are remembered. Of more the one that was refused longest ago goes.
+/// The most distinct denials kept. The least recent one is evicted.
 pub const MAX_REFUSALS: usize = 1_000;
-/// Time between two lines about one question.
+/// The minimum time between log lines for the same denial.
 pub const REPEAT_MS: i64 = 10 * 60_000;
 
-/// What a client asked for and was refused.
+/// A denied access.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Question {
-    /// Who asked, such as `User:alice`.
+    /// The principal, such as `User:alice`.
     pub principal: String,
-    /// From where.
+    /// The client's address.
     pub host: String,
-    /// To do what, such as `READ`.
+    /// The operation, such as `READ`.
     pub operation: &'static str,
-    /// With what, such as `TOPIC orders`.
+    /// The resource, such as `TOPIC orders`.
     pub resource: String,
 }
 
-/// Why it was refused, and how often.
+/// The reason and count of a denial.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Refusal {
-    /// How often.
     pub count: u64,
-    /// When last, in milliseconds since 1970.
+    /// The time of the last denial, in milliseconds since 1970.
     pub last_ms: i64,
-    /// What decided the last time.
+    /// The rule that last caused the denial.
     pub because: String,
-    /// The command that would allow it.
+    /// The command that would grant the access.
     pub remedy: String,
     logged_ms: i64,
     logged_count: u64,
@@ -51,7 +50,7 @@ impl Refusal {
 pub struct Refusals(BTreeMap<Question, Refusal>);
 
 impl Refusals {
-    /// Takes note of a refusal. Gives how many there were since the last line, this one included, when it is time for another.
+    /// Records a denial. If a log line is due, returns the count since the previous line, including this denial.
     pub fn note(
         &mut self,
         now_ms: i64,
@@ -75,7 +74,7 @@ impl Refusals {
         Some((since, refusal))
     }
 
-    /// All that are remembered, the last first.
+    /// All recorded denials, newest first.
     #[must_use]
     pub fn latest(&self) -> Vec<(&Question, &Refusal)> {
         let mut all: Vec<_> = self.0.iter().collect();

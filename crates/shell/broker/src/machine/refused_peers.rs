@@ -1,12 +1,12 @@
-//! Which connections that are refused become lines in the log: each address and cause once, and then every [`REPEAT_MS`] with a
-//! count. So a client that tries all the time does not hide the others.
+//! Rate-limits the logging of rejected connections: once per address and cause, then every [`REPEAT_MS`] with a count. So a client that
+//! keeps retrying does not hide the others.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-/// Pairs of an address and a cause that are remembered. Of more the one goes whose line is the oldest.
+/// The most address and cause pairs kept. The least recently logged one is evicted.
 const MAX_REMEMBERED: usize = 1_000;
-/// Peers choose a part of a cause. Only so many letters tell it from others.
+/// Causes are compared by this many characters, because peers control part of the text.
 const MAX_CAUSE_LETTERS: usize = 200;
 /// Time between two lines about one address and cause.
 const REPEAT_MS: u64 = 10 * 60_000;
@@ -14,7 +14,7 @@ const REPEAT_MS: u64 = 10 * 60_000;
 #[derive(Debug)]
 struct Logged {
     at_ms: u64,
-    /// Refusals since.
+    /// The rejections since the last log line.
     count: u64,
 }
 
@@ -22,8 +22,8 @@ struct Logged {
 pub struct RefusedPeers(BTreeMap<(IpAddr, String), Logged>);
 
 impl RefusedPeers {
-    /// Takes note of a refusal. When a line is due, `admit` says whether the log has room for it, and is told whether it is the
-    /// first about this address; one that finds no room stays due. Gives the refusals that the line stands for, and what `admit` gave.
+    /// Records a rejection. If a log line is due, `admit` applies the rate limit; its argument is whether this is the address's first
+    /// line. A suppressed line stays due. Returns the number of rejections that the line covers and the result of `admit`.
     pub fn note<T>(
         &mut self,
         now_ms: u64,
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn each_address_and_cause_is_told_once_and_then_counted() {
+    fn each_address_and_cause_is_logged_once_and_then_counted() {
         let mut peers = RefusedPeers::default();
         assert_eq!(peers.note(0, address(2), "a", Some), Some((1, true)));
         assert!((1..1_000).all(|now_ms| peers.note(now_ms, address(2), "a", Some).is_none()));

@@ -1,7 +1,7 @@
-//! What the node counts of itself; [`metrics_endpoint`](crate::metrics_endpoint) shows it.
+//! The node's counters, which [`metrics_endpoint`](crate::metrics_endpoint) exposes.
 //!
-//! Recording costs next to nothing. Requests and bytes are counted per core, by the core's own thread, with plain loads
-//! and stores ([`Counter`]); a partition's counts lie beside its log under the lock that the request holds anyway.
+//! Recording is cheap. Each core's thread counts its own requests and bytes with plain loads and stores ([`Counter`]). A partition's
+//! counters are stored with its log, under the lock that the request holds anyway.
 
 pub mod requests;
 pub(crate) mod windows;
@@ -14,7 +14,7 @@ pub use headwater_runtime::metrics::{Counter, Distribution, Histogram};
 use requests::Requests;
 use windows::Windows;
 
-/// What one core counts.
+/// The counters of one core.
 #[derive(Debug, Default)]
 // Two cores never write to one cache line, nor to two that are fetched together.
 #[repr(align(128))]
@@ -28,9 +28,7 @@ pub struct CoreMetrics {
 /// Bytes of one listener on one core.
 #[derive(Debug, Default)]
 pub struct Traffic {
-    /// Received.
     pub bytes_in: Counter,
-    /// Sent.
     pub bytes_out: Counter,
 }
 
@@ -45,33 +43,32 @@ impl CoreMetrics {
 /// The connections of one listener.
 #[derive(Debug)]
 pub struct ListenerMetrics {
-    /// The listener's name.
     pub name: String,
-    /// Connections that were let in.
+    /// Connections that were admitted.
     pub accepted: Counter,
-    /// Those of them that ended.
+    /// Admitted connections that have closed.
     pub closed: Counter,
-    /// Connections that were not let in, because a limit was reached.
+    /// Connections that were rejected because of a limit.
     pub refused: Counter,
-    /// Connections that were closed for what they sent.
+    /// Connections that were closed because of invalid input.
     pub broken: Counter,
-    /// Times that one went on to another core.
+    /// Migrations of connections to another core.
     pub moved: Counter,
 }
 
-/// What all cores count.
+/// The counters of all cores and listeners.
 #[derive(Debug)]
 pub struct Metrics {
     pub(crate) cores: Vec<Arc<CoreMetrics>>,
     /// In the order of the configuration.
     pub listeners: Vec<ListenerMetrics>,
     pub(crate) windows: Windows,
-    /// When the process began to serve, monotonic and by the clock.
+    /// When the process began to serve, as monotonic and wall-clock time.
     pub started: (Tick, i64),
 }
 
 impl Metrics {
-    /// Nothing counted yet, on so many data cores, with these listeners.
+    /// Zeroed counters for `cores` data cores and the given listeners.
     #[must_use]
     pub fn new<'a>(cores: usize, listeners: impl Iterator<Item = &'a str>, started: (Tick, i64)) -> Self {
         let listener = |name: &str| ListenerMetrics {
@@ -96,7 +93,7 @@ impl Metrics {
         &self.cores[core.min(self.cores.len() - 1)]
     }
 
-    /// The number of a listener.
+    /// The index of a listener.
     #[must_use]
     pub fn listener(&self, name: &str) -> usize {
         self.listeners.iter().position(|listener| listener.name == name).unwrap_or(0)

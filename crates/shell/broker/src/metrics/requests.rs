@@ -1,4 +1,4 @@
-//! What is measured of requests: per API, on each core for itself.
+//! Request metrics, per API and core.
 //!
 //! A request passes these moments; Kafka's names for the times between them (`kafka.network:type=RequestMetrics`):
 //!
@@ -7,8 +7,7 @@
 //!   └──────────────────────────────── TotalTime ──────────────────────────────── the socket ──ResponseSendTime──→ sent
 //! ```
 //!
-//! There is no queue in front of a handler here: a request waits for those that came with it in one read. An answer waits
-//! for those that were asked for before it.
+//! There is no request queue: a request waits only for earlier requests from the same read, and a response for earlier responses.
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -19,29 +18,29 @@ use headwater_runtime::Tick;
 
 use super::{Counter, Histogram};
 
-/// API keys are below this.
+/// An exclusive upper bound on API keys.
 pub const MAX_KEYS: usize = 128;
-/// Versions of an API are below this.
+/// An exclusive upper bound on API versions.
 pub const MAX_VERSIONS: usize = 32;
-/// Error codes, from −1 on, are fewer than this.
+/// An upper bound on the number of error codes, starting at −1.
 pub const MAX_CODES: usize = 160;
 
-/// When a request passed the moments above.
+/// The timestamps of a request's stages.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestTimings {
-    /// The frame was whole.
+    /// The frame was completely read.
     pub read: Tick,
     /// The handler began.
     pub started: Tick,
     /// The handler returned.
     pub handled: Tick,
-    /// The answer was there.
+    /// The response was ready.
     pub ready: Tick,
-    /// The answer's turn had come.
+    /// The response was queued for the socket.
     pub queued: Tick,
 }
 
-/// How many answers of a kind carried which error codes. Nearly all carry success alone.
+/// Counts of the error codes in a response. Nearly all responses have only NONE.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ErrorTally {
     successes: u32,
@@ -49,7 +48,7 @@ pub struct ErrorTally {
 }
 
 impl fmt::Display for ErrorTally {
-    /// Names of the errors, each with its number where that is not one.
+    /// Writes the error names, each with its count if above one.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, (code, count)) in self.others.iter().enumerate() {
             let comma = if index == 0 { "" } else { "," };
@@ -63,13 +62,13 @@ impl fmt::Display for ErrorTally {
 }
 
 impl ErrorTally {
-    /// True when there are successes alone.
+    /// Whether there are no errors.
     #[must_use]
     pub fn is_clean(&self) -> bool {
         self.others.is_empty()
     }
 
-    /// Whether one of the answers carries an error.
+    /// Whether `error` was counted.
     #[must_use]
     pub fn has(&self, error: ErrorCode) -> bool {
         self.others.iter().any(|(code, _)| *code == error.code())
@@ -88,27 +87,27 @@ impl ErrorTally {
     }
 }
 
-/// What one core counts of one API.
+/// One core's counters for one API.
 #[derive(Debug)]
 pub struct ApiMetrics {
     /// Requests by version (`RequestsPerSec`), counted when they begin.
     pub started: [Counter; MAX_VERSIONS],
-    /// Requests that nothing more is to be done for.
+    /// Requests that were completed or abandoned.
     pub finished: Counter,
-    /// Error codes in answers (`ErrorsPerSec`), by code plus one.
+    /// Error codes in responses (`ErrorsPerSec`), indexed by code plus one.
     pub errors: [Counter; MAX_CODES],
-    /// `RequestBytes`, together.
+    /// The sum of `RequestBytes`.
     pub request_bytes: Counter,
-    /// Bytes of answers, together.
+    /// The sum of response sizes.
     pub response_bytes: Counter,
     /// The times, in the order of [`Phase::ALL`].
     pub times: [Histogram; Phase::ALL.len()],
 }
 
-/// A time between two timings.
+/// A phase of request processing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// From the whole frame to the sent answer.
+    /// From the complete request frame to the sent response.
     Total,
     /// Waiting for the requests that came in the same read.
     RequestQueue,
@@ -116,14 +115,13 @@ pub enum Phase {
     Local,
     /// Waiting for a sync, for data, for the controller.
     Remote,
-    /// Waiting for the answers to earlier requests.
+    /// Waiting for the responses to earlier requests.
     ResponseQueue,
     /// Waiting for the socket.
     ResponseSend,
 }
 
 impl Phase {
-    /// All of them.
     pub const ALL: [Phase; 6] = [
         Phase::Total,
         Phase::RequestQueue,
@@ -133,7 +131,7 @@ impl Phase {
         Phase::ResponseSend,
     ];
 
-    /// Kafka's name of the metric, in small letters.
+    /// Kafka's name of the metric, in lowercase.
     #[must_use]
     pub fn metric(self) -> &'static str {
         match self {
@@ -160,7 +158,7 @@ impl Default for ApiMetrics {
     }
 }
 
-/// What one core counts of all APIs. Those that nobody uses take a pointer.
+/// One core's counters for all APIs, allocated on first use.
 #[derive(Debug)]
 pub struct Requests {
     apis: [OnceLock<Box<ApiMetrics>>; MAX_KEYS],
@@ -190,24 +188,24 @@ impl Requests {
         api.request_bytes.add(u64::from(bytes));
     }
 
-    /// An answer is there.
+    /// Records a response's size and error codes.
     pub fn answered(&self, key: ApiKey, bytes: u64, errors: &ErrorTally) {
         let api = self.at(key);
         api.response_bytes.add(bytes);
         let code = |code: i16| &api.errors[usize::try_from(code + 1).unwrap_or(0).min(MAX_CODES - 1)];
         code(0).add(u64::from(errors.successes));
         for (number, count) in &errors.others {
-            // A code that has no name counts as what clients take it for.
+            // Count an unknown code as UNKNOWN_SERVER_ERROR, as clients treat it.
             code(ErrorCode::from_code(*number).code()).add(u64::from(*count));
         }
     }
 
-    /// The connection of a request has ended before its answer.
+    /// Records a request whose connection closed before the response.
     pub fn abandoned(&self, key: ApiKey) {
         self.at(key).finished.add(1);
     }
 
-    /// Nothing is left to be done for a request.
+    /// Records the timings of a completed request.
     pub fn finished(&self, key: ApiKey, timings: &RequestTimings, sent: Tick) {
         let api = self.at(key);
         api.finished.add(1);

@@ -1,7 +1,7 @@
-//! Quantiles of late: Kafka's histograms forget, and so dashboards expect.
+//! Quantiles over a recent window, which dashboards expect because Kafka's histograms decay.
 //!
-//! A histogram counts from the start on. What came in the last one to two minutes is the difference to what it held
-//! then, so two earlier states are kept, and moved on by whoever reads. Nobody reads: nothing is done.
+//! Histograms are cumulative. The last one to two minutes are the difference from an earlier snapshot, so two snapshots are kept.
+//! Scrapes rotate them; without scrapes no work is done.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -11,10 +11,10 @@ use headwater_runtime::Tick;
 
 use super::Distribution;
 
-/// How old the younger of the two states gets.
+/// The interval at which the snapshots rotate.
 const STEP: Duration = Duration::from_secs(60);
 
-/// Which histogram: what kind of thing, and which of them.
+/// Identifies a histogram by kind and index.
 pub type Key = (&'static str, i32);
 
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ pub struct Windows {
     states: Mutex<States>,
 }
 
-/// One look at everything.
+/// The snapshots, locked for one scrape.
 pub struct Look<'a> {
     states: MutexGuard<'a, States>,
     now: Tick,
@@ -38,7 +38,7 @@ pub struct Look<'a> {
 }
 
 impl Windows {
-    /// Begins a look. Every histogram is to be shown once.
+    /// Starts a scrape, which must read every histogram once.
     pub fn look(&self, now: Tick) -> Look<'_> {
         let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
         let moving = now.since(states.moved) >= STEP;
@@ -51,7 +51,7 @@ impl Windows {
 }
 
 impl Look<'_> {
-    /// What came of late to a histogram that holds `all`.
+    /// The recent part of the cumulative distribution `all`.
     pub fn lately(&mut self, key: Key, all: &Distribution) -> Distribution {
         let lately = match self.states.older.get(&key) {
             Some(older) => all.since(older),
@@ -63,7 +63,7 @@ impl Look<'_> {
         lately
     }
 
-    /// The share of late that `cores` threads, which have been busy for `busy` together, were idle.
+    /// The recent idle fraction of `cores` threads whose total CPU time is `busy`.
     pub fn idle_share(&mut self, busy: Duration, cores: usize) -> f64 {
         let (since, before) = self.states.busy[0];
         let available = self.now.since(since).as_secs_f64() * cores as f64;
@@ -82,7 +82,7 @@ mod tests {
     use crate::metrics::Histogram;
 
     #[test]
-    fn what_is_old_is_forgotten() {
+    fn old_samples_leave_the_window() {
         let (windows, histogram) = (Windows::default(), Histogram::default());
         let at = |seconds: u64| Tick(seconds * 1_000_000_000);
         let count = |seconds| {

@@ -1,22 +1,20 @@
-//! The endpoint: a few lines of HTTP/1.1 for whoever asks for metrics or health.
+//! A minimal HTTP/1.1 server for metrics and health checks.
 //!
 //! | `GET`, `HEAD`   |                                                                      |
 //! |-----------------|----------------------------------------------------------------------|
 //! | `/metrics`      | the metrics, in the format that `Accept` asks for                    |
-//! | `/denied`       | whom this node has refused what, and how to allow it                 |
+//! | `/denied`       | recent authorization denials, and how to grant the access            |
 //! | `/rebalances`   | why the groups of this node's coordinators rebalanced lately         |
 //! | `/health/live`  | 200 as long as the process runs                                      |
 //! | `/health/ready` | 200 while the node serves, 503 before and after                      |
 //! | `/health/in-sync` | 200 while it also is in every ISR and, if it should be, a voter    |
 //! | `/health`       | as `/health/ready`                                                   |
 //!
-//! With `headwater.metrics.token` the first three are 401 to who does not show it. With TLS the handshake counts as part of
-//! the head.
-//! Everything else is 404, other methods are 405. One request a connection, which then ends. Limits: [`MAX_CLIENTS`]
-//! connections, a head of [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it and [`ANSWER_TIME`] to take the answer.
+//! With `headwater.metrics.token` the first three return 401 without that token. Other paths return 404, other methods 405. Each
+//! connection serves one request. Limits: [`MAX_CLIENTS`] connections, a request head of [`MAX_HEAD`] bytes, [`HEAD_TIME`] to send it
+//! (including the TLS handshake), and [`ANSWER_TIME`] to receive the response.
 //!
-//! Not a web server, and no library for one: a few paths without parameters, for which a parser of a request's head
-//! that knows nothing else is the smaller risk.
+//! No HTTP library is used: for a few paths without parameters, a parser of only the request head is the smaller risk.
 
 mod request;
 
@@ -39,36 +37,36 @@ use request::{Head, Refusal};
 
 /// Connections at a time; more are closed at once.
 pub const MAX_CLIENTS: usize = 16;
-/// Bytes of a request's head.
+/// The size limit for the request line and headers.
 pub const MAX_HEAD: usize = 8 * 1024;
-/// Time for the head to come.
+/// The timeout for receiving the request line and headers.
 pub const HEAD_TIME: Duration = Duration::from_secs(5);
-/// Time for the answer to leave.
+/// The timeout for sending the response.
 pub const ANSWER_TIME: Duration = Duration::from_secs(30);
 /// Time for the peer to close its side.
 const CLOSE_TIME: Duration = Duration::from_secs(1);
-/// How long accepting rests after it failed.
+/// The back-off after a failed accept.
 const ACCEPT_REST: Duration = Duration::from_millis(100);
 /// The paths that are unavailable while the node starts or stops.
 const SERVING_PATHS: [&str; 6] =
     ["/metrics", "/denied", "/rebalances", "/health", "/health/ready", "/health/in-sync"];
 const UNAVAILABLE: &str = "503 Service Unavailable";
 
-/// Where the node is in its life.
+/// The node's lifecycle phase.
 #[derive(Clone)]
 pub enum Phase {
-    /// It loads its metadata and logs.
+    /// The node is loading its metadata and logs.
     Starting,
-    /// It serves.
+    /// The node is serving requests.
     Serving(Observed),
-    /// It was told to stop.
+    /// The node is shutting down.
     Stopping,
 }
 
 pub struct Endpoint {
     phase: Mutex<Phase>,
     token: Option<String>,
-    /// What encrypts its connections, if anything; certificates are renewed.
+    /// The TLS configuration, if any; replaced when certificates are renewed.
     pub(crate) tls: Option<Arc<ArcSwap<Tls>>>,
 }
 
@@ -80,7 +78,7 @@ impl Endpoint {
         Arc::new(Self { phase: Mutex::new(Phase::Starting), token, tls })
     }
 
-    /// The node goes on to another phase.
+    /// Sets the node's phase.
     pub fn enter(&self, phase: Phase) {
         *self.phase.lock().unwrap_or_else(PoisonError::into_inner) = phase;
     }
@@ -126,10 +124,10 @@ impl Endpoint {
         let head = runtime.timeout(HEAD_TIME, request::read(stream)).await;
         let head = head.unwrap_or(Ok(Err(Refusal::TIMEOUT)))?;
         runtime.timeout(ANSWER_TIME, self.respond(stream, head)).await.map_err(late)??;
-        // TLS says by itself that the answer has ended.
+        // TLS signals the end of the response itself.
         if let Transport::Plain(stream) = stream {
             stream.shutdown()?;
-            // A close with bytes unread would take the answer away from the peer.
+            // Closing with unread input resets the connection, and the peer could lose the response.
             let _ = runtime.timeout(CLOSE_TIME, request::drain(stream)).await;
         }
         Ok(())
@@ -174,7 +172,7 @@ impl Endpoint {
     }
 }
 
-/// A client's place among [`MAX_CLIENTS`].
+/// Counts a connection toward [`MAX_CLIENTS`] until dropped.
 struct Place(Rc<Cell<usize>>);
 
 impl Place {
@@ -209,7 +207,7 @@ async fn plain(stream: &Transport, status: &str, body: &str, wants_body: bool) -
 
 async fn metrics(stream: &Transport, head: &Head, observed: &Observed) -> io::Result<()> {
     let format = Format::of_accept(&head.accept);
-    // The length is not known before; a client of HTTP/1.0 takes the end of the connection for that of the text.
+    // The length is not known in advance; an HTTP/1.0 client reads until the connection closes.
     let coding = if head.chunks { "Transfer-Encoding: chunked\r\n" } else { "" };
     let start = format!(
         "HTTP/1.1 200 OK\r\nContent-Type: {}\r\n{coding}Cache-Control: no-store\r\nConnection: close\r\n\r\n",

@@ -1,10 +1,10 @@
-//! How the metrics are read: Prometheus' text over HTTP.
+//! Exposes the metrics over HTTP in Prometheus' text format.
 //!
-//! Everything that can be looked up (offsets, sizes, images, pools, the process) is looked up when somebody asks; the rest is
-//! in [`metrics`](crate::metrics).
+//! Values that can be looked up (offsets, sizes, images, pools, the process) are read at scrape time; the rest are counted in
+//! [`metrics`](crate::metrics).
 //!
-//! Names are those that the JMX exporter's usual rules make of Kafka's MBeans, so that dashboards can be moved; what has
-//! no such MBean begins with `headwater_` or, for the process, with `process_`.
+//! Names match those that the JMX exporter's usual rules derive from Kafka's MBeans, so that existing dashboards work. Other metrics
+//! begin with `headwater_` or `process_`.
 
 pub mod http;
 mod in_sync;

@@ -1,4 +1,4 @@
-//! The tasks of a node beside its connections. Those that look after logs belong to the storage.
+//! A node's background tasks. Log maintenance is implemented in the storage crate.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,10 +19,10 @@ use crate::replication;
 
 /// Directories that get no new partition.
 const CORDONED: &str = "cordoned.log.dirs";
-/// Pause before a placement is reported again that the controller did not take.
+/// The retry delay after a failed AssignReplicasToDirs request.
 const ASSIGN_AGAIN: Duration = Duration::from_secs(1);
 
-/// Starts all of them.
+/// Starts all background tasks.
 pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
     let runtime = &broker.runtime;
     let shared = || Arc::clone(broker);
@@ -53,7 +53,7 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
     tasks
 }
 
-/// Replicates partitions, once there is another broker to do that with. A node that stays alone does not look for replicas all the time.
+/// Starts replication once a second broker has registered, so that a single node does not poll for replicas.
 async fn replicate(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     // The error means that the node stops.
@@ -65,7 +65,7 @@ async fn replicate(broker: Arc<Broker>) {
     }
 }
 
-/// Tells the controller at once when other directories are cordoned.
+/// Sends a heartbeat as soon as the set of cordoned directories changes.
 async fn follow_cordons(broker: Arc<Broker>) {
     let mut changes = broker.config.subscribe();
     let mut told = broker.config.file().value(CORDONED);
@@ -81,8 +81,8 @@ async fn follow_cordons(broker: Arc<Broker>) {
     }
 }
 
-/// Tells everybody who waits for a partition of a directory that went offline, at once and not at their deadlines, and
-/// the controller, so that nobody is sent to its partitions any more.
+/// When a directory goes offline, immediately fails the requests that wait on its partitions, and notifies the controller so that
+/// clients are no longer routed to them.
 async fn close_with(broker: Arc<Broker>, directory: Arc<LogDirectory>) {
     directory.failed().await;
     for partition in broker.partitions.all() {
@@ -94,7 +94,7 @@ async fn close_with(broker: Arc<Broker>, directory: Arc<LogDirectory>) {
     heartbeat::send(&broker).await;
 }
 
-/// Tells the controller where replicas lie whose directory it left to this broker.
+/// Reports to the controller the directories that this broker chose for its replicas.
 async fn report_placements(broker: Arc<Broker>) {
     loop {
         let placed = broker.data.placed().await;
@@ -115,7 +115,7 @@ async fn assign_moved(broker: Arc<Broker>) {
     }
 }
 
-/// Ends when a node cannot go on with the directories that it has left.
+/// Resolves when the metadata directory or all log directories have failed.
 pub(super) async fn directories_failed(data: &DataDirectories) -> String {
     loop {
         if let Some(why) = data.metadata.failure() {

@@ -1,4 +1,4 @@
-//! Why a node does not start or did not stop as it should.
+//! Errors of a node's startup and shutdown.
 
 use std::fmt;
 use std::io;
@@ -20,15 +20,15 @@ pub enum NodeError {
     Certificate(String),
     /// The metadata cannot be loaded.
     Quorum(QuorumError),
-    /// No controller was found for so long.
+    /// No controller was found within this time.
     NoController(Duration),
-    /// The controller did not take the broker.
+    /// The controller rejected the broker's registration.
     Registration(String),
     /// A log failed.
     Log(LogError),
-    /// `headwater.faults` cannot be obeyed.
+    /// `headwater.faults` is invalid.
     Faults(BadRule),
-    /// Something else failed.
+    /// Another I/O operation failed.
     Io(String, io::Error),
 }
 

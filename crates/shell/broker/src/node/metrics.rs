@@ -1,4 +1,4 @@
-//! The endpoint for metrics: there from the first moment on, so that a start that takes long can be told from a hung one.
+//! Starts the metrics endpoint first, so that a slow startup can be distinguished from a hung one.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -14,11 +14,11 @@ use crate::tls;
 /// Connections that may wait to be accepted.
 const BACKLOG: u32 = 64;
 
-/// An endpoint that is served, or none.
+/// The metrics endpoint and its task, if enabled.
 pub(super) struct Serving {
-    /// Is told how the node goes on.
+    /// Receives the node's phase changes.
     pub(super) endpoint: Arc<Endpoint>,
-    /// Where it listens.
+    /// The bound address.
     pub(super) address: Option<SocketAddr>,
     task: Option<TaskHandle<()>>,
 }
@@ -31,8 +31,8 @@ impl Drop for Serving {
     }
 }
 
-/// Opens the endpoint. Whoever asked for an address gets that one or an error; where the default port is taken, any other one
-/// will do: nobody's second node shall fail for a port that he does not know of.
+/// Opens the endpoint. An explicitly configured address must be available. If the default port is taken, any free port is used, so that
+/// a second node does not fail over a port that the user never chose.
 pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Serving, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
     let tls = tls::of_listener(runtime, config, METRICS_LISTENER).map_err(NodeError::Certificate)?;

@@ -39,24 +39,23 @@ pub use start::{StartOptions, start, start_with};
 /// A listener that is bound.
 #[derive(Clone, Debug)]
 pub struct Bound {
-    /// Name of the listener.
     pub name: Arc<str>,
-    /// What is reached through it.
+    /// Whether it is a broker listener or a controller listener.
     pub scope: Scope,
-    /// Where it listens; never port 0.
+    /// The bound address; never port 0.
     pub address: SocketAddr,
-    /// What encrypts its connections, if anything; certificates are renewed.
+    /// The TLS configuration, if any; replaced when certificates are renewed.
     pub(crate) tls: Option<Arc<ArcSwap<Tls>>>,
 }
 
-/// A node that serves.
+/// A running node.
 pub struct Node {
     broker: Arc<Broker>,
     data: Arc<DataDirectories>,
     quorum: RunningQuorum,
     bound: Vec<Bound>,
     tasks: Vec<TaskHandle<()>>,
-    /// They end last: the other voters need this one until it has handed over.
+    /// The controller listeners stop last: the other voters need this node until it has handed over.
     controller_acceptors: Vec<TaskHandle<()>>,
     quotas: Arc<ConnectionQuotas>,
     metrics: metrics::Serving,
@@ -69,7 +68,7 @@ impl Node {
         &self.bound
     }
 
-    /// Where metrics are asked for, if anywhere.
+    /// The address of the metrics endpoint, if enabled.
     #[must_use]
     pub fn metrics_address(&self) -> Option<SocketAddr> {
         self.metrics.address
@@ -87,7 +86,7 @@ impl Node {
         &self.broker.cluster_id
     }
 
-    /// What the requests share.
+    /// The state shared by all request handlers.
     #[must_use]
     pub fn broker(&self) -> &Arc<Broker> {
         &self.broker
@@ -99,7 +98,7 @@ impl Node {
         self.quotas.total()
     }
 
-    /// Ends when the node cannot go on, with the reason: its metadata log failed, or all its directories did.
+    /// Resolves with the reason for a fatal failure: of the metadata log, or of all log directories.
     pub async fn failed(&mut self) -> String {
         let offline = background::directories_failed(&self.data);
         match select2(&mut self.quorum.task, offline).await {

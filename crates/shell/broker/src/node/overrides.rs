@@ -1,4 +1,4 @@
-//! `max.connections.per.ip.overrides`: names of hosts become addresses, again when the configuration changes.
+//! Resolves the host names in `max.connections.per.ip.overrides`, at startup and after each change.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -10,10 +10,10 @@ use headwater_runtime::Runtime;
 use super::error::NodeError;
 use crate::broker::Broker;
 
-/// Most connections from each address that has a limit of its own.
+/// The connection limit of each address that has an override.
 ///
 /// # Errors
-/// A name that nobody knows.
+/// If a host name cannot be resolved.
 pub(super) async fn resolve(
     runtime: &Runtime,
     config: &NodeConfig,

@@ -85,7 +85,7 @@ impl StoppedNode {
     /// Locks the node's directories.
     ///
     /// # Errors
-    /// As a start: when the node runs, or its directories or certificates cannot be used.
+    /// As at startup: if the node is running, or its directories or certificates cannot be used.
     pub fn open(runtime: &Runtime, config: &NodeConfig) -> Result<Self, RecoveryError> {
         let data = DataDirectories::open(runtime, config)?;
         let links = Links::new(runtime, &config.links).map_err(RecoveryError)?;
@@ -187,7 +187,7 @@ impl StoppedNode {
     /// Lets the node start without its metadata log, and returns the name under which the log is kept.
     ///
     /// # Errors
-    /// The disk's.
+    /// Disk errors.
     pub fn set_log_aside(&self) -> Result<String, RecoveryError> {
         Ok(set_aside(&self.runtime, &*self.data.metadata.disk)?)
     }

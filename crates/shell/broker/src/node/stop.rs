@@ -7,10 +7,10 @@ use crate::controller_calls::heartbeat;
 use crate::metrics_endpoint::NodePhase;
 
 impl Node {
-    /// Stops: everything acknowledged or not becomes durable, and the next start has nothing to look for.
+    /// Shuts down cleanly: all appended records become durable, and the next start needs no log recovery.
     ///
     /// # Errors
-    /// What the disk says; the directory is left as after a kill then.
+    /// Disk errors. The directory is then left as after a crash.
     pub async fn stop(self) -> Result<(), NodeError> {
         self.metrics.endpoint.enter(NodePhase::Stopping);
         let config = self.broker.config.file();
@@ -29,12 +29,13 @@ impl Node {
             .stop()
             .await
             .map_err(|source| NodeError::Io("threads to stop the partitions".to_owned(), source))?;
-        // The metadata log lies in one of the directories too.
+        // Close the metadata log before marking the directories clean, because it is in one of them.
         self.quorum.handle.shutdown().await;
         for task in &self.controller_acceptors {
             task.abort();
         }
-        // Whoever names this epoch at the next start has all its records, also if a failed directory is left out then.
+        // Registering with this epoch asserts that no records were lost, even if a failed directory has been removed from the
+        // configuration by then. So store it only if no directory failed.
         let epoch = if self.data.offline().is_empty() { self.broker.broker_epoch() } else { -1 };
         storage.mark_stopped(logs, epoch).map_err(NodeError::Log)
     }

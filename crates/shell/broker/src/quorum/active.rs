@@ -1,7 +1,6 @@
 //! The active controller. It exists only while this node leads the metadata quorum.
 //!
-//! It decides on the state with everything applied that is in the log, committed or not. An answer waits until all of that is
-//! committed.
+//! It decides on a state that includes all records in the log, committed or not. A response waits until all of them are committed.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -27,13 +26,13 @@ const FENCE_AGAIN: Duration = Duration::from_millis(100);
 pub(super) struct ActiveController {
     controller: Controller,
     epoch: LeaderEpoch,
-    /// The end of the records of its activation.
+    /// The log end offset after the activation records.
     activated_at: Offset,
-    /// Answers, each with the end offset that must be committed before it leaves. Ascending.
+    /// Pending responses in offset order, each with the end offset that must be committed first.
     answers: VecDeque<(Offset, Box<dyn Question>)>,
-    /// When partitions go back to their preferred leaders.
+    /// The time of the next preferred leader election.
     balance_at: Tick,
-    /// When partitions without a leader are looked at.
+    /// The time of the next election for leaderless partitions.
     elect_at: Tick,
 }
 
@@ -88,14 +87,14 @@ impl ActiveController {
         replica.raft.is_established_leader() && replica.raft.election().epoch == self.epoch
     }
 
-    /// Forgets what is not committed. Whether the next leader has it, nobody here knows.
+    /// Discards uncommitted state and fails the pending operations. Whether the next leader has their records is unknown.
     pub(super) fn resign(self, replica: &mut Replica) {
         tracing::info!(epoch = %self.epoch, "metadata quorum resigned");
         replica.proposed.clear();
         self.answers.into_iter().for_each(|(_, question)| question.refuse(SubmitError::NotController));
     }
 
-    /// Decides a question. Its answer is kept until it may leave.
+    /// Decides on an operation and holds its response until the commit.
     pub(super) async fn submit(
         &mut self,
         replica: &mut Replica,
@@ -110,18 +109,18 @@ impl ActiveController {
         Ok(())
     }
 
-    /// The answers that may leave, now that everything below the high watermark is committed.
+    /// Removes and returns the responses whose records are below the high watermark.
     pub(super) fn committed(&mut self, high_watermark: Offset) -> Vec<Box<dyn Question>> {
         let count = self.answers.iter().take_while(|(end_offset, _)| *end_offset <= high_watermark).count();
         self.answers.drain(..count).map(|(_, question)| question).collect()
     }
 
-    /// When it has something to do by itself.
+    /// The next time at which a session expires or an election is due.
     pub(super) fn deadline(&self) -> Tick {
         self.next_expiry().min(self.balance_at).min(self.elect_at)
     }
 
-    /// Does it.
+    /// Fences expired brokers and runs the elections that are due.
     pub(super) async fn act(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
         self.fence_stale_brokers(replica).await?;
         let now = replica.runtime.now();
@@ -134,7 +133,7 @@ impl ActiveController {
         Ok(())
     }
 
-    /// One round of elections. False if there are more: others want to be heard before.
+    /// Runs one round of elections. Returns false if more remain, so that other operations can run in between.
     async fn elect(
         &mut self,
         replica: &mut Replica,
@@ -155,7 +154,7 @@ impl ActiveController {
             self.controller.config().balance_interval_ms().map_or(Tick::NEVER, |ms| after(now, ms));
     }
 
-    /// When the session of a broker ends that is not heard from until then.
+    /// The earliest expiry of a broker session.
     fn next_expiry(&self) -> Tick {
         self.controller.next_expiry_ms().map_or(Tick::NEVER, |at_ms| after(Tick::default(), at_ms))
     }
@@ -167,7 +166,7 @@ impl ActiveController {
                 |controller: &Controller, context: &Context| controller.decide(context, &FenceStaleBroker);
             let before = self.unfenced();
             match self.decide(replica, fence).await {
-                // There may be another one.
+                // Continue, because more sessions may have expired.
                 Ok(true) => {
                     for broker in before.difference(&self.unfenced()) {
                         tracing::info!(%broker, "fenced a broker whose session has expired");

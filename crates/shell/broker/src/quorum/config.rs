@@ -1,4 +1,4 @@
-//! What the quorum's driver is told.
+//! The configuration of the quorum driver.
 
 use std::time::Duration;
 
@@ -13,22 +13,22 @@ use crate::tls::links::LinkSecurity;
 /// Settings of the metadata quorum on this node. The defaults of the numbers are Kafka's.
 #[derive(Clone, Debug)]
 pub struct QuorumConfig {
-    /// What the raft machine needs to know.
+    /// The settings of the Raft state machine.
     pub raft: Config,
-    /// What the controllers ask of connections.
+    /// The security settings for connections to controllers.
     pub link: LinkSecurity,
     /// `controller.quorum.voters`; empty when the voters are in the log (kraft.version 1).
     pub static_voters: VoterSet,
-    /// What the controller needs to know.
+    /// The controller's settings.
     pub controller: ControllerConfig,
-    /// With what a new cluster begins when the directory has no `bootstrap.checkpoint`.
+    /// The initial metadata of a new cluster if the directory has no `bootstrap.checkpoint`.
     pub default_bootstrap: Bootstrap,
-    /// What of the cluster the node may go without.
+    /// The features that may be lowered to 0 if this version does not implement their level.
     pub waivers: Waivers,
     /// Whether the ACLs of the metadata are in force.
     pub has_authorizer: bool,
-    /// Whether writes that were not synced may be missing: the machine was started since, or that is not known. If not,
-    /// damage in the midst of the log is never taken for a torn tail.
+    /// Whether unsynced writes may be missing, because the host has rebooted or might have. If false, damage in the middle of the log
+    /// is never treated as a torn tail.
     pub power_lost: bool,
     /// `metadata.log.segment.bytes`.
     pub segment_bytes: u32,

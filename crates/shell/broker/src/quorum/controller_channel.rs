@@ -1,8 +1,8 @@
-//! The way to the active controller where that is another node (`NodeToControllerChannelManager`).
+//! Sends requests to the active controller on another node (`NodeToControllerChannelManager`).
 //!
-//! A question is asked until it is answered or its time is up: of the leader of the quorum, and when that changes, is gone or says
-//! that it is not the controller, of the next one. Two queues, each with a connection of its own, so that a heartbeat never waits
-//! behind a client's request. In each there is one question at a time.
+//! A request is retried until it gets a response or times out. It goes to the quorum leader, and to the next leader if that one
+//! changes, is unreachable or returns NOT_CONTROLLER. There are two queues with separate connections, so that a heartbeat never waits
+//! for a client's request. Each has one request in flight.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -20,17 +20,17 @@ use super::error::SubmitError;
 use super::quorum_links::send;
 use crate::tls::links::LinkSecurity;
 
-/// Questions that may wait for a queue before those who ask wait too.
+/// The capacity of each queue; senders wait when it is full.
 const QUEUE: usize = 1024;
-/// How long a question is asked again (`NodeToControllerChannelManager`, `retryTimeoutMs`).
+/// How long a request is retried (`NodeToControllerChannelManager`, `retryTimeoutMs`).
 const PATIENCE: Duration = Duration::from_secs(60);
-/// The same for heartbeats: the next one says more.
+/// How long a heartbeat is retried. It is short, because the next heartbeat supersedes it.
 const HEARTBEAT_PATIENCE: Duration = Duration::from_millis(4_500);
 /// Pause before the next try.
 const AGAIN: Duration = Duration::from_millis(50);
-/// `controller.socket.timeout.ms` by default: how long one answer may take.
+/// The timeout of one attempt: the default of `controller.socket.timeout.ms`.
 const ANSWER_MOST: Duration = Duration::from_secs(30);
-/// More than any answer, in bytes.
+/// The response size limit, well above any real response.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 /// Where the active controller is.
@@ -42,7 +42,7 @@ pub(super) enum Location {
     There {
         id: NodeId,
         address: HostPort,
-        /// One that is elected again may have lost its power meanwhile, and with it what it was asked.
+        /// A new epoch triggers a resend: a re-elected leader may have lost power, and the request with it.
         epoch: LeaderEpoch,
     },
 }
@@ -57,18 +57,18 @@ pub struct ControllerChannel {
     runtime: Runtime,
 }
 
-/// The versions that the controller offered last, by the codes of APIs.
+/// The version ranges that the controller last advertised, by API key.
 #[derive(Default)]
 struct Offered(Mutex<BTreeMap<i16, (i16, i16)>>);
 
-/// A question whose type only the asking side needs to know.
+/// A type-erased request and its reply channel.
 trait Call: Send {
-    /// Asks; true when whoever asked has got an answer, or does not wait any more.
+    /// Makes one attempt. Returns true if the caller got a result or has stopped waiting.
     fn ask<'a>(&'a mut self, link: &'a Link, now: Tick) -> LocalBoxFuture<'a, bool>;
 
     fn deadline(&self) -> Tick;
 
-    /// The time is up.
+    /// Fails the request with a timeout.
     fn give_up(self: Box<Self>);
 }
 
@@ -109,7 +109,7 @@ impl ControllerChannel {
         Self { heartbeats, requests, offered, controller: controller.clone(), runtime: runtime.clone() }
     }
 
-    /// The versions in which the controller serves an API; `None` as long as no controller has said so.
+    /// The controller's version range for an API; `None` until a controller has advertised it.
     #[must_use]
     pub fn offered(&self, key: ApiKey) -> Option<(i16, i16)> {
         lock(&self.offered.0).get(&key.code()).copied()
@@ -117,15 +117,15 @@ impl ControllerChannel {
 
     /// Waits until an active controller is known, or until the quorum's task has ended.
     pub async fn found(&self) {
-        // The error means that the task has ended; it says itself why.
+        // An error means that the quorum task has ended, and that task reports the cause.
         let _ = self.controller.clone().wait_for(|location| *location != Location::Unknown).await;
     }
 
-    /// Asks the active controller, whoever that is by then.
+    /// Sends a request to the active controller, following leader changes.
     ///
     /// # Errors
-    /// [`SubmitError::TimedOut`] when no controller has answered in time, [`SubmitError::NotController`] when this node has become
-    /// the active one meanwhile.
+    /// [`SubmitError::TimedOut`] if no controller responds in time; [`SubmitError::NotController`] if this node has become the active
+    /// controller meanwhile.
     pub async fn ask<R>(&self, request: R) -> Result<R::Response, SubmitError>
     where
         R: Request + Send + 'static,
@@ -161,7 +161,7 @@ where
                 Ok(_) | Err(_) => return false,
             };
             if let Some(reply) = self.reply.take() {
-                // The asking task may have ended.
+                // The caller may have stopped waiting.
                 let _ = reply.send(outcome);
             }
             true
@@ -174,7 +174,7 @@ where
 
     fn give_up(self: Box<Self>) {
         if let Some(reply) = self.reply {
-            // The asking task may have ended.
+            // The caller may have stopped waiting.
             let _ = reply.send(Err(SubmitError::TimedOut));
         }
     }
@@ -186,7 +186,7 @@ fn is_from_controller(answer: &impl Message) -> bool {
     is_controller
 }
 
-/// Asks one question after the other.
+/// Sends the requests of one queue sequentially.
 async fn run(
     runtime: Runtime,
     config: LinkConfig,
@@ -208,9 +208,9 @@ async fn run(
             }
             let (id, address) = match controller.get_and_update() {
                 Location::There { id, address, .. } => (id, address),
-                // Whoever asked hears of it when the call is dropped.
+                // Dropping the call gives the caller `NotController`.
                 Location::Here => break,
-                // There is one soon, or the time is up.
+                // Wait for an election or the deadline.
                 Location::Unknown => {
                     match select2(controller.changed(), runtime.sleep_until(call.deadline())).await {
                         Either::First(Err(_)) => return,
@@ -224,7 +224,7 @@ async fn run(
             }
             let link = destination.as_mut().map(|it| it.link(&runtime, &config, Backoff::new(50, 1_000)));
             if let Some(Ok(link)) = link {
-                // A controller that hangs answers nobody, and is not the controller for long.
+                // Also watch for a leader change: a hung controller never responds and is soon replaced.
                 match select2(call.ask(&link, runtime.now()), controller.changed()).await {
                     Either::First(true) => {
                         if let Some(versions) = link.versions() {

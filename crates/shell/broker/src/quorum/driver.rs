@@ -1,5 +1,5 @@
-//! The quorum's task. It owns the replica, the loader of committed metadata and, while this node leads, the active controller, and
-//! passes on what one of them has for the others.
+//! The quorum task. It owns and connects the replica, the loader of committed metadata and, while this node leads, the active
+//! controller.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,13 +25,13 @@ use super::wiring::{Outlets, Wiring};
 
 struct Driver {
     config: QuorumConfig,
-    /// With what an empty log begins.
+    /// The initial metadata for an empty log.
     bootstrap: Bootstrap,
     replica: Replica,
     loader: MetadataLoader,
     active: Option<ActiveController>,
     outlets: Outlets,
-    /// Told when the task has ended after a shutdown.
+    /// Notified when the task has ended after a shutdown.
     stopping: Vec<oneshot::Sender<()>>,
     next_foreign_warning: Tick,
 }
@@ -68,7 +68,7 @@ pub fn start(
     RunningQuorum { handle, task, first_image }
 }
 
-/// Logs why the task ends, and takes the directory offline that is at fault. `served`: the node had started.
+/// Logs why the task ends, and takes the directory offline if it is the cause. `served` is whether the node had started.
 fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
     if matches!(error, QuorumError::SecondCluster(_) | QuorumError::FormerVoter | QuorumError::Recovered) {
         // The directory is intact, and the node reports the error when it stops.
@@ -77,7 +77,7 @@ fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
         // At once: nothing may report the directory as online from here on.
         directory.fail(&error.to_string());
     } else if matches!(error, QuorumError::Io { .. } | QuorumError::Storage(_)) {
-        // Whoever waits for the start reports the error. The directory is at fault only where storage failed.
+        // The startup code reports the error. Only storage errors take the directory offline.
         directory.fail(&error.to_string());
     }
 }
@@ -117,14 +117,15 @@ impl Driver {
             match self.next(&mut messages).await {
                 Either3::First(outcome) => self.replica.take(outcome).await?,
                 Either3::Second(Some(message)) => self.on_message(message).await?,
-                // Nobody has a handle any more.
+                // All handles have been dropped.
                 Either3::Second(None) => return self.replica.close().await,
                 Either3::Third(()) => self.on_time().await?,
             }
         }
     }
 
-    /// Time comes last: after a pause of the process, what others have said meanwhile is heard before they are taken for dead.
+    /// Waits for the next event. Timers have the lowest priority, so that after a process pause queued messages are handled before
+    /// their senders time out.
     async fn next(
         &mut self,
         messages: &mut mpsc::Receiver<Message>,
@@ -157,7 +158,7 @@ impl Driver {
             }
             Message::Shutdown { done } => {
                 self.stopping.push(done);
-                // Where this node votes alone, that commits all that was submitted.
+                // If this node is the only voter, the sync commits all submitted operations.
                 self.replica.sync_all().await?;
                 self.replica.step(Event::Shutdown).await?;
             }
@@ -169,7 +170,7 @@ impl Driver {
     async fn check_caller(&mut self, request: &Request) -> Result<(), QuorumError> {
         let raft = &self.config.raft;
         let Some(call) = ForeignCall::of(request, &raft.cluster_id, raft.local.key) else { return Ok(()) };
-        // The image says nothing until the log has been loaded.
+        // The image is not meaningful until the log has been loaded.
         if self.outlets.first_image.is_some() {
             return Ok(());
         }
@@ -218,13 +219,13 @@ impl Driver {
         }
         self.outlets.tell(&self.replica.raft, self.active.is_some());
         if let Some(resigned) = resigned {
-            // Only now, so that those who are refused look elsewhere.
+            // Resign only after the status is updated, so that rejected callers retry at another node.
             resigned.resign(&mut self.replica);
         }
         self.publish(Publication { images, answers, done: None }).await
     }
 
-    /// The standby controller has applied all that earlier leaders wrote.
+    /// Promotes the standby controller, which has applied all records of earlier leaders.
     async fn activate(&mut self) -> Result<(), QuorumError> {
         load::check_features(self.loader.image(), &self.bootstrap, &self.config)?;
         let controller = self.loader.standby().expect("only a controller leads").clone();
@@ -245,7 +246,7 @@ impl Driver {
                 return Err(QuorumError::MissingInCluster(missing));
             }
             load::tell_what_is_idle(self.loader.image(), self.config.has_authorizer);
-            // Nothing is seen of what changed while this node was away.
+            // Publish one full image instead of the intermediate changes replayed during catch-up.
             publication.images = vec![self.loader.first()];
             publication.done = self.outlets.first_image.take();
         }

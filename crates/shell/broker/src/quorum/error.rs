@@ -1,4 +1,4 @@
-//! What can go wrong in the quorum's driver.
+//! Errors of the quorum driver.
 
 use std::fmt;
 use std::io;
@@ -14,38 +14,36 @@ use headwater_raft::{QuorumStateError, SnapshotId, StartError};
 pub enum QuorumError {
     /// A file operation failed.
     Io {
-        /// What was done, with the path below the log directory.
+        /// The operation, with the path relative to the log directory.
         what: String,
-        /// What the system said.
         source: io::Error,
     },
     /// The log itself is damaged or cannot be read.
     Log(LogError),
-    /// `quorum-state` is damaged: this replica's promises are unknown.
+    /// `quorum-state` is damaged, so this replica's epoch and vote are unknown.
     QuorumState(QuorumStateError),
-    /// The log begins behind offset 0 and no snapshot reaches its start.
+    /// The log starts after offset 0, and no snapshot reaches its start.
     NoSnapshot {
-        /// Where the log begins.
         log_start_offset: Offset,
         /// The snapshots that are there but cannot be used, each with the reason.
         damaged: Vec<(SnapshotId, String)>,
     },
-    /// This replica cannot take part.
+    /// This replica cannot join the quorum.
     Raft(StartError),
     /// A record cannot be read or contradicts those before it.
     Record {
-        /// Where it is.
+        /// The record's offset in the metadata log.
         offset: Offset,
-        /// What is wrong.
+        /// The decoding or replay error.
         why: String,
     },
-    /// The cluster relies on what this version does not have; at least one.
+    /// The cluster uses features that this version lacks. The list is never empty.
     Missing(Vec<Missing>),
-    /// The same where the controllers are other nodes; only there it can be lowered.
+    /// Like `Missing`, but the controllers are other nodes, and only they can lower the levels.
     MissingInCluster(Vec<Missing>),
     /// The first records of a new cluster, or those of a new leader, cannot be decided.
     Activation(String),
-    /// The log stopped taking records.
+    /// The log no longer accepts records.
     Storage(String),
     /// This node is a cluster of its own without topics, at the address of another cluster's voter.
     SecondCluster(super::ForeignCall),
@@ -113,12 +111,12 @@ impl From<LogError> for QuorumError {
     }
 }
 
-/// Why an input to the controller got no answer. It changed nothing, except where a variant says otherwise.
+/// Why a controller operation failed. It had no effect, unless a variant says otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SubmitError {
     /// The controller does not run, or stopped before the input was committed: whether it takes effect is unknown.
     NotController,
-    /// The controller did not get to it in time.
+    /// The controller did not start the operation before its deadline.
     TimedOut,
     /// The records could not be appended.
     Storage(String),
@@ -129,7 +127,7 @@ pub enum SubmitError {
 }
 
 impl SubmitError {
-    /// The controller's code.
+    /// The error code that a controller returns.
     #[must_use]
     pub fn error_code(&self) -> ErrorCode {
         match self {
@@ -143,8 +141,8 @@ impl SubmitError {
 }
 
 impl SubmitError {
-    /// What a client of a broker is told. It never hears that there is no controller: brokers look for one until the
-    /// time is up (`ForwardingManager`). Without a word of its own, as the reference's timeouts are.
+    /// The error for a broker's client. It is never NOT_CONTROLLER, because brokers retry until the timeout (`ForwardingManager`). As
+    /// in Kafka, a timeout has no message.
     #[must_use]
     pub fn told_to_clients(&self) -> ApiError {
         match self {
@@ -173,10 +171,10 @@ impl fmt::Display for SubmitError {
 
 impl std::error::Error for SubmitError {}
 
-/// Why a decision of the controller came to nothing.
+/// Why a controller decision was not applied.
 #[derive(Debug)]
 pub(super) enum DecisionError {
-    /// The caller gets this answer, and the controller goes on.
+    /// The caller gets this error, and the controller continues.
     Refused(SubmitError),
     /// The quorum's task must end.
     Fatal(QuorumError),

@@ -17,12 +17,12 @@ use super::error::{QuorumError, SubmitError};
 use super::question::{Question, ask};
 use super::status::{QuorumDescription, QuorumStatus};
 
-/// Questions that may wait for the driver before those who submit wait too.
+/// The capacity of the driver's queue; senders wait when it is full.
 pub(super) const QUEUE: usize = 1024;
 
-/// What the driver is asked.
+/// A message to the quorum driver.
 pub(super) enum Message {
-    /// A question that is not looked at after its deadline.
+    /// A controller operation, which is not started after its deadline.
     Submit {
         question: Box<dyn Question>,
         deadline: Tick,
@@ -30,7 +30,7 @@ pub(super) enum Message {
     Describe {
         reply: oneshot::Sender<Option<QuorumDescription>>,
     },
-    /// For the raft machine.
+    /// A request for the Raft state machine.
     Raft {
         request: raft::Request,
         listener: Arc<str>,
@@ -54,7 +54,7 @@ pub struct QuorumHandle {
 }
 
 impl QuorumHandle {
-    /// Asks the controller of this node and waits until its answer is committed and its effect is published on this node.
+    /// Submits an operation to this node's controller, and waits until it is committed and published on this node.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -62,7 +62,7 @@ impl QuorumHandle {
         self.submit_until(Tick::NEVER, operation).await
     }
 
-    /// The same, unless the controller gets to it at the deadline or later. What it began is carried out.
+    /// Like [`Self::submit`], but fails unless the operation starts before the deadline. A started operation always completes.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -80,7 +80,8 @@ impl QuorumHandle {
         answer.await.unwrap_or(Err(SubmitError::NotController))
     }
 
-    /// Asks the controller, wherever it is. Where that is another node the effect may show here a little later than the answer.
+    /// Sends a request to the active controller. If that is another node, the change may become visible here slightly after the
+    /// response.
     ///
     /// # Errors
     /// See [`SubmitError`].
@@ -101,19 +102,19 @@ impl QuorumHandle {
         }
     }
 
-    /// The way to the active controller, unless that is on this node.
+    /// The channel to the active controller, unless that is on this node.
     #[must_use]
     pub fn controller(&self) -> Option<&ControllerChannel> {
         (!self.status().is_active).then_some(&self.controller)
     }
 
-    /// How the quorum stands.
+    /// The current quorum status.
     #[must_use]
     pub fn status(&self) -> QuorumStatus {
         self.status.get()
     }
 
-    /// A receiver of that from now on.
+    /// Subscribes to changes of the quorum status.
     #[must_use]
     pub fn statuses(&self) -> watch::Receiver<QuorumStatus> {
         self.status.clone()
@@ -125,9 +126,9 @@ impl QuorumHandle {
         self.status().is_only_voter
     }
 
-    /// How far the replicas of the metadata log are; `None` unless this node leads.
+    /// The replication state of the metadata log; `None` unless this node leads.
     pub async fn describe(&self) -> Option<QuorumDescription> {
-        // The task takes no questions while it loads the log.
+        // The task handles no messages while it loads the log.
         self.status().leader_id?;
         let (reply, description) = oneshot::channel();
         self.queue.send(Message::Describe { reply }).await.ok()?;
@@ -141,7 +142,7 @@ impl QuorumHandle {
         response.await.ok()
     }
 
-    /// The end of this node's metadata log, with what is not committed.
+    /// The end offset of this node's metadata log, including uncommitted records.
     #[must_use]
     pub fn log_end_offset(&self) -> Offset {
         Offset(self.log_end_offset.load(Ordering::Acquire))
@@ -172,7 +173,7 @@ impl QuorumHandle {
         self.changed.clone()
     }
 
-    /// Hands the leadership over, closes the log and ends the driver. Answers that still come are given out.
+    /// Hands the leadership over, closes the log and stops the driver. Responses that complete meanwhile are still delivered.
     pub async fn shutdown(&self) {
         let (done, wait) = oneshot::channel();
         if self.queue.send(Message::Shutdown { done }).await.is_ok() {
@@ -187,10 +188,9 @@ impl std::fmt::Debug for QuorumHandle {
     }
 }
 
-/// The quorum's task and the access to it.
+/// The quorum task and its handle.
 #[derive(Debug)]
 pub struct RunningQuorum {
-    /// Access to it.
     pub handle: QuorumHandle,
     /// Ends with `Ok` after [`QuorumHandle::shutdown`], with an error when storage failed: then the node must stop.
     pub task: TaskHandle<Result<(), QuorumError>>,

@@ -1,8 +1,8 @@
-//! From the files to machines that are ready for an election. Everything here blocks.
+//! Loads the quorum's state machines from disk, ready for an election. All functions block.
 //!
-//! The newest usable snapshot comes first, then the log behind it. A damaged snapshot is passed over as long as the log
-//! still reaches the end of an older one, or the log's begin; it stays where it is, as evidence. The log is
-//! read for its voters. Its records are applied when they are known to be committed, which the only voter knows at once.
+//! The newest usable snapshot is loaded first, then the log after it. A damaged snapshot is skipped if the log still reaches back to an
+//! older one or to offset 0; the file is kept for diagnosis. The log is scanned for voter changes. Its records are applied once they
+//! are known to be committed, which a sole voter knows immediately.
 
 use std::sync::Arc;
 
@@ -20,11 +20,11 @@ use super::metadata_loader::MetadataLoader;
 use super::metadata_log::MetadataLog;
 use super::storage;
 
-/// Everything that the driver drives.
+/// The loaded state that the driver starts with.
 pub(super) struct Machines {
     pub raft: Raft<MetadataLog>,
     pub loader: MetadataLoader,
-    /// With what an empty log begins.
+    /// The initial metadata for an empty log.
     pub bootstrap: Bootstrap,
 }
 
@@ -64,7 +64,7 @@ pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now: Now) -> Resu
     Ok(Machines { raft, loader, bootstrap })
 }
 
-/// Whether this node can be the controller of the cluster, or of the one that it is about to begin.
+/// Checks that this node supports the features of the cluster, or of the one that it is about to bootstrap.
 pub(super) fn check_features(
     image: &Image,
     bootstrap: &Bootstrap,
@@ -75,7 +75,7 @@ pub(super) fn check_features(
     if missing.is_empty() { Ok(()) } else { Err(QuorumError::Missing(missing)) }
 }
 
-/// What the metadata hold and nothing here obeys. None of it is in force: the keys that would make it so are refused.
+/// Warns if the metadata has ACLs but no authorizer enforces them.
 pub(super) fn tell_what_is_idle(image: &Image, has_authorizer: bool) {
     if !image.acls.is_empty() && !has_authorizer {
         tracing::warn!(
@@ -143,7 +143,7 @@ fn attach_snapshots(
     storage::remove_snapshots(disk, &outdated)
 }
 
-/// With what the log begins if no metadata.version is finalized in it yet; else it does not matter.
+/// The initial metadata, which is used only if the log has no finalized metadata.version yet.
 fn bootstrap(disk: &dyn Disk, config: &QuorumConfig, image: &Image) -> Result<Bootstrap, QuorumError> {
     if !config.raft.is_controller || image.features.metadata_version().is_some() {
         return Ok(config.default_bootstrap.clone());

@@ -1,5 +1,5 @@
-//! Applies what is committed: to the images of every node (`org.apache.kafka.image.loader.MetadataLoader`), and to the standby
-//! controller of a node that may come to lead. Nothing else is applied here: a new leader may have it truncated.
+//! Applies committed records to the metadata image (`org.apache.kafka.image.loader.MetadataLoader`) and, on a controller node, to the
+//! standby controller. Uncommitted records are never applied here, because a new leader may truncate them.
 
 use std::time::Duration;
 
@@ -23,17 +23,17 @@ const READ_AGAIN: Duration = Duration::from_millis(100);
 pub(super) struct MetadataLoader {
     loader: Loader,
     standby: Option<Controller>,
-    /// Everything below is applied.
+    /// All records below this offset are applied.
     applied: Offset,
-    /// To be published, in order.
+    /// The images that await publication, in order.
     images: Vec<Loaded>,
-    /// The last image that ends with a batch, and the bytes of the log that were applied, since a snapshot was last considered.
+    /// Since the last snapshot check: the log bytes applied, and the latest image at a batch boundary.
     progress: (u64, Option<Image>),
     read_again_at: Tick,
 }
 
 impl MetadataLoader {
-    /// Before the first record; with a configuration where the node is a controller.
+    /// An empty loader. `controller` is set if the node has the controller role.
     pub(super) fn new(controller: Option<ControllerConfig>) -> Self {
         Self {
             loader: Loader::new(Image::default()),
@@ -51,7 +51,6 @@ impl MetadataLoader {
         Loaded { changes: image.changes_since(&base), image, base }
     }
 
-    /// The image as it is now.
     pub(super) fn image(&self) -> &Image {
         self.loader.image()
     }
@@ -91,7 +90,7 @@ impl MetadataLoader {
     fn apply_committed(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
         let (log, until) = (replica.raft.log(), replica.raft.high_watermark());
         while let Some(batch) = replica.proposed.pop_front_if(|first| first.info.last_offset < until) {
-            // The quorum's own batches lie in between.
+            // Read the Raft control batches that precede this batch.
             self.read(log, batch.info.base_offset)?;
             self.apply(batch.info, &batch.records, batch.bytes)?;
             self.standby = Some(batch.controller);
@@ -132,7 +131,7 @@ impl MetadataLoader {
         Ok(())
     }
 
-    /// The images of what was applied. A transaction that is open is in none of them.
+    /// Takes the images of the applied records. They exclude an open metadata transaction.
     pub(super) fn take_images(&mut self) -> Vec<Loaded> {
         if let Some(loaded) = self.loader.publish() {
             self.progress.1 = Some(loaded.image.clone());
@@ -141,7 +140,7 @@ impl MetadataLoader {
         std::mem::take(&mut self.images)
     }
 
-    /// Applies a snapshot in the place of everything. Nothing has changed if it cannot be used.
+    /// Replaces all state with a snapshot. Changes nothing if the snapshot is unusable.
     pub(super) fn load_snapshot(&mut self, id: SnapshotId, snapshot: StoredSnapshot) -> Result<(), String> {
         if id.end_offset == Offset::ZERO {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The metadata log: one [`Log`] with the quorum's habits.
+//! The metadata log: a [`Log`] adapted for Raft, with its snapshots.
 
 use std::sync::Arc;
 
@@ -72,8 +72,7 @@ fn failure(error: &AppendError) -> LogFailure {
 }
 
 impl MetadataLog {
-    /// Opens the log and looks at every batch: no checkpoint vouches for it. A torn
-    /// tail is cut.
+    /// Opens the log and verifies every batch, because it has no recovery checkpoint. A torn tail is truncated.
     pub(super) fn open(
         disk: Arc<dyn Disk>,
         config: LogConfig,
@@ -84,7 +83,7 @@ impl MetadataLog {
             topic_id: Some(Uuid::METADATA_TOPIC),
             clean_shutdown: false,
             power_lost,
-            // It is never compacted, and records that lack others before them would give other metadata.
+            // The log is never compacted, and replaying across a gap would produce wrong metadata.
             gapless: true,
             recovery_point: Offset::ZERO,
             log_start_offset: Offset::ZERO,
@@ -97,7 +96,7 @@ impl MetadataLog {
         Ok(Self { log, snapshots: Vec::new() })
     }
 
-    /// A snapshot is on disk that is later than all others.
+    /// Registers a snapshot on disk that is newer than all others.
     pub(super) fn add_snapshot(&mut self, info: SnapshotInfo) {
         self.snapshots.push(info);
     }
@@ -113,18 +112,18 @@ impl MetadataLog {
         self.log.size_bytes()
     }
 
-    /// What makes the records durable that are in the log now.
+    /// The sync plan that makes all current records durable.
     pub(super) fn sync_plan(&mut self) -> Result<SyncPlan, LogError> {
         self.log.dirty(SyncKind::Data)
     }
 
-    /// A plan was carried out.
+    /// Records that a sync plan has completed.
     pub(super) fn mark_durable(&mut self, plan: &SyncPlan) {
         self.log.mark_durable(plan);
         self.log.on_high_watermark(self.log.durable_offset());
     }
 
-    /// Where the batches lie from the one that holds `from` on, up to `until`; one at least, else `max_bytes` at most.
+    /// The file range from the batch that contains `from` up to `until`: at most `max_bytes`, but at least one batch.
     pub(super) fn slice(
         &self,
         from: Offset,

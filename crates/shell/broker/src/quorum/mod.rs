@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! submit → controller decides → batch → log append → controller applies → sync (grouped) → high watermark
-//!        → image → subscribers, in order → the image is visible → answer
+//!        → image → subscribers, in order → the image is visible → response
 //! ```
 //!
 //! One task, [`driver`], owns three parts: the node's [`replica`] of the log, the [`metadata_loader`] that applies what is committed,
@@ -13,15 +13,14 @@
 //! Where the active controller is on another node, requests reach it through the [`controller_channel`].
 //!
 //! Invariants
-//! - What a decision does not survive changes nothing: it is applied to a copy, and the copy takes the controller's
-//!   place only when its batch is in the log.
+//! - A failed decision changes nothing: it is applied to a copy, which replaces the controller only once its batch is in the log.
 //! - While a sync runs, inputs go on being decided and appended; the next sync covers all of them.
-//! - An answer leaves when all that the controller had applied by then is committed and published.
+//! - A response is sent once everything that the controller had applied by then is committed and published.
 //! - A controller that resigns is dropped with all that was not committed. The next one begins with the standby.
 //! - No record is written while nothing happens.
 //! - A failed sync, or a write of `quorum-state` that failed, ends the driver: the node must stop.
 //!
-//! What it does not know: connections, partitions (a [`Subscriber`] does), what an input means (the controller does).
+//! Outside this module: connections, partitions (see [`Subscriber`]), and the meaning of operations (see the controller).
 
 mod active;
 mod config;

@@ -1,7 +1,7 @@
-//! Images on their way to the rest of the node, in the order of the log.
+//! Publishes metadata images to the rest of the node, in log order.
 //!
-//! For each image first the subscribers act, one after the other, then the image becomes the one that requests see, and
-//! only then the answers go out whose effects it shows. So whoever got an answer finds its effect.
+//! For each image the subscribers run in sequence, then the image becomes visible to requests, and only then are the dependent
+//! responses sent. So a caller that has its response also sees the change.
 
 use std::sync::Arc;
 
@@ -17,16 +17,16 @@ pub(super) const QUEUE: usize = 256;
 
 /// Keeps state that follows from the metadata: partitions, caches.
 pub trait Subscriber {
-    /// The image has changed. The next change comes when the future is done; answers that depend on it wait too.
+    /// Applies a new image. The next image and dependent responses wait until the future completes.
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()>;
 }
 
-/// What became committed at once.
+/// The images and responses of one commit.
 #[derive(Default)]
 pub(super) struct Publication {
     pub images: Vec<Loaded>,
     pub answers: Vec<Box<dyn Question>>,
-    /// Told when all of it is carried out.
+    /// Notified when the publication is complete.
     pub done: Option<oneshot::Sender<()>>,
 }
 

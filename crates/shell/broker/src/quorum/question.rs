@@ -1,23 +1,23 @@
-//! A question to the controller, together with the way back for its answer.
+//! A controller operation together with its reply channel.
 
 use headwater_controller::{Context, Controller, Decision, Operation};
 use headwater_runtime::sync::oneshot;
 
 use super::error::SubmitError;
 
-/// A question whose operation only the asking side needs to know.
+/// A type-erased controller operation.
 pub(super) trait Question: Send {
-    /// Decides, and keeps the answer until it may leave.
+    /// Decides on the operation and stores the result until the commit.
     fn decide(&mut self, controller: &Controller, context: &Context) -> Decision<()>;
 
-    /// Nothing came of it.
+    /// Fails the operation.
     fn refuse(self: Box<Self>, error: SubmitError);
 
-    /// Everything that was decided is committed and published: the answer leaves.
+    /// Sends the result, once the decision is committed and published.
     fn answer(self: Box<Self>);
 }
 
-/// What answers an operation, or why nothing does.
+/// The result of an operation.
 pub(super) type Answer<O> = Result<<O as Operation>::Answer, SubmitError>;
 
 /// An operation on its way through the driver.
@@ -27,7 +27,7 @@ struct Asked<O: Operation> {
     reply: oneshot::Sender<Answer<O>>,
 }
 
-/// A question, and where its answer comes out.
+/// Wraps an operation for the driver, and returns the receiver for its result.
 pub(super) fn ask<O: Operation>(operation: O) -> (Box<dyn Question>, oneshot::Receiver<Answer<O>>) {
     let (reply, answer) = oneshot::channel();
     (Box::new(Asked { operation, answer: Err(SubmitError::NotController), reply }), answer)
@@ -39,13 +39,13 @@ impl<O: Operation> Question for Asked<O> {
     }
 
     fn refuse(self: Box<Self>, error: SubmitError) {
-        // The asking task may have ended.
+        // The caller may have stopped waiting.
         let _ = self.reply.send(Err(error));
     }
 
     fn answer(self: Box<Self>) {
         let Self { answer, reply, .. } = *self;
-        // The asking task may have ended.
+        // The caller may have stopped waiting.
         let _ = reply.send(answer);
     }
 }

@@ -18,9 +18,9 @@ use headwater_runtime::{Runtime, Tick};
 
 use super::config::QuorumConfig;
 
-/// Idle connections, and addresses that do not answer, are remembered up to this number. The oldest is given up.
+/// The most idle connections, and unresponsive addresses, that are kept. The oldest is evicted.
 const MOST: usize = 32;
-/// More than any answer: the first batch comes whole, and is as long as a batch of metadata may be.
+/// The response size limit. It must fit the largest metadata batch, because the first batch is always sent whole.
 const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 pub(super) struct QuorumLinks {
@@ -32,7 +32,7 @@ struct Pool {
     runtime: Runtime,
     config: Rc<LinkConfig>,
     idle: RefCell<VecDeque<(HostPort, Link)>>,
-    /// Why addresses did not answer the last time. The log tells each reason once.
+    /// The last error of each unresponsive address, so that each cause is logged once.
     silent: RefCell<VecDeque<(HostPort, LinkErrorKind)>>,
     responses: mpsc::Sender<Event>,
 }
@@ -58,7 +58,7 @@ impl QuorumLinks {
         }
     }
 
-    /// Sends a request; [`QuorumLinks::response`] gives what comes of it.
+    /// Sends a request; [`QuorumLinks::response`] returns the outcome.
     pub(super) fn send(&self, id: RequestId, to: HostPort, request: Request) {
         let pool = Rc::clone(&self.pool);
         self.pool.runtime.spawn_detached("quorum request", async move {
@@ -81,7 +81,7 @@ impl QuorumLinks {
 
 impl Pool {
     async fn ask(&self, to: &HostPort, request: &Request, deadline: Tick) -> Result<Response, NoResponse> {
-        // Whether the process is gone or only an old connection, a new one tells. Every request of the quorum can be repeated.
+        // If a pooled connection fails, a new one shows whether the process is down. All quorum requests are safe to repeat.
         if let Some(link) = take(&self.idle, to)
             && let Ok(response) = exchange(&link, request, deadline).await
         {
@@ -120,7 +120,7 @@ impl Pool {
     }
 
     fn failed(&self, to: &HostPort, error: &LinkError) {
-        // They lead to the same process, and each would take its time to fail.
+        // Drop the other pooled connections to this address; each would take time to fail.
         self.idle.borrow_mut().retain(|(address, _)| address != to);
         if take(&self.silent, to) != Some(error.kind) {
             tracing::warn!(address = %to, %error, "a controller does not respond");
@@ -166,7 +166,7 @@ async fn exchange(link: &Link, request: &Request, deadline: Tick) -> Result<Resp
     })
 }
 
-/// One question and its answer, in the highest version that both sides know.
+/// Sends one request in the highest common version and returns the response.
 pub(super) async fn send<R: headwater_protocol::Request>(
     link: &Link,
     request: &R,

@@ -1,4 +1,4 @@
-//! Between metadata records and batches of the log.
+//! Converts between metadata records and record batches.
 
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::metadata::MetadataRecord;
@@ -7,9 +7,9 @@ use headwater_records::{BatchBuilder, BatchOptions, BatchView, Scratch};
 
 /// Records of one batch at most (`QuorumController.MAX_RECORDS_PER_BATCH`).
 pub(crate) const MAX_RECORDS_PER_BATCH: usize = 10_000;
-/// A batch of several that is built is closed at this size, in bytes.
+/// The size in bytes at which non-atomic records start a new batch.
 const BATCH_BYTES: usize = 1 << 20;
-/// More than this is in no batch of the metadata log, uncompressed, in bytes.
+/// The limit on the uncompressed size of a metadata batch, in bytes.
 const MAX_RECORDS_BYTES: usize = 8 * MAX_BATCH_BYTES;
 
 /// A batch that is ready to be appended, with the records it holds.
@@ -73,7 +73,7 @@ pub(crate) fn encode_one(
     Ok(writer.into_bytes())
 }
 
-/// The records of a batch of the application; where one cannot be read, its place in the batch and why.
+/// Decodes a non-control batch. An error has the index of the bad record and the reason.
 pub(crate) fn decode(batch: &BatchView<'_>) -> Result<Vec<MetadataRecord>, (usize, String)> {
     let mut space = Vec::new();
     let iterator = batch

@@ -34,13 +34,13 @@ use super::storage::{self, StoredSnapshot};
 /// Pause before a sync is tried again for which no file could be opened.
 const SYNC_AGAIN: Duration = Duration::from_millis(100);
 
-/// A batch of the active controller on this node. It stays in memory until it is committed, so nobody reads and applies it again.
+/// A batch of the local active controller. It is kept in memory until the commit, so it need not be read and applied again.
 pub(super) struct ProposedBatch {
     pub info: Batch,
     pub records: Vec<MetadataRecord>,
     /// Size in the log.
     pub bytes: u64,
-    /// The controller that has applied it.
+    /// The controller state after this batch.
     pub controller: Controller,
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Synced {
     result: Result<(), LogError>,
 }
 
-/// What has come of something that the replica began.
+/// The completion of an asynchronous operation of the replica.
 pub(super) enum Outcome {
     Synced(Synced),
     SnapshotWritten,
@@ -60,9 +60,9 @@ pub(super) enum Outcome {
 pub(super) struct Replica {
     pub(super) runtime: Runtime,
     pub(super) raft: Raft<MetadataLog>,
-    /// Not committed yet, ascending. Empty unless this node leads.
+    /// The uncommitted batches in offset order. Empty unless this node leads.
     pub(super) proposed: VecDeque<ProposedBatch>,
-    /// A snapshot of the leader that has taken the log's place, and is not loaded yet.
+    /// A snapshot from the leader that has replaced the log and is not loaded yet.
     pub(super) installed: Option<(SnapshotId, StoredSnapshot)>,
     directory: Arc<LogDirectory>,
     snapshots: Snapshots,
@@ -72,7 +72,7 @@ pub(super) struct Replica {
     warnings: LineLimit,
 }
 
-/// This moment, for the machine.
+/// The current time and a random number, as input for the Raft state machine.
 pub(super) fn now(runtime: &Runtime) -> Now {
     Now {
         monotonic_ms: runtime.now().as_millis().cast_signed(),
@@ -102,12 +102,12 @@ impl Replica {
         }
     }
 
-    /// The log's end, with what is not committed.
+    /// The log end offset, including uncommitted records.
     pub(super) fn end_offset(&self) -> Offset {
         self.raft.log().end().offset
     }
 
-    /// When it has something to do by itself.
+    /// The next Raft or snapshot timer.
     pub(super) fn deadline(&self) -> Tick {
         let at = |ms: i64| Tick::default() + Duration::from_millis(u64::try_from(ms).unwrap_or(0));
         self.raft.deadline_ms().map_or(Tick::NEVER, at).min(self.snapshots.deadline(self.raft.log()))
@@ -167,7 +167,7 @@ impl Replica {
         Ok(outcome?)
     }
 
-    /// Takes a request of another node.
+    /// Handles a Raft request from another node.
     pub(super) async fn serve(
         &mut self,
         request: Request,
@@ -208,7 +208,7 @@ impl Replica {
                     self.replies.answer_with_snapshot(ticket, response, id, bytes);
                 }
                 Action::StoreSnapshot { id, position, bytes, is_last } => {
-                    // One of this node's own must not come to an end later, or share the file.
+                    // Wait for a local snapshot in progress: it must not finish later or write to the same file.
                     self.snapshots.finish(self.raft.log_mut()).await;
                     let disk = Arc::clone(&self.directory.disk);
                     self.directory
@@ -230,7 +230,7 @@ impl Replica {
         Ok(())
     }
 
-    /// A snapshot of the leader takes the place of the log and of all other snapshots.
+    /// Replaces the log and all other snapshots with a snapshot from the leader.
     async fn install(&mut self, id: SnapshotId) -> Result<(), QuorumError> {
         let disk = Arc::clone(&self.directory.disk);
         let read = move || {
@@ -312,7 +312,7 @@ impl Replica {
         }
     }
 
-    /// Takes in a written snapshot and starts the next one if it is due.
+    /// Registers a completed snapshot and starts the next one if it is due.
     pub(super) async fn maintain_snapshots(&mut self, loader: &mut MetadataLoader) {
         let (bytes, image) = loader.take_progress();
         self.snapshots.progressed(bytes, image);
@@ -326,8 +326,8 @@ impl Replica {
     }
 }
 
-/// Waits for what a receiver brings, for ever if there is none. A job that is dropped before it runs belongs to a node that
-/// has ended, and this task ends with it.
+/// Awaits a receiver, or never resolves if there is none. A job is dropped without running only when the node has stopped, which ends
+/// this task too.
 pub(super) async fn received<T>(receiver: &mut Option<oneshot::Receiver<T>>) -> T {
     match receiver {
         Some(receiver) => match receiver.await {

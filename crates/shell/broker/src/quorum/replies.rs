@@ -22,7 +22,7 @@ use headwater_storage::log_directory::LogDirectory;
 use super::error::QuorumError;
 use super::{metadata_log, storage};
 
-/// Whoever has asked may be gone: then nobody misses the response.
+/// The reply channels of pending Raft requests. A response is discarded if its requester has gone.
 pub(super) struct Replies {
     runtime: Runtime,
     directory: Arc<LogDirectory>,
@@ -42,7 +42,7 @@ impl Replies {
         Ticket(self.next_ticket)
     }
 
-    /// The replica is in this epoch now.
+    /// Records the replica's current epoch.
     pub(super) fn enter(&self, epoch: LeaderEpoch) {
         self.epoch.set(epoch);
     }
@@ -67,7 +67,7 @@ impl Replies {
             let read = move || slice?.map_or_else(|| Ok(Vec::new()), |slice| metadata_log::read(&slice));
             let partition = &mut response.responses[0].partitions[0];
             match directory.io.run(read).await {
-                // Under another leader the log may have been truncated, and other records may lie in that place.
+                // After a leader change the log may have been truncated, so the range may hold different records.
                 _ if epoch.get().0 != partition.current_leader.leader_epoch => {
                     partition.error_code = ErrorCode::NotLeaderOrFollower.code();
                 }

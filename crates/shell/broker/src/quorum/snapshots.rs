@@ -1,4 +1,4 @@
-//! When a snapshot is taken, writing it, and what it lets go (`SnapshotGenerator`, `KafkaMetadataLog.maybeClean`).
+//! Schedules and writes snapshots, and deletes the data that they replace (`SnapshotGenerator`, `KafkaMetadataLog.maybeClean`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use super::storage;
 
 type Written = Result<SnapshotInfo, QuorumError>;
 
-/// The way to the next snapshot.
+/// Tracks the progress toward the next snapshot.
 pub(super) struct Snapshots {
     bytes_limit: u64,
     interval: Duration,
@@ -46,7 +46,7 @@ impl Snapshots {
         }
     }
 
-    /// Bytes of the log became committed, and there may be a later image to take a snapshot of.
+    /// Records newly committed bytes and, if given, a newer image to snapshot.
     pub(super) fn progressed(&mut self, bytes: u64, image: Option<Image>) {
         self.bytes_since += bytes;
         if let Some(image) = image {
@@ -54,7 +54,7 @@ impl Snapshots {
         }
     }
 
-    /// When time alone asks for a snapshot.
+    /// When the next time-based snapshot is due.
     pub(super) fn deadline(&self, log: &MetadataLog) -> Tick {
         let by_time = self.writing.is_none() && !self.interval.is_zero() && self.has_news(log);
         if by_time { self.last_at + self.interval } else { Tick::NEVER }
@@ -105,7 +105,7 @@ impl Snapshots {
         false
     }
 
-    /// Takes in a written snapshot and starts the next one if it is due.
+    /// Registers a completed snapshot and starts the next one if it is due.
     pub(super) async fn maintain(
         &mut self,
         runtime: &Runtime,

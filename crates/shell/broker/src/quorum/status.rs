@@ -1,38 +1,35 @@
-//! How the quorum stands, for the rest of the node.
+//! The quorum status, for the rest of the node.
 
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_raft::{Replication, VoterSet};
 
-/// What every node knows. It changes with elections and voters, not with records.
+/// The quorum state that every node has. It changes with elections and voters, not with records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QuorumStatus {
-    /// The epoch.
     pub epoch: LeaderEpoch,
-    /// Its leader, if known.
+    /// The leader of the current epoch, if known.
     pub leader_id: Option<NodeId>,
-    /// Whom this node has voted for in it.
+    /// The candidate that this node voted for in the current epoch.
     pub voted_id: Option<NodeId>,
     /// The active controller is on this node.
     pub is_active: bool,
     /// This node is in the latest voter set, with its current directory.
     pub is_voter: bool,
-    /// This node votes, and no other.
+    /// This node is the only voter.
     pub is_only_voter: bool,
-    /// How many vote.
+    /// The number of voters.
     pub voters: usize,
-    /// The committed level of `kraft.version`, which no image has: it is the quorum's own.
+    /// The committed level of `kraft.version`. It is Raft state, so metadata images lack it.
     pub kraft_version: i16,
 }
 
-/// What only the leader knows.
+/// The quorum state that only the leader has.
 #[derive(Clone, Debug)]
 pub struct QuorumDescription {
-    /// Its epoch.
     pub epoch: LeaderEpoch,
     /// Records below it are committed; `None` until the epoch is established.
     pub high_watermark: Option<Offset>,
-    /// Who votes.
     pub voters: VoterSet,
-    /// How far the replicas are.
+    /// The replication progress of each replica.
     pub replication: Replication,
 }

@@ -16,14 +16,14 @@ use super::error::QuorumError;
 use super::records;
 use headwater_log::disk::{read_whole, replace_whole};
 
-/// Longer than any `quorum-state`, in bytes.
+/// The read limit, larger than any valid `quorum-state` file.
 const MAX_QUORUM_STATE_BYTES: u64 = 1 << 20;
 
 fn path(file: &str) -> String {
     format!("{METADATA_DIR}/{file}")
 }
 
-/// Makes the folder of the metadata log if it is not there.
+/// Creates the metadata log's directory if it is missing.
 pub(crate) fn create_folder(disk: &dyn Disk) -> Result<(), QuorumError> {
     let failed = || QuorumError::io(format!("creating {METADATA_DIR}"));
     if !disk.exists(METADATA_DIR).map_err(failed())? {
@@ -33,7 +33,7 @@ pub(crate) fn create_folder(disk: &dyn Disk) -> Result<(), QuorumError> {
     Ok(())
 }
 
-/// What `quorum-state` says; `None` if there is no such file.
+/// Reads `quorum-state`; `None` if the file does not exist.
 pub(crate) fn read_election(disk: &dyn Disk) -> Result<Option<ElectionState>, QuorumError> {
     let bytes = read_whole(disk, &path(FILE_NAME), MAX_QUORUM_STATE_BYTES)
         .map_err(QuorumError::io(format!("reading {}", path(FILE_NAME))))?;
@@ -53,7 +53,7 @@ pub(crate) fn write_election(
         .map_err(QuorumError::io(format!("writing {}", path(FILE_NAME))))
 }
 
-/// The finished checkpoints in ascending order. What an interrupted writer or remover left is removed.
+/// Lists the complete snapshots in ascending order, and removes files left by an interrupted write or deletion.
 pub(crate) fn list_snapshots(disk: &dyn Disk) -> Result<Vec<SnapshotId>, QuorumError> {
     let entries = disk.list(METADATA_DIR).map_err(QuorumError::io(format!("listing {METADATA_DIR}")))?;
     let mut snapshots = Vec::new();

@@ -21,15 +21,15 @@ pub(super) struct Wiring {
     pub handle: QuorumHandle,
     pub messages: mpsc::Receiver<Message>,
     pub outlets: Outlets,
-    /// Ends when nobody publishes any more.
+    /// The publisher task, which ends when the driver drops its sender.
     pub publisher: TaskHandle<()>,
     pub first_image: oneshot::Receiver<()>,
 }
 
-/// What the task tells.
+/// The output channels of the quorum task.
 pub(super) struct Outlets {
     pub publications: mpsc::Sender<Publication>,
-    /// To be told when the first image is published.
+    /// Notified when the first image is published.
     pub first_image: Option<oneshot::Sender<()>>,
     status: watch::Sender<QuorumStatus>,
     location: watch::Sender<Location>,
@@ -74,7 +74,7 @@ impl Wiring {
 }
 
 impl Outlets {
-    /// Tells what has changed.
+    /// Publishes changes of the quorum status, the controller's location and the log end offset.
     pub(super) fn tell(&self, raft: &Raft<MetadataLog>, is_active: bool) {
         self.log_end_offset.store(raft.log().end().offset.0, Ordering::Release);
         let (election, role) = (raft.election(), raft.role());

@@ -1,5 +1,5 @@
-//! Asks the controller for changes of the in-sync replicas (`AlterPartitionManager`): of all partitions that this node leads, in one
-//! request. What is to change, and what an answer means, decides `core/replica`.
+//! Requests ISR changes for all partitions that this node leads, batched into one AlterPartition (`AlterPartitionManager`).
+//! `core/replica` decides on the changes and interprets the responses.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use headwater_storage::partition::{EligibleBrokers, Partition};
 
 use crate::broker::Broker;
 
-/// Time between two looks for replicas that have caught up or fallen behind.
+/// The interval between checks for replicas that have caught up or are lagging.
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// A proposal that the controller has not decided.
@@ -21,7 +21,7 @@ struct Proposed {
     partition: Arc<Partition>,
     epoch: LeaderEpoch,
     proposal: Proposal,
-    /// A replica is to join; else some are to leave.
+    /// Whether the ISR expands or shrinks.
     expands: bool,
 }
 
@@ -31,7 +31,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     let mut images = broker.quorum.images();
     let mut brokers = images.get().cluster.clone();
     loop {
-        // A broker that has gone holds high watermarks back until partitions hear that it is not eligible.
+        // Wake on broker changes: a lost broker holds back high watermarks until the partitions learn that it is ineligible.
         let changed = images.wait_for(|image| image.cluster != brokers);
         match broker.runtime.timeout(INTERVAL, changed).await {
             Ok(Ok(image)) => brokers = image.cluster.clone(),
@@ -57,14 +57,14 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     }
 }
 
-/// Brokers that may be in sync: registered, not fenced, and not about to stop.
+/// The brokers eligible for an ISR: registered, unfenced, and not in controlled shutdown.
 pub(crate) fn eligible(broker: &Broker) -> EligibleBrokers {
     let image = broker.image();
     let active = image.cluster.brokers().filter(|known| image.cluster.is_active(known.id));
     Arc::new(active.map(|known| (known.id, known.epoch)).collect())
 }
 
-/// What the controller said, or why it said nothing.
+/// Sends the proposals in one AlterPartition request.
 async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionResponse, ErrorCode> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
     for Proposed { partition, epoch, proposal, .. } in proposed {
@@ -87,7 +87,7 @@ async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionRes
     let answer = broker.quorum.ask(request).await.map_err(|_| ErrorCode::NetworkException)?;
     match ErrorCode::from_code(answer.error_code) {
         ErrorCode::None => Ok(answer),
-        // Such as STALE_BROKER_EPOCH: the same is asked again.
+        // After a top-level error such as STALE_BROKER_EPOCH, the same proposals are retried.
         error => {
             tracing::warn!(error = error.name(), "the controller rejected AlterPartition; retrying");
             Err(ErrorCode::NetworkException)

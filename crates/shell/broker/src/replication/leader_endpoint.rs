@@ -1,4 +1,4 @@
-//! The connection to one leader, and what is asked there (`RemoteLeaderEndPoint`).
+//! A follower's connection and requests to one leader (`RemoteLeaderEndPoint`).
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use headwater_protocol::{Message as _, Reader, Request};
 use headwater_replica::Ask;
 use headwater_runtime::Runtime;
 
-/// `socket.connection.setup.timeout.ms` and its most, by default.
+/// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
 const SETUP: (u64, u64) = (10_000, 30_000);
 /// The first batch comes whole, however large it is.
 const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
@@ -27,25 +27,25 @@ const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
 /// Which end of a log is asked for (`ListOffsetsRequest`).
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LogBound {
-    /// Its end; to a replica a leader does not name the high watermark.
+    /// The log end offset, which a follower gets instead of the high watermark.
     Latest = -1,
-    /// Its start.
+    /// The log start offset.
     Earliest = -2,
 }
 
-/// A leader's answer. Its records stay in the frame in which they came, and are written to the logs from there.
+/// A Fetch response. Its records stay in the received frame and are appended from there.
 pub(super) struct Fetched {
-    /// With `Records::InPlace`, counted from where the body begins.
+    /// Its `Records::InPlace` positions are relative to the start of the response body.
     pub response: FetchResponse,
     pub answer: Arc<Answer>,
 }
 
-/// There is one question at a time.
+/// A connection to a leader, with one request in flight at a time.
 pub(super) struct LeaderEndpoint {
     runtime: Runtime,
     link: Rc<LinkConfig>,
     destination: Destination,
-    /// The asking node.
+    /// This follower's node id.
     node_id: NodeId,
 }
 
@@ -59,7 +59,7 @@ impl LeaderEndpoint {
     ) -> Self {
         let link = LinkConfig {
             client_id: format!("broker-{node_id}-fetcher-{number}"),
-            // Replicas go by `metadata.version`.
+            // Followers choose request versions by `metadata.version`.
             asks_versions: false,
             max_in_flight: 1,
             request_timeout_ms: SETUP.0,
@@ -78,12 +78,12 @@ impl LeaderEndpoint {
         }
     }
 
-    /// Closes the connection, so that the next question does not wait behind the last.
+    /// Closes the connection, so that the next request does not wait for an abandoned one.
     pub(super) fn disconnect(&mut self) {
         self.destination = Destination::new(self.destination.address().clone());
     }
 
-    /// Fetches what is asked for. `broker_epoch` is that of this node's registration.
+    /// Sends a Fetch request. `broker_epoch` is that of this node's registration.
     pub(super) async fn fetch(
         &mut self,
         ask: Ask,
@@ -125,7 +125,7 @@ impl LeaderEndpoint {
         Ok(Fetched { response, answer: Arc::new(answer) })
     }
 
-    /// Where the log of a partition begins or ends at the leader, in the epoch in which it is followed.
+    /// Requests a partition's log start or end offset from the leader of `epoch`.
     pub(super) async fn offset(
         &mut self,
         partition: &TopicPartition,
@@ -160,7 +160,7 @@ impl LeaderEndpoint {
         request: R,
         values: &ReplicaFetchValues,
     ) -> Result<Answer, String> {
-        // Whoever fetches pauses after a failure.
+        // No reconnect back-off here: the fetcher backs off after a failure.
         let link = self.destination.link(&self.runtime, &self.link, Backoff::new(0, 0));
         let link = link.map_err(|_| "not connected".to_owned())?;
         let deadline = self.runtime.now() + values.socket_timeout;

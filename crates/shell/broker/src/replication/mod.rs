@@ -5,11 +5,11 @@
 //! fetch from the leader (leader_endpoint.rs) → append, truncate (partition_change.rs, storage) → synced → fetch
 //! ```
 //!
-//! Where this node leads, the others fetch here (`api/fetch`), and `isr.rs` keeps the controller up to date about who is in sync.
+//! For partitions that this node leads, followers fetch through `api/fetch`, and `isr.rs` sends ISR changes to the controller.
 //! `handover.rs` takes replicas with a full disk or a damaged log out of the ISR.
 //!
-//! What is to be followed is found anew after each change of the metadata, beside them: neither a disk nor a leader that hangs
-//! holds them up. What a fetcher still has under way for an older epoch is refused by the partition itself.
+//! Fetcher assignments are recomputed after each metadata change in a separate task, so that a hung disk or leader does not delay the
+//! metadata. The partition itself rejects a fetcher's in-flight work for an older epoch.
 
 pub(crate) mod handover;
 pub(crate) mod isr;
@@ -31,15 +31,15 @@ use crate::broker::Broker;
 use crate::inter_broker::Neighbor;
 use replica_fetcher::ReplicaFetcher;
 
-/// A leader, and which of the connections to it.
+/// A leader's id and the index of a fetcher for it.
 type FetcherId = (NodeId, u32);
 
-/// What one fetcher follows.
+/// The leader and partitions assigned to one fetcher.
 #[derive(Clone)]
 struct Assignment {
     /// Where the leader listens.
     leader: HostPort,
-    /// The partitions, each in the epoch in which it follows.
+    /// The partitions, each with its leader epoch.
     partitions: Arc<BTreeMap<TopicIdPartition, (LeaderEpoch, Arc<Partition>)>>,
 }
 
@@ -63,7 +63,7 @@ impl PartialEq for Assignment {
     }
 }
 
-/// A fetcher's task; ends with this.
+/// A fetcher's task; aborted on drop.
 struct Running {
     assigned: watch::Sender<Assignment>,
     task: TaskHandle<()>,
@@ -103,7 +103,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     }
 }
 
-/// Who is to be followed, and in what.
+/// Assigns the follower partitions to fetchers.
 fn assignments(broker: &Broker, image: &Image) -> BTreeMap<FetcherId, Assignment> {
     let fetchers = broker.config.current().replica_fetch().fetchers;
     let mut followed: BTreeMap<FetcherId, BTreeMap<_, _>> = BTreeMap::new();
@@ -123,7 +123,7 @@ fn assignments(broker: &Broker, image: &Image) -> BTreeMap<FetcherId, Assignment
     followed.into_iter().filter_map(with_address).collect()
 }
 
-/// Which of the fetchers of a leader has the partition. Those of one topic are dealt out in turn.
+/// The index of a partition's fetcher. The partitions of one topic are assigned round-robin.
 pub(crate) fn spread(id: &TopicIdPartition, fetchers: u32) -> u32 {
     let topic = (id.topic_id.0 >> 64) as u32;
     topic.wrapping_add(id.partition.0.unsigned_abs()) % fetchers

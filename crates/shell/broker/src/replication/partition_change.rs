@@ -1,4 +1,4 @@
-//! What a leader's answer does to one log. Runs on an I/O thread of its directory.
+//! Applies a leader's Fetch response to one log. Runs on an I/O thread of the log's directory.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use headwater_link::Answer;
 use headwater_replica::{LogEnd, Reset, truncation_offset};
 use headwater_storage::partition::{FollowError, LeaderOffsets, Partition, Purpose};
 
-/// What is to be done with a log.
+/// A change to a follower's log.
 pub(super) enum Change {
     /// The records at this place of the response's body were fetched from `from` on. Without a `purpose` they continue the log.
     Records {
@@ -20,9 +20,9 @@ pub(super) enum Change {
     },
     /// The leader's log starts here.
     LogStart(Offset),
-    /// It parts from the leader's.
+    /// The log diverges from the leader's and must be truncated.
     Truncate(LogEnd),
-    /// The leader's log has other bounds.
+    /// The fetch offset is outside the leader's log.
     Reset(Reset),
 }
 
@@ -34,7 +34,6 @@ pub(super) struct PartitionChange {
 }
 
 impl PartitionChange {
-    /// Carries the change out.
     pub(super) fn run(self, now_ms: i64) -> Result<(), FollowError> {
         let Self { partition, epoch, change } = self;
         let log_end = partition.extent().1;

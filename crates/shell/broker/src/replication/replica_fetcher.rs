@@ -1,7 +1,7 @@
 //! Fetches from one leader, round after round (`ReplicaFetcherThread`).
 //!
-//! A round asks for all partitions that have on disk what came before, and ends when what comes is in their logs. Which partitions are
-//! asked for, and what follows from an answer, decides [`Fetcher`].
+//! A round fetches all partitions whose earlier records are on disk, and ends when the new records are appended. [`Fetcher`] selects
+//! the partitions and interprets the responses.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -27,7 +27,7 @@ use super::leader_endpoint::{Fetched, LeaderEndpoint, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use crate::broker::Broker;
 
-/// How long a fetch may still take when there are new partitions to follow. After that it is taken to wait for records.
+/// How long an in-flight fetch may continue after partitions are added. Then it is assumed to be a long poll and is abandoned.
 const FETCH_GRACE: Duration = Duration::from_millis(20);
 
 type Positions = BTreeMap<TopicIdPartition, Position>;
@@ -77,7 +77,7 @@ impl ReplicaFetcher {
         loop {
             let before = std::mem::replace(&mut self.assigned, self.changes.get_and_update());
             if self.assigned.adds_to(&before) {
-                // A session tells a high watermark once, and a partition in a new epoch has forgotten or dropped it.
+                // Start a new session: a session reports each high watermark once, and a partition in a new epoch has lost it.
                 self.machine.given_up();
             }
             self.endpoint.move_to(&self.assigned.leader);
@@ -108,7 +108,7 @@ impl ReplicaFetcher {
         }
     }
 
-    /// Fetches, or gives that up for partitions that have come since: their producers wait for this replica.
+    /// Fetches, or abandons the fetch if partitions are added meanwhile, because their producers wait for this replica.
     async fn fetch(&mut self, ask: Ask) -> Option<Result<Fetched, String>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
         let max_wait_ms = self.machine.max_wait_ms(self.values.max_wait_ms, self.now_ms());
@@ -129,7 +129,7 @@ impl ReplicaFetcher {
         None
     }
 
-    /// From where on partitions can be asked for. Waits until what came before is on disk, where that is promised.
+    /// The fetch position of each partition. First waits for earlier appends to be synced, if durability requires that.
     async fn positions(&mut self) -> Positions {
         loop {
             let (mut positions, mut syncing) = (Positions::new(), Vec::new());
@@ -137,7 +137,7 @@ impl ReplicaFetcher {
             for (id, epoch) in self.machine.ready(self.now_ms()) {
                 let Some((_, partition)) = self.assigned.partitions.get(&id) else { continue };
                 match partition.following(epoch) {
-                    // It is asked for again when less was copied of late.
+                    // A throttled partition is skipped until the replication rate drops.
                     Following::From(_) if self.is_held_back(partition) => {}
                     Following::From(position) => {
                         let position = Position {
@@ -157,7 +157,7 @@ impl ReplicaFetcher {
                         self.purposes.insert(id, purpose);
                     }
                     Following::Syncing(synced) => syncing.push(synced),
-                    // The next assignment says what it does instead.
+                    // The partition no longer follows in this epoch; the next assignment reflects that.
                     Following::Ended => {}
                 }
             }
@@ -165,13 +165,13 @@ impl ReplicaFetcher {
                 return positions;
             }
             for synced in syncing {
-                // Who is told of a failure finds another role.
+                // If the sync failed, the partition is no longer a follower.
                 let _ = synced.await;
             }
         }
     }
 
-    /// Whether a partition rests because too much was copied of late. One that has everything goes on, to stay in sync.
+    /// Whether the replication throttle pauses a partition. One without lag is exempt, so that it stays in sync.
     fn is_held_back(&self, partition: &Partition) -> bool {
         self.is_throttled(partition)
             && partition.lag().is_some_and(|lag| lag > 0)
@@ -182,7 +182,7 @@ impl ReplicaFetcher {
         partition.settings().is_throttled_follower(partition.id.partition, self.broker.node_id)
     }
 
-    /// Waits for other partitions, or for the end of a pause.
+    /// Waits for a new assignment or the end of a back-off.
     async fn rest(&mut self) {
         let most = self.now_ms() + self.values.backoff_ms.max(1);
         let until = self.machine.pause_ends_ms().map_or(most, |ends| ends.min(most));
@@ -206,7 +206,7 @@ impl ReplicaFetcher {
         self.carry_out(changes).await;
     }
 
-    /// What the answer about one partition does to its log.
+    /// Converts one partition's Fetch result into a change to its log.
     async fn change(
         &mut self,
         id: &TopicIdPartition,
@@ -255,7 +255,7 @@ impl ReplicaFetcher {
                 }
             }
             Step::Truncate(diverging) => {
-                // The high watermark of this answer says nothing of this log, and only a new session tells it again.
+                // This response's high watermark does not apply to a diverged log, and only a new session repeats it.
                 self.machine.given_up();
                 Change::Truncate(diverging)
             }
@@ -278,7 +278,7 @@ impl ReplicaFetcher {
         Some(PartitionChange { partition, epoch, change })
     }
 
-    /// The leader does not have what was asked for: where its log begins and ends says how to go on.
+    /// Handles OFFSET_OUT_OF_RANGE: decides how to continue from the leader's log start and end offsets.
     async fn reset(&mut self, partition: &Partition, position: &Position) -> Result<Change, String> {
         let (name, epoch, version) = (&partition.name, position.leader_epoch, self.version());
         let end = self.endpoint.offset(name, epoch, LogBound::Latest, &self.values, version).await?;
@@ -316,7 +316,7 @@ impl ReplicaFetcher {
             for ((id, offset), name, outcome) in share.await.unwrap_or_default() {
                 let Err(error) = outcome else { continue };
                 match error {
-                    // The next round looks again.
+                    // The next round reads the partition's state again.
                     FollowError::Outdated => continue,
                     FollowError::NoSpace => {
                         self.machine.pause(&id, self.now_ms());

@@ -1,4 +1,4 @@
-//! Which brokers have a connection to this controller. A connection is a broker's from the first heartbeat that is taken from it.
+//! Tracks which brokers are connected to this controller. A connection counts as a broker's from its first accepted heartbeat.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -9,7 +9,7 @@ use headwater_runtime::sync::{lock, watch};
 /// One process of a broker: its id and its epoch.
 pub type Incarnation = (NodeId, i64);
 
-/// Cheap to clone.
+/// The number of open connections per broker process. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct BrokerConnections(watch::Sender<BTreeMap<Incarnation, usize>>);
 
@@ -30,7 +30,7 @@ impl Default for BrokerConnections {
 }
 
 impl BrokerConnections {
-    /// A heartbeat was taken from the connection that has `heard`.
+    /// Records an accepted heartbeat on the connection that owns `heard`.
     pub fn count(&self, heard: &HeardBrokers, incarnation: Incarnation) {
         let mut heard = lock(&heard.0);
         if heard.get(&incarnation.0).is_none_or(|known| known.incarnation != incarnation) {
@@ -45,7 +45,7 @@ impl BrokerConnections {
         self.0.get().into_keys().filter(|(id, _)| *id == broker).map(|(_, epoch)| epoch).max()
     }
 
-    /// Waits until a process has a connection, or has none.
+    /// Waits until a broker process is connected or disconnected, according to `is_connected`.
     pub async fn until(&self, incarnation: Incarnation, is_connected: bool) {
         // There is no error while `self` can send.
         let _ = self.0.subscribe().wait_for(|open| open.contains_key(&incarnation) == is_connected).await;

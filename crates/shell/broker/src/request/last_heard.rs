@@ -1,14 +1,14 @@
-//! How old a request can be.
+//! Bounds the age of a transactional request.
 //!
-//! TCP delivers a request long after its sender has given the connection up and gone on over another one. In the first protocol of
-//! transactions nothing in an EndTxn or a marker says which transaction it ends, so a late one would end the next (KAFKA-17754). One that
-//! may be late is refused with an error that is retried: a sender that is still there asks again, and one that has gone does not.
+//! TCP can deliver a request long after its sender has abandoned the connection and continued on another. In transaction protocol v1 an
+//! EndTxn or a marker does not identify its transaction, so a late one would end the next (KAFKA-17754). A possibly late request gets a
+//! retriable error, which only a sender that still uses the connection retries.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-/// When a connection was opened, or last got an answer about a transaction, by the wall clock. Senders have one such request under way
-/// at a time, so the next was sent later. Clones share it.
+/// The wall-clock time at which a connection was opened or last got a transactional response. Senders have one such request in flight
+/// at a time, so the next one was sent later. Clones share the value.
 #[derive(Clone, Debug, Default)]
 pub struct LastHeard(Arc<AtomicI64>);
 

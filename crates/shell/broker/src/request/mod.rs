@@ -1,4 +1,4 @@
-//! What a connection gives its requests, and what it gets back. Connections and APIs both use it; it knows neither.
+//! The request context and response types. Connections and API handlers both use them; this module depends on neither.
 
 mod broker_connections;
 mod close_hook;
@@ -18,7 +18,7 @@ pub use response::{Piece, Response};
 pub use session::Session;
 pub(crate) use silences::Silences;
 
-/// What is reached through a listener.
+/// The role that a listener serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// A broker: clients and other brokers come here.

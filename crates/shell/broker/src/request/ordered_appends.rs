@@ -6,19 +6,19 @@ use std::sync::{Arc, Mutex};
 use headwater_base::TopicIdPartition;
 use headwater_runtime::sync::{lock, oneshot};
 
-/// The appends of one connection that wait, by partition: each is told when the one before it is made.
+/// A connection's waiting appends, by partition. Each is notified when the previous one completes.
 #[derive(Clone, Debug, Default)]
 pub struct OrderedAppends(Arc<Mutex<BTreeMap<TopicIdPartition, oneshot::Receiver<()>>>>);
 
 impl OrderedAppends {
-    /// The append before this one, which may be made already; later ones wait for the sender.
+    /// Queues an append. Returns the previous append's completion signal, if any, and the sender that releases the next one.
     pub(crate) fn enqueue(
         &self,
         partition: TopicIdPartition,
     ) -> (Option<oneshot::Receiver<()>>, oneshot::Sender<()>) {
         let mut waiting = lock(&self.0);
         let before = waiting.remove(&partition);
-        // Not every time: that would be quadratic in the partitions of a request.
+        // Prune only occasionally; pruning every time would be quadratic in the partitions of a request.
         if before.is_none() && waiting.len().is_power_of_two() {
             waiting.retain(|_, made| made.try_recv().is_none());
         }

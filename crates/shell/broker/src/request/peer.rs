@@ -1,4 +1,4 @@
-//! What a connection knows of its other end, and what that may do.
+//! The identity and permissions of a connection's client.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -15,36 +15,35 @@ use crate::client_quotas::KnownLimits;
 pub struct Peer {
     /// Address and port of the other end.
     pub address: SocketAddr,
-    /// The address as ACLs have it.
+    /// The address in the format that ACLs use.
     pub host: Arc<str>,
     /// Name of the listener that accepted it.
     pub listener: Arc<str>,
-    /// What the peer reaches through that listener.
+    /// Whether the listener is a broker listener or a controller listener.
     pub scope: Scope,
-    /// Its login, where the listener asks for one.
+    /// The SASL session, on a SASL listener.
     pub session: Option<Session>,
-    /// Who it is.
+    /// The authenticated principal, or the anonymous one.
     pub principal: Principal,
-    /// It has shown that by a delegation token.
+    /// Whether the client authenticated with a delegation token.
     pub by_delegation_token: bool,
-    /// A broker passes on what it asks, and has looked at that as brokers do.
+    /// Whether a broker forwarded the request, after its own validation.
     pub is_forwarded: bool,
-    /// What decides what it may do.
     pub authorizer: Authorizer,
-    /// What is known of its quotas.
+    /// The client's cached quotas.
     pub limits: KnownLimits,
     /// Appends that wait for a transaction coordinator.
     pub ordered_appends: OrderedAppends,
-    /// How old its next request about a transaction can be.
+    /// Bounds the age of the client's next transactional request.
     pub last_heard: LastHeard,
-    /// The broker that it is, where it sends heartbeats.
+    /// The brokers that have sent heartbeats on this connection.
     pub heard_brokers: HeardBrokers,
     /// Ends its share sessions when the connection closes.
     pub share_sessions: CloseHook,
 }
 
 impl Peer {
-    /// The other end of a connection that a listener has accepted. It has not said who it is.
+    /// The unauthenticated peer of a newly accepted connection.
     #[must_use]
     pub fn accepted(address: SocketAddr, listener: Arc<str>, scope: Scope, authorizer: Authorizer) -> Self {
         let (session, principal) = (None, Principal::anonymous());
@@ -69,13 +68,13 @@ impl Peer {
         }
     }
 
-    /// Whether it has come to the controller itself, not through a broker.
+    /// Whether the client is connected directly to the controller, not through a broker.
     #[must_use]
     pub fn is_at_controller(&self) -> bool {
         self.scope == Scope::Controller && !self.is_forwarded
     }
 
-    /// Whether it may ask about delegation tokens: it has said who it is, and not by one (`KafkaApis.allowTokenRequests`).
+    /// Whether the client may use the delegation token APIs: it is authenticated, but not by a token (`KafkaApis.allowTokenRequests`).
     #[must_use]
     pub fn may_ask_for_tokens(&self) -> bool {
         let is_known =
@@ -87,19 +86,19 @@ impl Peer {
         Client { principal: &self.principal, host: &self.host }
     }
 
-    /// Whether the peer may do an operation with a resource. If not, it is told so, and the log too.
+    /// Whether the peer may perform an operation on a resource. Logs a denial.
     #[must_use]
     pub fn allows(&self, operation: AclOperation, resource: Resource<'_>) -> bool {
         self.authorizer.allows(self.client(), operation, resource, true)
     }
 
-    /// The same where a refusal is none: the peer has another right that will do, or a list just has less in it.
+    /// Like [`Self::allows`], but does not log a denial. For checks where another permission may suffice, or that only filter a list.
     #[must_use]
     pub fn allows_silently(&self, operation: AclOperation, resource: Resource<'_>) -> bool {
         self.authorizer.allows(self.client(), operation, resource, false)
     }
 
-    /// Whether the peer may do everything: then nothing has to be looked up in order to ask.
+    /// Whether the peer may do everything, so that callers can skip resolving resource names.
     #[must_use]
     pub fn allows_everything(&self) -> bool {
         self.authorizer.allows_everything(&self.principal)
@@ -131,8 +130,8 @@ impl Peer {
         self.denied_topics(AclOperation::Create, names.into_iter().filter(needs_own_acl))
     }
 
-    /// The operations that the peer may do with a resource, as Metadata and the Describe APIs tell them (KIP-430): bit n
-    /// stands for the operation with Kafka's number n.
+    /// The peer's authorized operations on a resource, for Metadata and the Describe APIs (KIP-430). Bit n is the operation with code
+    /// n.
     #[must_use]
     pub fn authorized_operations(&self, resource: Resource<'_>) -> i32 {
         let allowed =
@@ -140,7 +139,7 @@ impl Peer {
         allowed.fold(0, |bits, operation| bits | (1 << operation.code()))
     }
 
-    /// The same for the cluster; none for a peer that may not describe it.
+    /// The authorized operations on the cluster; none if the peer may not describe it.
     #[must_use]
     pub fn cluster_operations(&self) -> i32 {
         let may_describe = self.allows(AclOperation::Describe, Resource::Cluster);

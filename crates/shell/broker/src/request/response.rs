@@ -1,4 +1,4 @@
-//! An answer on its way to the socket: bytes, and ranges of log files that leave without being copied.
+//! An encoded response: buffers, and log file ranges that are sent without copying.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use headwater_log::disk::DiskFile;
 
 use crate::metrics::requests::ErrorTally;
 
-/// A part of an answer.
+/// A part of a response.
 pub enum Piece {
     /// Encoded bytes.
     Bytes(Vec<u8>),
@@ -16,9 +16,7 @@ pub enum Piece {
     File {
         /// The segment.
         file: Arc<dyn DiskFile>,
-        /// First byte.
         position: u64,
-        /// How many bytes.
         len: u64,
     },
 }
@@ -33,7 +31,6 @@ impl Piece {
         }
     }
 
-    /// True if nothing is left of it.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
@@ -49,29 +46,28 @@ impl fmt::Debug for Piece {
     }
 }
 
-/// A whole answer, its length prefix and header included.
+/// A complete response, including its length prefix and header.
 #[derive(Debug)]
 pub struct Response {
     /// The parts in the order of the wire.
     pub pieces: Vec<Piece>,
-    /// What errors it tells of.
+    /// Counts of the error codes in the response.
     pub errors: ErrorTally,
-    /// How long it is held back after it was ready; then the connection is not read either.
+    /// How long to delay the response once it is ready. The connection is not read meanwhile.
     pub delay: Duration,
-    /// Where in the first part it says how long its client has to wait before it asks again.
+    /// The position of `throttle_time_ms` in the first piece.
     pub throttle_time_at: Option<usize>,
-    /// It goes to another node, whose traffic is not limited.
+    /// Whether the response goes to another node and is exempt from quotas.
     pub is_of_node: bool,
 }
 
 impl Response {
-    /// An answer that is bytes alone.
+    /// A response that consists of one buffer.
     #[must_use]
     pub fn bytes(bytes: Vec<u8>) -> Self {
         Self::pieces(vec![Piece::Bytes(bytes)])
     }
 
-    /// An answer of these parts.
     #[must_use]
     pub fn pieces(pieces: Vec<Piece>) -> Self {
         let (errors, delay) = (ErrorTally::default(), Duration::ZERO);
@@ -84,27 +80,26 @@ impl Response {
         bytes.get_mut(at..at + 4)?.try_into().ok()
     }
 
-    /// How long the client is told to wait.
+    /// The response's `throttle_time_ms`.
     #[must_use]
     pub fn throttle_time(&mut self) -> Duration {
         let time_ms = self.throttle_time_bytes().map_or(0, |bytes| i32::from_be_bytes(*bytes));
         Duration::from_millis(u64::try_from(time_ms).unwrap_or(0))
     }
 
-    /// Tells the client how long to wait, where the answer has a place for it.
+    /// Sets `throttle_time_ms`, if the response has that field.
     pub fn set_throttle_time(&mut self, time: Duration) {
         if let Some(bytes) = self.throttle_time_bytes() {
             *bytes = i32::try_from(time.as_millis()).unwrap_or(i32::MAX).to_be_bytes();
         }
     }
 
-    /// Bytes that the answer puts on the wire.
+    /// The size of the response on the wire.
     #[must_use]
     pub fn len(&self) -> u64 {
         self.pieces.iter().map(Piece::len).sum()
     }
 
-    /// True for an answer without a byte.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0

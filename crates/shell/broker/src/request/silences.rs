@@ -7,7 +7,7 @@ use std::time::Duration;
 use headwater_base::NodeId;
 use headwater_runtime::sync::lock;
 
-/// Cheap to clone.
+/// The time since each broker's last heartbeat. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Silences(Arc<Mutex<BTreeMap<NodeId, Silence>>>);
 

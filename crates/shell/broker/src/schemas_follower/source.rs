@@ -19,11 +19,11 @@ use crate::broker::Broker;
 use crate::inter_broker::Neighbor;
 
 const READ_BYTES: i32 = 1 << 20;
-/// Of a connection attempt and of a request. Batches with an unknown id wait so long for their retriable error.
+/// The timeout for connecting and for each request. Batches with an unknown schema id wait this long for their retriable error.
 const TIMEOUT_MS: u64 = 5_000;
 /// The last version with topic names.
 const FETCH_VERSION: i16 = 12;
-/// From version 5 on, a new leader refuses to name its end while it does not know what is committed.
+/// From version 5 on, a new leader returns OFFSET_NOT_AVAILABLE until its high watermark is current.
 const LIST_OFFSETS_VERSION: i16 = 6;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;

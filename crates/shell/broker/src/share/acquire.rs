@@ -20,7 +20,7 @@ const MAX_READS: usize = 16;
 /// Acquired records are copied into a batch of their own if they are less than this part of the batches that hold them.
 const SPARSE_DIVISOR: i64 = 4;
 
-/// What a fetch still has room for.
+/// The remaining limits of a fetch.
 pub(crate) struct Demand<'a> {
     pub(crate) request: AcquireRequest,
     pub(crate) max_bytes: u64,
@@ -199,7 +199,7 @@ impl LeaderSharePartition {
     }
 }
 
-/// A share fetch carries no leader epoch, so the client cannot be told that its own is wrong.
+/// Maps leader epoch errors to NOT_LEADER_OR_FOLLOWER, because a share fetch carries no leader epoch.
 fn deposed(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::FencedLeaderEpoch | ErrorCode::UnknownLeaderEpoch => ErrorCode::NotLeaderOrFollower,

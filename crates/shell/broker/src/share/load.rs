@@ -12,10 +12,10 @@ use super::partition::Active;
 use super::settings::OffsetReset;
 use super::{LeaderSharePartition, StateOperation};
 
-/// How long fetches wait before they are told that loading has failed, so that clients do not retry in a tight loop.
+/// The delay before fetches get a load error, so that clients do not retry in a tight loop.
 const LOAD_FAILURE_PAUSE: Duration = Duration::from_millis(500);
 
-/// What the share coordinator is known to have stored.
+/// The state that the share coordinator is known to have stored.
 #[derive(Clone, Copy)]
 pub(super) struct Stored {
     pub(super) state_epoch: i32,

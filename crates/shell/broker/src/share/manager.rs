@@ -64,7 +64,7 @@ impl SharePartitionManager {
         lock(&self.sessions)
     }
 
-    /// The number under which sessions know a connection. They end when it closes.
+    /// The connection's id for share sessions, which end when the connection closes.
     pub(crate) fn connection(self: &Arc<Self>, hook: &CloseHook) -> u64 {
         hook.register(|| {
             let (connection, manager) =
@@ -83,7 +83,7 @@ impl SharePartitionManager {
         self.release(session);
     }
 
-    /// Covers the partitions that the session has forgotten too.
+    /// Releases a member's records in all of the group's partitions, including those that the session has forgotten.
     fn release(&self, session: &SessionKey) {
         let partitions: Vec<_> = lock(&self.groups)
             .get(&session.group)

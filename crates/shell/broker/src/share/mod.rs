@@ -50,7 +50,7 @@ use metrics::ShareMetrics;
 /// The end of the client id with which a broker calls the leaders of other partitions.
 pub(crate) const LEADER_CLIENT: &str = "share-partitions";
 
-/// What all share partitions of a broker use.
+/// The state shared by all share partitions of a broker.
 pub(crate) struct ShareContext {
     server: Arc<SharedServer>,
     partitions: Arc<PartitionTable>,

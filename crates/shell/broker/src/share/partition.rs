@@ -38,14 +38,14 @@ struct State {
     /// Members that have fetched and whose sessions are open.
     members: BTreeSet<Arc<str>>,
     fetches: VecDeque<Arc<ParkedFetch>>,
-    /// From the previous load until this one is active, and for the next one after this one was closed as unused.
+    /// Back-offs carried between loads: set while this partition is loading, and again after it is closed as unused.
     kept: Option<KeptBackoffs>,
 }
 
 /// The back-offs of a share partition without consumers. Without them, consumers whose sessions are shorter than a back-off would never
 /// get its record.
 pub(super) struct KeptBackoffs {
-    /// An offset reset raises it.
+    /// The state epoch of the back-offs, which an offset reset raises.
     pub(super) state_epoch: i32,
     pub(super) backoffs: Backoffs,
 }
@@ -69,7 +69,7 @@ pub(super) struct Active {
     pub(super) awaits_reset_check: bool,
     /// In monotonic milliseconds.
     last_fetch_ms: Option<i64>,
-    /// What the task has to start.
+    /// The pending state write and dead letters for the partition's task to start.
     pub(super) write: Option<StateWrite>,
     pub(super) dead_letters: Option<Vec<DeadLetter>>,
     /// When the task wakes by itself, in monotonic milliseconds.

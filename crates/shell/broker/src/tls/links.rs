@@ -1,4 +1,4 @@
-//! How this node encrypts, and as whom it logs in, where other nodes listen.
+//! The TLS and SASL settings for this node's connections to other nodes.
 
 use std::fmt::Display;
 use std::io;
@@ -14,7 +14,7 @@ use headwater_tls::{Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYT
 
 use super::contents;
 
-/// The links of a node.
+/// The security settings for outgoing connections.
 #[derive(Clone, Debug, Default)]
 pub struct Links {
     /// To the other brokers.
@@ -24,10 +24,10 @@ pub struct Links {
 }
 
 impl Links {
-    /// Reads what they need.
+    /// Loads the key stores, trust stores and credentials.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If a store or TLS setting is unusable.
     pub(crate) fn new(runtime: &Runtime, wanted: &NodeLinks) -> Result<Self, String> {
         Ok(Self {
             brokers: LinkSecurity::new(runtime, &wanted.brokers)?,
@@ -41,7 +41,7 @@ impl Links {
     }
 }
 
-/// What is asked of connections to the listeners of one name on other nodes. It can be used from any core.
+/// The security settings for connections to one named listener on other nodes. Usable from any core.
 #[derive(Clone, Debug, Default)]
 pub struct LinkSecurity {
     encryption: Option<Arc<ArcSwap<Encrypting>>>,
@@ -52,13 +52,13 @@ pub struct LinkSecurity {
 struct Encrypting {
     connector: Connector,
     terms: ClientTerms,
-    /// What it was made of.
+    /// The settings that the connector was built from.
     made_of: LinkEncryption,
-    /// What the files had in them.
+    /// A hash of the store files' contents.
     files: u64,
 }
 
-/// Encrypts each connection by what holds when it is opened.
+/// Encrypts each new connection with the current certificates.
 #[derive(Debug)]
 struct Current(Arc<ArcSwap<Encrypting>>);
 
@@ -75,7 +75,7 @@ impl LinkSecurity {
         Ok(Self { encryption: encryption.map(|it| Arc::new(ArcSwap::from_pointee(it))), login })
     }
 
-    /// The same for a connection of the calling task.
+    /// The security settings in the form that a connection on this core needs.
     #[must_use]
     pub fn security(&self) -> Security {
         let encryption =
@@ -83,7 +83,7 @@ impl LinkSecurity {
         Security { encryption, login: self.login.clone() }
     }
 
-    /// What is in force, where connections are encrypted.
+    /// The current TLS client settings, if TLS is used.
     pub(super) fn terms(&self) -> Option<ClientTerms> {
         self.encryption.as_ref().map(|current| current.load().terms.clone())
     }
@@ -95,7 +95,7 @@ impl LinkSecurity {
         encrypting.made_of != *wanted || encrypting.files != files(runtime, wanted)
     }
 
-    /// Puts the certificates of `next` in force.
+    /// Switches to the certificates of `next`.
     pub(super) fn replace(&self, next: &Self) {
         if let (Some(current), Some(next)) = (&self.encryption, &next.encryption) {
             current.store(next.load_full());
@@ -106,7 +106,7 @@ impl LinkSecurity {
 impl Encrypting {
     fn new(runtime: &Runtime, wanted: &LinkEncryption) -> Result<Self, String> {
         let refused = |why: &dyn Display| format!("connections to other nodes: {why}");
-        // First, so that what changes in the meantime is seen later.
+        // Hash before loading, so that the next check detects a change in between.
         let files = files(runtime, wanted);
         let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
         let identity = wanted.key_store.as_ref().map(|store| Identity::load(store, &read));

@@ -1,4 +1,4 @@
-//! What encrypts connections: those of listeners with TLS, and those to other nodes. Certificates are read before anything accepts.
+//! TLS for listeners and for connections to other nodes. Certificates are loaded before any listener accepts.
 
 mod expiry;
 pub mod links;
@@ -17,33 +17,33 @@ use headwater_runtime::Runtime;
 use headwater_security::PrincipalRules;
 use headwater_tls::{Acceptor, Authorities, Clients, Identity, MAX_STORE_BYTES, Names, Protocols, Validity};
 
-/// What a listener with TLS needs for a connection.
+/// The TLS configuration of a listener.
 #[derive(Clone, Debug)]
 pub(crate) struct Tls {
     pub(crate) acceptor: Acceptor,
-    /// Whom the certificates of clients stand for.
+    /// The rules that map client certificate names to principals.
     rules: PrincipalRules,
     /// The names in the node's certificates.
     names: Vec<Names>,
-    /// Of the certificate that expires first.
+    /// The validity period of the certificate that expires first.
     validity: Option<Validity>,
-    /// What it was made of.
+    /// The settings that the acceptor was built from.
     made_of: Arc<ListenerEncryption>,
-    /// What the files had in them.
+    /// A hash of the store files' contents.
     files: u64,
 }
 
 impl Tls {
-    /// Whether this is what a configuration and its files say.
+    /// Whether this was built from the given settings and file contents.
     pub(crate) fn is_made_of(&self, encryption: &ListenerEncryption, files: u64) -> bool {
         *self.made_of == *encryption && self.files == files
     }
 
-    /// Whether another one may take its place: clients may know the node by the names in its certificates
+    /// Checks that `next` may replace this configuration: clients may rely on the names in the certificates
     /// (`SslFactory.CertificateEntries.ensureCompatible`).
     ///
     /// # Errors
-    /// Why not.
+    /// If the names change and the settings do not allow that.
     pub(crate) fn check_next(&self, next: &Self) -> Result<(), String> {
         let (may_change_name, may_change_alternative_names) =
             (next.made_of.may_change_name, next.made_of.may_change_alternative_names);
@@ -70,10 +70,10 @@ impl Tls {
         Ok(())
     }
 
-    /// The user with a certificate of this name.
+    /// Maps a certificate's distinguished name to a principal.
     ///
     /// # Errors
-    /// That there is none.
+    /// If no mapping rule applies.
     pub(crate) fn principal(&self, name: &str) -> Result<Principal, String> {
         let user = self.rules.user(name);
         user.map(Principal::user)
@@ -81,10 +81,10 @@ impl Tls {
     }
 }
 
-/// What a listener needs, where it asks for encryption.
+/// Loads a listener's TLS configuration; `None` if it does not use TLS.
 ///
 /// # Errors
-/// What cannot be used, and why.
+/// If a store or TLS setting is unusable.
 pub(crate) fn of_listener(
     runtime: &Runtime,
     config: &NodeConfig,
@@ -92,7 +92,7 @@ pub(crate) fn of_listener(
 ) -> Result<Option<Tls>, String> {
     let Some(encryption) = config.encryption(listener) else { return Ok(None) };
     let refused = |why: &dyn Display| format!("listener {listener}: {why}");
-    // First, so that what changes in the meantime is seen later.
+    // Hash before loading, so that the next check detects a change in between.
     let files = files(runtime, encryption);
     let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
     let identity = Identity::load(&encryption.key_store, &read).map_err(|why| refused(&why))?;
@@ -114,7 +114,7 @@ fn files(runtime: &Runtime, encryption: &ListenerEncryption) -> u64 {
     contents(runtime, [Some(&encryption.key_store), clients.map(|it| &it.trust_store)])
 }
 
-/// What the files of stores have in them, as a number that is another one when they change.
+/// Hashes the contents of the store files, to detect changes.
 fn contents(runtime: &Runtime, stores: [Option<&Store>; 2]) -> u64 {
     let mut hasher = DefaultHasher::new();
     for path in stores.into_iter().flatten().filter_map(Store::path) {

@@ -22,7 +22,7 @@ pub(super) fn check(runtime: &Runtime, current: &Ends<'_>, next: &Ends<'_>) -> R
         let connector = Connector::new(runtime, &ClientTerms { checks_names: false, ..client.link.clone() });
         try_handshake(&connector, "localhost", &server.listener.acceptor)
     };
-    // Nothing follows from a configuration that does not work with itself, and an expired certificate must be replaceable.
+    // Skip the check if the current configuration cannot connect to itself: an expired certificate must be replaceable.
     if connect(current, current).is_err() {
         return Ok(());
     }

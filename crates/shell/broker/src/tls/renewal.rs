@@ -1,7 +1,7 @@
 //! Certificates that are renewed while the node runs: because a file has changed, or the configuration of a listener.
 //!
-//! What is new holds for connections from then on. What cannot be used is logged, and what was there stays. A listener that nodes use
-//! among each other is renewed together with this node's link to it, and only if that does not cut the node off ([`peers`]).
+//! New certificates apply to new connections. Unusable ones are logged, and the previous ones stay. An inter-node listener is renewed
+//! together with this node's client settings for it, and only if that does not isolate the node ([`peers`]).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,13 +18,13 @@ use super::peers::{self, Ends};
 use super::{Tls, files, of_listener};
 use crate::live_config::LiveConfig;
 
-/// Time between two looks at the files.
+/// The interval between checks of the store files.
 pub(crate) const LOOK_EVERY: Duration = Duration::from_secs(10);
 
-/// What a listener shows, by its name.
+/// The TLS configuration of each listener, by name.
 pub(crate) type Shown = Vec<(Arc<str>, Arc<ArcSwap<Tls>>)>;
 
-/// What is in force for the listeners of one name: this node's own, and its link to those of other nodes.
+/// The active TLS configuration for one listener name: this node's listener, and its connections to that listener on other nodes.
 #[derive(Default)]
 struct InForce {
     listener: Option<Arc<ArcSwap<Tls>>>,
@@ -40,7 +40,7 @@ fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
     }
 }
 
-/// Follows the configuration and the files. `has_peers` tells whether the cluster has other nodes.
+/// Watches the configuration and the store files. `has_peers` returns whether the cluster has other nodes.
 pub(crate) async fn follow(
     runtime: Runtime,
     live: Arc<LiveConfig>,
@@ -58,7 +58,7 @@ pub(crate) async fn follow(
         all.entry(name.clone()).or_default().link = Some(links.controllers);
     }
     let mut changes = live.subscribe();
-    // What was refused, so that it is logged once.
+    // Remember each rejection, so that it is logged once.
     let (mut refused, mut warnings) = (BTreeMap::new(), ExpiryWarnings::default());
     loop {
         let config = live.current();
@@ -91,7 +91,7 @@ pub(crate) async fn follow(
 }
 
 impl InForce {
-    /// Reads what a configuration names for a listener of this node.
+    /// Loads the stores that `config` specifies for a listener name.
     fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, String> {
         Ok(Self {
             listener: of_listener(runtime, config, name)?.map(|tls| Arc::new(ArcSwap::from_pointee(tls))),
@@ -99,7 +99,7 @@ impl InForce {
         })
     }
 
-    /// Whether `next` may take the place of this.
+    /// Checks that `next` may replace the active configuration.
     fn check_next(&self, runtime: &Runtime, next: &Self, has_peers: bool) -> Result<(), String> {
         let (Some(before), Some(after)) = (&self.listener, &next.listener) else { return Ok(()) };
         let (before, after) = (before.load_full(), after.load_full());
@@ -109,7 +109,7 @@ impl InForce {
         peers::check(runtime, &Ends { listener: &before, link }, &Ends { listener: &after, link: next_link })
     }
 
-    /// Puts what is new in force. True if there was something.
+    /// Reloads changed certificates. Returns whether any were replaced.
     fn renew(
         &self,
         runtime: &Runtime,
@@ -139,10 +139,10 @@ impl InForce {
     }
 }
 
-/// Whether the certificates that another configuration names could take the place of those of the present one.
+/// Checks that the certificates of `next` can replace those of `current`.
 ///
 /// # Errors
-/// Why not.
+/// If the new stores are unusable or incompatible.
 pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) -> Result<(), String> {
     for listener in &next.listeners.bound {
         let name = &listener.name;
@@ -151,7 +151,7 @@ pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) 
             continue;
         }
         let checked = InForce::load(runtime, next, name).and_then(|next| {
-            // Files that are not there any more are nothing to compare with.
+            // Skip the comparison if the current files can no longer be loaded.
             InForce::load(runtime, current, name)
                 .map_or(Ok(()), |current| current.check_next(runtime, &next, true))
         });

@@ -1,4 +1,4 @@
-//! One key of an answer: its type, where its value comes from, and everything that could give it one.
+//! One setting in a DescribeConfigs response: its type, source and synonyms.
 
 use headwater_base::config::node::{NodeConfig, base_name, definition, dynamic_entries, same_keys};
 use headwater_base::config::{Definition, Kind, Value};
@@ -21,7 +21,7 @@ pub(super) enum Source {
     Group = 8,
 }
 
-/// The number of a type (`DescribeConfigsResponse.ConfigType`); of no type when nobody knows the key.
+/// The code of a type (`DescribeConfigsResponse.ConfigType`); UNKNOWN for an unknown setting.
 pub(super) fn type_of(kind: Option<Kind>) -> i8 {
     match kind {
         None => 0,
@@ -37,12 +37,12 @@ pub(super) fn type_of(kind: Option<Kind>) -> i8 {
     }
 }
 
-/// What can be told of a key whose type is not known must be nothing: it may be a secret.
+/// Whether to hide a value. A setting of unknown type is hidden because it may be a secret.
 pub(super) fn is_sensitive(kind: Option<Kind>) -> bool {
     matches!(kind, None | Some(Kind::Password))
 }
 
-/// A value as text; nothing when there is none.
+/// A value as text, or `None` for null.
 pub(super) fn text(value: &Value) -> Option<String> {
     (*value != Value::Null).then(|| value.to_string())
 }
@@ -51,7 +51,7 @@ pub(super) fn synonym(name: &str, value: Option<String>, source: Source) -> Desc
     DescribeConfigsSynonym { name: name.to_owned(), value, source: source as i8 }
 }
 
-/// An entry for a row, from what could give it a value, the strongest first.
+/// Builds the entry for a setting from its synonyms, highest precedence first.
 pub(super) fn entry(
     row: &Definition,
     value: &Value,
@@ -69,7 +69,7 @@ pub(super) fn entry(
     }
 }
 
-/// Everything that can set a node's keys, the strongest first.
+/// The sources of a node's settings, highest precedence first.
 pub(super) struct NodeSources<'a> {
     pub own: Configs,
     pub all: Configs,
@@ -88,8 +88,8 @@ impl<'a> NodeSources<'a> {
         }
     }
 
-    /// Everything that gives a key a value, and then what else could: keys that say the same in other units, the key
-    /// behind a listener's name.
+    /// All sources of a setting's value, followed by those of its fallbacks: the same setting in other units, or without the listener
+    /// prefix.
     pub fn synonyms(&self, name: &str) -> Vec<DescribeConfigsSynonym> {
         let names: Vec<&str> = match same_keys(name) {
             [] if name == "log.flush.interval.ms" => vec![name, "log.flush.scheduler.interval.ms"],
@@ -115,13 +115,13 @@ impl<'a> NodeSources<'a> {
                 definition(name).filter(|row| !row.dynamic_only).and_then(|row| text(&row.default_value()));
             synonyms.extend(default.map(|value| synonym(name, shown(value), Source::Default)));
         }
-        // A finer unit that is not this key comes first only where it has a value of its own.
+        // Drop the finer-grained synonyms that precede the requested setting.
         let at = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());
         synonyms.split_off(at)
     }
 }
 
-/// The type of a node key, also behind a listener's name.
+/// The type of a node setting, with or without a listener prefix.
 pub(super) fn kind_of(name: &str) -> Option<Kind> {
     definition(name).or_else(|| definition(base_name(name)?)).map(|row| row.kind)
 }

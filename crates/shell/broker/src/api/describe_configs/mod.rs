@@ -2,8 +2,8 @@
 //!
 //! v1 synonyms · v3 types and documentation · v4 is flexible.
 //!
-//! Everything is answered from this node's image and its own configuration (`kafka.server.ConfigHelper`). Documentation is
-//! our own; entries come in the order of their names, where Kafka has none.
+//! The response is built from this node's metadata image and configuration (`kafka.server.ConfigHelper`). The documentation texts are
+//! our own. Entries are sorted by name; Kafka does not sort them.
 
 mod entry;
 mod nodes;
@@ -40,7 +40,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 | ResourceType::GROUP
         )
     };
-    // One type that nobody knows spoils the whole request.
+    // One unknown resource type fails the whole request.
     let all_known = message.resources.iter().all(is_known);
     let result = |resource: &DescribeConfigsResource| {
         let kind = ResourceType(resource.resource_type);
@@ -74,7 +74,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     Ok(request.answerer.now(&DescribeConfigsResponse { throttle_time_ms: 0, results }))
 }
 
-/// Leaves out what was not asked for and what the version does not have.
+/// Clears the fields that were not requested or that the version lacks.
 fn trim(entry: &mut DescribeConfigsResourceResult, message: &DescribeConfigsRequest, version: i16) {
     if !message.include_synonyms {
         entry.synonyms.clear();

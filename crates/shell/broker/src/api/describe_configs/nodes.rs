@@ -1,4 +1,4 @@
-//! The configuration of brokers: this one's, that of all, and the levels of the log.
+//! Describes broker configuration: this broker's settings, the cluster-wide defaults and the log levels.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use super::Entries;
 use super::entry::{NodeSources, Source, is_sensitive, kind_of, text, type_of};
 use crate::shared_server::SharedServer;
 
-/// Every key of this node's, with what holds now; also what nobody knows and somebody set.
+/// All settings of this node with their effective values, including unknown settings that have been set.
 pub(super) fn this_broker(server: &SharedServer) -> Entries {
     let image = server.image();
     let (file, current) = (server.config.file(), server.config.current());
@@ -27,7 +27,7 @@ pub(super) fn this_broker(server: &SharedServer) -> Entries {
     names.into_iter().map(entry).collect()
 }
 
-/// What is set for all brokers.
+/// The cluster-wide dynamic defaults.
 pub(super) fn all_brokers(server: &SharedServer) -> Entries {
     let image = server.image();
     let sources = NodeSources::new(server.config.file(), &image);
@@ -52,7 +52,7 @@ fn shown(name: &str, value: Option<String>, sources: &NodeSources<'_>) -> Descri
         is_sensitive: is_sensitive(kind),
         synonyms,
         config_type: type_of(kind),
-        // As in Kafka, whose sentences on the others are in the table of what the file may set.
+        // As in Kafka, which documents only the settings that are allowed in the configuration file.
         documentation: row.filter(|row| !row.dynamic_only).map(|row| row.documentation.to_owned()),
     }
 }

@@ -13,7 +13,7 @@ fn overrides(server: &SharedServer, kind: ResourceType, name: &str) -> Configs {
     image.configs.of(&resource).map_or_else(Configs::new, |configs| (**configs).clone())
 }
 
-/// Every key of a topic, with what holds for it now; `None` without such a topic.
+/// All settings of a topic with their effective values, or `None` if the topic does not exist.
 pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
     let image = server.image();
     image.topics.id_of(name)?;
@@ -25,7 +25,7 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
         let set = overrides.get(row.name).and_then(|value| row.parse(value).ok());
         let mut synonyms = Vec::new();
         synonyms.extend(set.as_ref().map(|value| synonym(row.name, text(value), Source::Topic)));
-        // Only the first: the others are its own synonyms.
+        // The first broker synonym is enough: it expands to the others.
         let behind = topics::synonyms(row.name).first();
         synonyms.extend(behind.into_iter().flat_map(|behind| sources.synonyms(behind.name)));
         let value = set.unwrap_or_else(|| topics::default(row.name, &|key| node.value(key)));
@@ -34,7 +34,7 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
     Some(entries.collect())
 }
 
-/// Every key of a group, whether there is one or not.
+/// All settings of a group, whether or not the group exists.
 pub(super) fn group(server: &SharedServer, name: &str) -> Entries {
     let overrides = overrides(server, ResourceType::GROUP, name);
     let node = server.config.current();
@@ -54,7 +54,7 @@ pub(super) fn group(server: &SharedServer, name: &str) -> Entries {
     entries.collect()
 }
 
-/// Every key of a subscription, whether there is one or not.
+/// All settings of a client metrics subscription, whether or not it exists.
 pub(super) fn client_metrics(server: &SharedServer, name: &str) -> Entries {
     let overrides = overrides(server, ResourceType::CLIENT_METRICS, name);
     let entries = metrics::definitions().map(|row| {

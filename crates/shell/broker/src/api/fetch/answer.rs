@@ -1,8 +1,7 @@
-//! From what was read to the answer: which partitions it carries, and how their bytes leave.
+//! Builds the Fetch response from the read results: which partitions it includes, and how their records are sent.
 //!
-//! Small ranges are read into the answer; large ones stay file ranges, which the kernel sends from the page cache. A
-//! range that is not in the page cache is brought there on an I/O thread first, because whoever sends it would wait for
-//! the disk with all connections of his core behind him.
+//! Small ranges are copied into the response; large ones stay file ranges, which the kernel sends from the page cache. An uncached
+//! range is first read on an I/O thread, because sending it would block all connections of the core on the disk.
 
 use std::io;
 
@@ -22,8 +21,8 @@ use crate::machine::fetch_session::{Answered, PartitionKey, Wanted};
 use crate::request::Response;
 
 impl Fetch {
-    /// The answer, if everything it carries is in the page cache; else fetch and reads come back.
-    #[allow(clippy::result_large_err)] // Both go on as they are.
+    /// Builds the response if all its records are in the page cache; otherwise returns the fetch and the reads.
+    #[allow(clippy::result_large_err)] // The caller reuses both values.
     pub(super) fn try_answer(self, mut reads: Reads) -> Result<Response, (Self, Reads)> {
         match self.carry(&mut reads, Some(&self.broker.runtime)) {
             Some(records) => Ok(self.encode(&reads, records)),
@@ -31,7 +30,7 @@ impl Fetch {
         }
     }
 
-    /// The answer. It is made on an I/O thread if ranges have to be read from the disk first, or if it is long.
+    /// Builds the response, on an I/O thread if it needs disk reads or has many partitions.
     pub(super) async fn answer(self, reads: Reads) -> Response {
         let (fetch, reads) = if self.is_long() {
             (self, reads)
@@ -45,7 +44,7 @@ impl Fetch {
         io.run(move || fetch.warm_answer(reads)).await
     }
 
-    /// Reads every range once, so that whoever sends it does not wait for the disk.
+    /// Loads every range into the page cache, so that sending the response does not block on the disk.
     fn warm_answer(self, mut reads: Reads) -> Response {
         let runtime = &self.broker.runtime;
         for (at, read) in reads.partitions.iter_mut().enumerate() {
@@ -58,8 +57,8 @@ impl Fetch {
         self.encode(&reads, records)
     }
 
-    /// How the ranges leave. Where a small one cannot be read the partition's answer becomes the error. With `cached`,
-    /// `None` if one of them would wait for the disk.
+    /// Decides for each range whether to copy it. A failed copy becomes the partition's error. With `cached`, returns `None` if any
+    /// range would need a disk read.
     fn carry(&self, reads: &mut Reads, cached: Option<&Runtime>) -> Option<Vec<Carried>> {
         let mut carried = Vec::with_capacity(reads.partitions.len());
         let mut left = COPY_ALL_BYTES;
@@ -79,7 +78,7 @@ impl Fetch {
         Some(carried)
     }
 
-    /// A range cannot be read: the client hears of it, and the partition too.
+    /// Reports an unreadable range to the client and to the partition.
     fn fail(&self, at: usize, read: &mut PartitionRead, error: io::Error) {
         *read = PartitionRead::error(ErrorCode::KafkaStorageError);
         if let Ok(partition) = self.partition(&self.wanted[at]) {
@@ -163,8 +162,7 @@ fn answered(read: &PartitionRead, records: &Carried) -> Answered {
     }
 }
 
-/// An error as clients of a version know it. Up to version 5 they may take KAFKA_STORAGE_ERROR for one that nothing helps
-/// against, and not look for the leader again.
+/// Maps an error for a request version. Up to version 5, clients may treat KAFKA_STORAGE_ERROR as fatal and not refresh their metadata.
 fn code_for(version: i16, error: ErrorCode) -> i16 {
     match error {
         ErrorCode::KafkaStorageError if version <= 5 => ErrorCode::NotLeaderOrFollower.code(),
@@ -172,8 +170,8 @@ fn code_for(version: i16, error: ErrorCode) -> i16 {
     }
 }
 
-/// Errors of partitions that nobody looked at: in Kafka these have an empty list of aborted transactions where the
-/// others have none.
+/// Whether the error arises before the partition is read. For these, Kafka returns an empty list of aborted transactions instead of
+/// null.
 fn is_unknown(error: ErrorCode) -> bool {
     matches!(
         error,

@@ -1,7 +1,7 @@
-//! Fetches that are looked up on an I/O thread, because the connection's thread would serve nobody else meanwhile.
+//! Fetches that run on an I/O thread, because they would block the other connections of their thread.
 //!
-//! Each partition is a look into an index and at some headers of batches. Where those are not in the page cache the disk
-//! is waited for, and thousands of partitions take tens of milliseconds in any case.
+//! Each partition needs an index lookup and reads some batch headers. That blocks on the disk if they are not in the page cache, and
+//! thousands of partitions take tens of milliseconds in any case.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use super::Fetch;
 use super::read::Reads;
 use crate::request::Response;
 
-/// From so many partitions on a fetch is long. The way to the thread and back is less than a tenth of its work then.
+/// The partition count from which a fetch runs on an I/O thread. The thread switch then costs less than a tenth of the work.
 const MANY: usize = 500;
 
 impl Fetch {
@@ -21,7 +21,7 @@ impl Fetch {
         self.wanted.len() >= MANY
     }
 
-    /// All of a fetch whose first look is taken aside.
+    /// Handles a fetch whose first read runs on an I/O thread.
     pub(super) async fn aside(self, max_wait: Duration) -> Response {
         let (fetch, reads) = self.look_aside(None).await;
         fetch.note_progress(&reads);
@@ -31,7 +31,7 @@ impl Fetch {
         fetch.wait(reads.unsynced, max_wait).await
     }
 
-    /// Reads where it holds nobody up.
+    /// Reads on this thread if the fetch is small and cached, otherwise on an I/O thread.
     pub(super) async fn look(self, park: Option<Arc<ParkedFetch>>) -> (Self, Reads) {
         if !self.is_long()
             && let Ok(reads) = self.read(ReadMode::CachedOnly, park.as_ref())

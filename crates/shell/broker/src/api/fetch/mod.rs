@@ -4,12 +4,11 @@
 //! epochs · v13 topic ids instead of names · v15 replica state · v16 node endpoints · v17 directory ids · v18 high
 //! watermark of the fetcher.
 //!
-//! A consumer may read from a follower, up to what the leader has told that one to be committed. The leader sends it there where
-//! `replica.selector.class` says so, and gives no records then.
+//! A consumer may read from a follower, up to the follower's high watermark. If `replica.selector.class` selects a follower, the leader
+//! returns it as the preferred read replica, without records.
 //!
-//! Differs from Kafka in one point: a consumer reads what is *committed*, which here means synced. So a fetch at the
-//! end of a partition that has records which only wait for a sync asks for that sync, and waits for it at least
-//! [`SYNC_WAIT`], even if it said that it would not wait at all.
+//! Difference from Kafka: consumers read *committed* records, which here means synced. So a fetch at the end of a partition with
+//! records that only await a sync requests that sync and allows it at least [`SYNC_WAIT`], even if `max_wait_ms` is 0.
 
 mod answer;
 mod aside;
@@ -40,27 +39,27 @@ pub const ROW: Row = Row {
     decides: Decides::Each { broker: handle, controller: super::fetch_metadata::handle },
 };
 
-/// How long a fetch waits at least for records that only wait for a sync.
+/// The minimum time that a fetch allows for a pending sync.
 pub const SYNC_WAIT: Duration = Duration::from_secs(1);
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
 /// The first version whose consumers know that they may read from followers.
 const FOLLOWERS_FROM: i16 = 11;
 
-/// A fetch, as far as reading needs it.
+/// The state of a Fetch request that reading needs.
 struct Fetch {
     broker: Arc<Broker>,
     answerer: Answerer,
     context: Context,
     wanted: Vec<Wanted>,
-    /// Those of them that the client is not authorized to read, each with its error.
+    /// The requested partitions that the client is not authorized to read, each with its error.
     denied: BTreeMap<PartitionKey, ErrorCode>,
     bound: FetchBound,
     max_bytes: u64,
     min_bytes: u64,
     /// The node and the broker epoch of a replica that fetches.
     replica: Option<(NodeId, i64)>,
-    /// Brokers in the consumer's rack, where it is to read from the closest replica (KIP-392).
+    /// The brokers in the consumer's rack, if it should read from the closest replica (KIP-392).
     nearby: Option<BTreeSet<NodeId>>,
 }
 
@@ -93,7 +92,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(Reply::Later(Box::pin(fetch.wait(reads.unsynced, max_wait))))
 }
 
-/// The answer to an isolation level that does not exist. Before version 13 every partition tells of it.
+/// The response to an invalid isolation level. Before version 13 the error is also set on every partition.
 fn unknown_isolation(version: i16, message: FetchRequest) -> FetchResponse {
     let error_code = ErrorCode::UnknownServerError.code();
     let partition = |wanted: &FetchPartition| PartitionData {
@@ -128,7 +127,7 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
         _ => FetchBound::HighWatermark,
     };
     let replica = (replica >= 0).then_some((NodeId(replica), message.replica_state.replica_epoch));
-    // A client with a quota gets little at a time, so that it never waits long for the next records.
+    // Limit the response size for a client with a quota, so that it is never throttled for long.
     let limits = request.limits().filter(|_| replica.is_none());
     let at_a_time = limits.and_then(|limits| Some(limits.fetch.as_ref()?.at_a_time() as u64));
     let max_bytes = u64::try_from(message.max_bytes).unwrap_or(0).min(broker.limits.fetch_max_bytes);
@@ -155,7 +154,7 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     })
 }
 
-/// Brokers in a consumer's rack that it can reach; nothing where the configuration lets consumers read from leaders only.
+/// The reachable brokers in a consumer's rack, or `None` if consumers are configured to read only from leaders.
 fn nearby(request: &Request<'_>, rack: &str) -> Option<BTreeSet<NodeId>> {
     if rack.is_empty() || !request.broker.config.file().selects_replicas_by_rack() {
         return None;
@@ -169,7 +168,7 @@ fn nearby(request: &Request<'_>, rack: &str) -> Option<BTreeSet<NodeId>> {
     Some(image.cluster.brokers().filter(is_near).map(|broker| broker.id).collect())
 }
 
-/// Replicas need the right to act within the cluster, consumers the right to read the topic.
+/// Followers need CLUSTER_ACTION on the cluster, consumers need READ on the topic.
 fn check_read(request: &Request<'_>, from_replica: bool, key: &PartitionKey) -> Result<(), ErrorCode> {
     if !from_replica {
         request.check_topic(AclOperation::Read, &key.topic, key.topic_id)
@@ -192,7 +191,7 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
             },
             fetch_offset: partition.fetch_offset,
             max_bytes: partition.partition_max_bytes,
-            // Everything below zero is "none" here, other than in ListOffsets and OffsetForLeaderEpoch.
+            // Any negative epoch means "none" here, unlike in ListOffsets and OffsetForLeaderEpoch.
             current_leader_epoch: partition.current_leader_epoch.max(LeaderEpoch::NONE.0),
             last_fetched_epoch: partition.last_fetched_epoch.max(LeaderEpoch::NONE.0),
             log_start_offset: partition.log_start_offset,
@@ -217,23 +216,21 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
 }
 
 impl Fetch {
-    /// Kafka's rule for answering at once (`DelayedFetch`): enough bytes, nothing asked, or something that the client must
-    /// be told.
+    /// Kafka's rule for responding immediately (`DelayedFetch`): enough bytes, no partitions, an error or a diverging epoch.
     ///
-    /// What counts is what is there, not what the answer has room for: batches seldom fill a limit to the last byte, and a
-    /// fetch that wants as much as it may get would wait before gigabytes. Nor can waiting add anything to a read that
-    /// ends with its segment.
+    /// The available bytes count, not those that fit the response: batches rarely fill a limit exactly, so a fetch with `min_bytes`
+    /// equal to `max_bytes` would wait despite a large backlog. Waiting also adds nothing to a read that ends at a segment boundary.
     fn is_enough(&self, reads: &Reads) -> bool {
         let there = reads.bytes.max(reads.available);
         there >= self.min_bytes || reads.goes_on || self.wanted.is_empty() || reads.urgent
     }
 
-    /// Whether the answer is what was read just now: there is enough, or neither patience nor a sync to wait for.
+    /// Whether to respond with these reads: they are enough, or `max_wait` is zero and no sync is pending.
     fn is_over(&self, reads: &Reads, max_wait: Duration) -> bool {
         self.is_enough(reads) || (max_wait.is_zero() && !reads.unsynced)
     }
 
-    /// Waits for progress until there is enough, or the time is over.
+    /// Waits until enough data is available or the wait times out.
     async fn wait(self, unsynced: bool, max_wait: Duration) -> Response {
         let wait = if unsynced { max_wait.max(SYNC_WAIT) } else { max_wait };
         let deadline = self.broker.runtime.now() + wait;
@@ -243,7 +240,7 @@ impl Fetch {
         let reads = loop {
             let reads;
             (fetch, reads) = fetch.look(Some(Arc::clone(&parked))).await;
-            // A fetch that came without patience waits for the sync alone.
+            // A fetch with a `max_wait` of zero waits only for the sync.
             if fetch.is_over(&reads, max_wait) {
                 break reads;
             }

@@ -1,4 +1,4 @@
-//! Reading what a fetch wants, partition by partition, within its limits.
+//! Reads the partitions of a fetch within its size limits.
 
 use std::sync::Arc;
 
@@ -11,27 +11,26 @@ use headwater_storage::partition::{NotCached, ParkedFetch, Partition, PartitionR
 use super::{FOLLOWERS_FROM, Fetch, TOPIC_IDS_FROM};
 use crate::machine::fetch_session::{PartitionKey, Wanted};
 
-/// What one pass over the partitions gave, in the order of the request.
+/// The results of one pass over the partitions, in request order.
 pub(super) struct Reads {
-    /// One for each partition that is wanted.
+    /// One result per requested partition.
     pub(super) partitions: Vec<PartitionRead>,
     /// Bytes of records altogether.
     pub(super) bytes: u64,
-    /// Bytes that are there to be read, whether this answer has room for them or not; of each partition not more than
-    /// is asked of it at once.
+    /// The readable bytes, whether or not they fit this response, capped per partition at `partition_max_bytes`.
     pub(super) available: u64,
-    /// A partition goes on in a later segment, which this answer does not reach.
+    /// A partition has more records in a later segment, which this response does not reach.
     pub(super) goes_on: bool,
-    /// An error or a diverging epoch, which the client must hear at once.
+    /// There is an error or a diverging epoch, which must be returned immediately.
     pub(super) urgent: bool,
-    /// Somewhere records only wait for a sync.
+    /// A partition has records that only await a sync.
     pub(super) unsynced: bool,
 }
 
 impl Fetch {
-    /// Reads every partition that is wanted. The first with data may exceed the limits by its first batch, so that
-    /// a consumer is never stuck before a large one. Of the others whole batches come or nothing (KIP-74): the Java
-    /// client takes a piece alone for a record that its limits cannot hold, and stops.
+    /// Reads every requested partition. The first one with data may exceed the limits by its first batch, so that a large batch never
+    /// blocks a consumer. The others return whole batches or nothing (KIP-74): the Java client treats a lone partial batch as a record
+    /// that exceeds its limits, and stops.
     ///
     /// Ends with [`NotCached`] at the first partition that cannot be read in this `mode`.
     pub(super) fn read(&self, mode: ReadMode, park: Option<&Arc<ParkedFetch>>) -> Result<Reads, NotCached> {
@@ -65,7 +64,7 @@ impl Fetch {
             reads.goes_on |= read.goes_on;
             reads.urgent |=
                 read.error != ErrorCode::None || read.diverging.is_some() || read.preferred_replica.is_some();
-            // Records behind the bound matter only to whoever has read up to it.
+            // Unsynced records matter only to a fetcher that has read everything before them.
             reads.unsynced |= read.unsynced && read.available == 0;
             reads.partitions.push(read);
         }
@@ -96,7 +95,7 @@ impl Fetch {
             (false, false) => broker.partition(topic, *index)?,
         };
         match self.replica {
-            // It may know of a reassignment that is not known here yet.
+            // The follower may know of a reassignment that this broker has not seen yet.
             Some((node, _)) if !partition.is_followed_by(node) => match wanted.current_leader_epoch {
                 0.. => Err(ErrorCode::UnknownLeaderEpoch),
                 _ => Err(ErrorCode::NotLeaderOrFollower),
@@ -105,7 +104,7 @@ impl Fetch {
         }
     }
 
-    /// Whether any replica will do.
+    /// Whether a follower may serve this fetch.
     fn reads_followers(&self) -> bool {
         self.replica.is_none() && self.answerer.version >= FOLLOWERS_FROM
     }
@@ -115,7 +114,7 @@ impl Fetch {
         partition.closest_replica(self.nearby.as_ref()?, Offset(wanted.fetch_offset))
     }
 
-    /// Whether a replica gets nothing now, because too much was copied of late. One in sync stays in sync.
+    /// Whether the replication throttle withholds records from this follower. ISR members are exempt.
     fn is_held_back(&self, partition: &Partition) -> bool {
         self.replica.is_some_and(|(node, _)| {
             self.is_throttled(partition)
@@ -129,7 +128,7 @@ impl Fetch {
         partition.settings().is_throttled_leader(partition.id.partition, self.broker.node_id)
     }
 
-    /// A replica holds everything before what it asks for, unless its log is another one. To be told once for each request.
+    /// Records a follower's fetch offsets as its log end offsets, unless its log diverges. Call once per request.
     pub(super) fn note_progress(&self, reads: &Reads) {
         let Some((node, broker_epoch)) = self.replica else { return };
         let now_ms = self.broker.runtime.now().as_millis() as i64;
@@ -149,7 +148,7 @@ impl Fetch {
         }
     }
 
-    /// Takes an answered fetch away from its partitions.
+    /// Removes a completed fetch from its partitions' wait lists.
     pub(super) fn unpark(&self, parked: &Arc<ParkedFetch>) {
         for wanted in &self.wanted {
             if let Ok(partition) = self.partition(wanted) {
@@ -164,7 +163,7 @@ fn progress(wanted: &Wanted, broker_epoch: i64) -> Progress {
     Progress { broker_epoch, log_start_offset, end_offset }
 }
 
-/// What is asked of one partition at once, in bytes.
+/// The request's `partition_max_bytes` for one partition.
 fn limit_of(wanted: &Wanted) -> u64 {
     u64::try_from(wanted.max_bytes).unwrap_or(0)
 }

@@ -1,4 +1,4 @@
-//! ACLs of the metadata in force: from the request that adds one to the refusal and what is told of it.
+//! ACL enforcement, from CreateAcls to the denial and its report.
 
 use std::sync::Arc;
 
@@ -30,14 +30,14 @@ fn writer(principal: &str) -> CreateAclsRequest {
     CreateAclsRequest { creations: vec![creation] }
 }
 
-/// What becomes of a record that somebody writes.
+/// Produces one record and returns the error code.
 async fn written(client: &Client) -> ErrorCode {
     let answer = client.ask(9, &production("orders", "coffee")).await;
     ErrorCode::from_code(answer.responses[0].partition_responses[0].error_code)
 }
 
 #[test]
-fn an_acl_holds_from_its_answer_until_it_is_removed() {
+fn an_acl_applies_from_the_create_response_until_it_is_deleted() {
     let config = config_with(&[
         ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
         ("super.users", "User:admin"),

@@ -1,4 +1,5 @@
-//! The life of a delegation token, in virtual time. `conformance/scenarios/security` compares rights and logins with the reference.
+//! The lifecycle of a delegation token, in virtual time. `conformance/scenarios/security` compares authorization and authentication
+//! with Kafka.
 
 use std::time::Duration;
 

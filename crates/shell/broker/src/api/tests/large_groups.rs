@@ -19,7 +19,7 @@ use super::{Scope, TOPIC, all_offsets, creation};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 
-/// So many long ids are more than a batch holds.
+/// Enough long group ids to exceed one batch.
 const COUNT: i32 = 40;
 
 fn long_id(number: i32) -> String {

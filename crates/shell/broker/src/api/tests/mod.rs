@@ -1,8 +1,8 @@
-//! What a client is answered that may not do what it asks for.
+//! Responses to unauthorized requests.
 //!
 //! The rules are those of `KafkaApis` and `ControllerApis`; [`requests`] has a request for each API.
 
-// `message!` fills up every message, also one whose fields are all named.
+// `message!` always adds `..Default::default()`, even if all fields are given.
 #![allow(clippy::needless_update)]
 
 mod acls;
@@ -35,11 +35,11 @@ use crate::broker::Broker;
 use node::{Client, bytes, with_node};
 use requests::{Named, ask, message};
 
-/// The topic, the group and the record of the node. Nobody without rights may see the word `secret`.
+/// The test's topic, group and record. An unauthorized client must never see the word `secret`.
 const TOPIC: &str = "secret-topic";
 const GROUP: &str = "secret-group";
 const RECORD: &str = "secret-value";
-/// As long as the names above.
+/// Names that do not exist, with the same length as those above.
 const NO_TOPIC: &str = "absent-topic";
 const NO_GROUP: &str = "absent-group";
 
@@ -47,10 +47,10 @@ fn none(_: &Principal, _: AclOperation, _: Resource<'_>) -> bool {
     false
 }
 
-/// What is answered to a client without any right, by scope; `""` where the answer is one without errors and without data.
+/// The error expected for a client without permissions; `""` if the response has neither errors nor data.
 fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
     match key {
-        // From this version on it is a request of brokers.
+        // From version 4 on, only brokers send this request.
         ApiKey::AddPartitionsToTxn if version >= 4 => "CLUSTER_AUTHORIZATION_FAILED",
         ApiKey::AddPartitionsToTxn
         | ApiKey::AddOffsetsToTxn
@@ -64,7 +64,7 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::DescribeShareGroupOffsets
         | ApiKey::AlterShareGroupOffsets
         | ApiKey::DeleteShareGroupOffsets => "GROUP_AUTHORIZATION_FAILED",
-        // There it is a request of nodes.
+        // On a controller listener, only nodes send Fetch.
         ApiKey::Fetch if scope == Scope::Controller => "CLUSTER_AUTHORIZATION_FAILED",
         ApiKey::Produce
         | ApiKey::Fetch
@@ -101,14 +101,14 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::RenewDelegationToken
         | ApiKey::ExpireDelegationToken
         | ApiKey::DescribeDelegationToken => "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED",
-        // Who has logged in, or need not, is asked for no right.
+        // SASL requests need no permission, but are invalid outside authentication.
         ApiKey::SaslHandshake | ApiKey::SaslAuthenticate => "ILLEGAL_SASL_STATE",
         _ => "CLUSTER_AUTHORIZATION_FAILED",
     }
 }
 
 #[test]
-fn p9_s5_without_any_right_no_api_tells_or_changes_anything() {
+fn p9_s5_without_permissions_no_api_reveals_or_changes_anything() {
     with_node(|broker| async move {
         let topic_id = prepare(&broker, TOPIC, GROUP).await;
         let before = state(&broker).await;
@@ -130,7 +130,7 @@ fn p9_s5_without_any_right_no_api_tells_or_changes_anything() {
 }
 
 #[test]
-fn where_answers_of_the_controller_tell_the_time_to_wait() {
+fn the_throttle_time_is_located_in_every_forwarded_response() {
     with_node(|broker| async move {
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(none));
         let named = Named { topic: NO_TOPIC, topic_id: Uuid::ZERO, group: NO_GROUP };
@@ -151,7 +151,7 @@ fn where_answers_of_the_controller_tell_the_time_to_wait() {
     });
 }
 
-/// Asks about what exists and about what does not, which must be refused alike.
+/// Checks that requests for existing and missing resources are denied identically.
 async fn check_refusal(
     client: &Client,
     (key, scope): (ApiKey, Scope),
@@ -173,7 +173,7 @@ async fn check_refusal(
 }
 
 thread_local! {
-    /// What was asked about a client, without the names.
+    /// The authorization checks made so far, without resource names.
     static ASKED: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
 }
 
@@ -195,7 +195,7 @@ fn allow_and_note(_: &Principal, operation: AclOperation, resource: Resource<'_>
     true
 }
 
-/// What Kafka asks about a client that may do everything.
+/// The authorization checks that Kafka makes for a client with all permissions.
 fn questions(key: ApiKey) -> &'static [&'static str] {
     match key {
         // There are no transactions to list.
@@ -205,7 +205,7 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
         ApiKey::AddPartitionsToTxn => &["WRITE transactional id", "WRITE topic"],
         ApiKey::AddOffsetsToTxn => &["WRITE transactional id", "READ group"],
         ApiKey::TxnOffsetCommit => &["WRITE transactional id", "READ group", "READ topic"],
-        // This client has not said who it is; `delegation_tokens.rs` has some that have.
+        // This client is anonymous; `delegation_tokens.rs` covers authenticated clients.
         ApiKey::CreateDelegationToken
         | ApiKey::RenewDelegationToken
         | ApiKey::ExpireDelegationToken
@@ -215,7 +215,7 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
         ApiKey::ShareGroupHeartbeat => &["READ group", "DESCRIBE topic"],
         ApiKey::ShareGroupDescribe => &["DESCRIBE group"],
         ApiKey::ShareFetch | ApiKey::AlterShareGroupOffsets => &["READ group", "READ topic"],
-        // It has no session here; `shares/` has one.
+        // This client has no share session; `shares/` covers that case.
         ApiKey::ShareAcknowledge => &["READ group"],
         ApiKey::DescribeShareGroupOffsets => &["DESCRIBE group", "DESCRIBE topic"],
         ApiKey::DeleteShareGroupOffsets => &["DELETE group", "READ topic"],
@@ -250,7 +250,7 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
         ApiKey::DescribeConfigs => &["DESCRIBE_CONFIGS topic"],
         ApiKey::AlterConfigs | ApiKey::IncrementalAlterConfigs => &["ALTER_CONFIGS topic"],
         ApiKey::CreatePartitions => &["ALTER topic"],
-        // Each topic is told with what the client may do with it.
+        // The response includes the authorized operations of each topic.
         ApiKey::DescribeTopicPartitions => &[
             "DESCRIBE topic",
             "READ topic",
@@ -295,7 +295,7 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
 }
 
 #[test]
-fn each_api_asks_for_the_operations_that_kafka_asks_for() {
+fn each_api_makes_the_same_authorization_checks_as_kafka() {
     with_node(|broker| async move {
         let clients = [Scope::Broker, Scope::Controller]
             .map(|scope| (scope, Client::new(&broker, scope, Authorizer::Rules(allow_and_note))));

@@ -1,4 +1,4 @@
-//! A whole node on the simulated ground, for tests of handlers.
+//! A complete node on the simulated runtime backend, for handler tests.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -25,11 +25,11 @@ use crate::request::Peer;
 use crate::request::{Piece, Response};
 
 pub(crate) const ROOT: &str = "/data";
-/// A folder beside the node's own.
+/// The directory for key stores and trust stores.
 pub(crate) const STORES: &str = "/stores";
 const DIRECTORY: Uuid = Uuid(0x0123_4567_89AB_4DEF_8123_4567_89AB_CDEF);
 
-/// Runs a test with the shared state of a node that serves.
+/// Runs a test with the broker of a started node.
 pub(crate) fn with_node<F>(test: impl FnOnce(Arc<Broker>) -> F + 'static)
 where
     F: Future<Output = ()> + 'static,
@@ -37,7 +37,7 @@ where
     with_node_of(config(), test);
 }
 
-/// The same with a configuration of its own.
+/// Like [`with_node`], with a custom configuration.
 pub(crate) fn with_node_of<F>(config: NodeConfig, test: impl FnOnce(Arc<Broker>) -> F + 'static)
 where
     F: Future<Output = ()> + 'static,
@@ -45,7 +45,7 @@ where
     with_node_and_files(config, &[], test);
 }
 
-/// The same with files in [`STORES`].
+/// Like [`with_node_of`], with files in [`STORES`].
 pub(crate) fn with_node_and_files<F>(
     config: NodeConfig,
     files: &[(&str, &str)],
@@ -79,7 +79,7 @@ pub(crate) fn config() -> NodeConfig {
     config_with(&[])
 }
 
-/// The usual configuration with other keys over it.
+/// The default test configuration with overrides.
 pub(crate) fn config_with(more: &[(&str, &str)]) -> NodeConfig {
     let texts = [
         ("node.id", "1"),
@@ -141,7 +141,7 @@ impl Client {
         Self::called("ANONYMOUS", broker, scope, authorizer)
     }
 
-    /// A client with a name.
+    /// A client authenticated as the user `name`.
     pub(super) fn called(name: &str, broker: &Arc<Broker>, scope: Scope, authorizer: Authorizer) -> Self {
         let (listener, server) = match scope {
             Scope::Broker => ("PLAINTEXT", Server::Broker(Arc::clone(broker))),
@@ -152,7 +152,7 @@ impl Client {
         Self { server, peer: Rc::new(peer) }
     }
 
-    /// The answer to a request, as it would leave the node.
+    /// Sends a request and returns the encoded response.
     pub(super) async fn answer<R: Request>(&self, version: i16, request: &R) -> Response {
         let mut writer = Writer::with_capacity(256);
         request.encode_message(&mut writer, version).expect("a request that the version can carry");
@@ -167,7 +167,7 @@ impl Client {
         }
     }
 
-    /// The answer to a request, read.
+    /// Sends a request and returns the decoded response.
     pub(crate) async fn ask<R: Request>(&self, version: i16, request: &R) -> R::Response {
         let response = self.answer(version, request).await;
         let bytes = bytes(&response);
@@ -177,7 +177,7 @@ impl Client {
     }
 }
 
-/// The bytes of an answer without file ranges.
+/// The bytes of a response that has no file ranges.
 pub(super) fn bytes(response: &Response) -> Vec<u8> {
     let bytes = response.pieces.iter().map(|piece| match piece {
         Piece::Bytes(bytes) => bytes.as_slice(),

@@ -51,7 +51,7 @@ macro_rules! message {
 }
 pub(super) use message;
 
-/// What the requests are about.
+/// The resources that the requests refer to.
 #[derive(Clone, Copy)]
 pub(super) struct Named {
     pub topic: &'static str,
@@ -74,7 +74,7 @@ pub(crate) fn production(topic: &str, value: &str) -> produce::ProduceRequest {
     message!(produce::ProduceRequest { acks: -1, timeout_ms: 1_000, topic_data: vec![topic] })
 }
 
-/// The answer to a request for an API.
+/// Sends the sample request of an API and returns the response.
 pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
     match key {
         ApiKey::JoinGroup
@@ -478,7 +478,7 @@ async fn ask_about_tokens(client: &Client, key: ApiKey, version: i16) -> Respons
     }
 }
 
-/// What only the cluster's own nodes ask.
+/// Sends one of the inter-node requests.
 async fn ask_controller(client: &Client, key: ApiKey, version: i16) -> Response {
     match key {
         ApiKey::AlterPartition => {

@@ -45,7 +45,7 @@ fn initialization(id: &str) -> InitProducerIdRequest {
     message!(InitProducerIdRequest { transactional_id: Some(id.to_owned()), transaction_timeout_ms: 60_000 })
 }
 
-/// Initializes a producer, and gives what adds the topic's partition to its transaction.
+/// Initializes a producer and returns the AddPartitionsToTxn entry for the test partition.
 async fn producer(client: &Client, id: &str) -> AddPartitionsToTxnTransaction {
     let initialized = client.ask(4, &initialization(id)).await;
     assert_eq!(initialized.error_code, 0);

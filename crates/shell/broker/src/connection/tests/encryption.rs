@@ -25,11 +25,11 @@ use crate::tls::renewal::{LOOK_EVERY, follow};
 
 const NODE: &str = include_str!("../../../testdata/tls/node.pem");
 const AUTHORITY: &str = include_str!("../../../testdata/tls/authority.pem");
-/// `O=Example, Inc.,CN=alice`, by the authority.
+/// `O=Example, Inc.,CN=alice`, signed by the CA.
 const ALICE: &str = include_str!("../../../testdata/tls/alice.pem");
-/// By the authority, and expired.
+/// Signed by the CA, but expired.
 const EXPIRED: &str = include_str!("../../../testdata/tls/expired.pem");
-/// Says that she is alice, and nobody else does.
+/// Claims to be alice, but is not signed by the CA.
 const MALLORY: &str = include_str!("../../../testdata/tls/mallory.pem");
 
 /// A client of a listener with TLS, and the node's end of the connection.
@@ -50,7 +50,7 @@ fn with_client<F>(
     with_client_by_rules("DEFAULT", client_auth, shown, test);
 }
 
-/// The same where `ssl.principal.mapping.rules` say who a client is.
+/// Like [`with_client`], with `ssl.principal.mapping.rules`.
 fn with_client_by_rules<F>(
     rules: &str,
     client_auth: &'static str,
@@ -59,7 +59,7 @@ fn with_client_by_rules<F>(
 ) where
     F: Future<Output = ()> + 'static,
 {
-    // As it may stand in a file of properties: all in one line.
+    // The PEM text on one line, as in a properties file.
     let in_one_line = NODE.replace('\n', " ");
     let config = config_with(&[
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,TLS://node:9094"),
@@ -98,7 +98,7 @@ fn tls(shown: Option<&str>) -> ClientConnection {
     ClientConnection::new(Arc::new(config), name).expect("a client")
 }
 
-/// Sends a request, and reads the whole answer.
+/// Sends a request and reads the whole response.
 async fn ask(stream: &Stream, tls: &mut ClientConnection, request: &[u8]) -> Vec<u8> {
     tls.writer().write_all(request).expect("kept");
     let mut answer = Vec::new();
@@ -127,7 +127,7 @@ async fn ask(stream: &Stream, tls: &mut ClientConnection, request: &[u8]) -> Vec
 }
 
 impl Client {
-    /// The answer to ApiVersions, or why there is none.
+    /// The response to ApiVersions, or the reason that the connection closed.
     async fn versions(&mut self) -> Result<Vec<u8>, Ended> {
         let request = frame(0, &ApiVersionsRequest::default());
         match select2(self.connection.run(), ask(&self.stream, &mut self.tls, &request)).await {
@@ -149,7 +149,7 @@ impl Client {
 }
 
 #[test]
-fn a_client_is_called_what_its_certificate_says() {
+fn the_principal_is_the_subject_of_the_client_certificate() {
     for (client_auth, shown, name) in [
         ("required", Some(ALICE), r"User:O=Example\, Inc.,CN=alice"),
         ("requested", Some(ALICE), r"User:O=Example\, Inc.,CN=alice"),
@@ -164,7 +164,7 @@ fn a_client_is_called_what_its_certificate_says() {
     }
 }
 
-/// The certificate that the node shows to a client who connects now.
+/// The certificate that the node presents to a new connection.
 async fn shown(broker: &Broker) -> CertificateDer<'static> {
     let address = broker.runtime.resolve("node", 9_094).await.expect("an address")[0];
     let stream = broker.runtime.connect(address).await.expect("connects");
@@ -173,7 +173,7 @@ async fn shown(broker: &Broker) -> CertificateDer<'static> {
     tls.peer_certificates().expect("agreed on keys")[0].clone()
 }
 
-/// Has the configuration name another store, and says what the answer is.
+/// Changes the key store location and returns the error message, if any.
 async fn use_store(broker: &Arc<Broker>, path: &str) -> Option<String> {
     set_location(broker, "keystore", path).await
 }
@@ -214,7 +214,7 @@ fn s7_new_certificates_are_shown_without_a_restart() {
         assert_eq!(shown(&broker).await, of(ALICE));
         replace(NODE);
         broker.runtime.sleep(look).await;
-        // Another file, by configuration.
+        // Switch to another file through a dynamic setting.
         let refused = use_store(&broker, "/stores/other.pem").await.expect("refused");
         assert!(
             refused.contains("SSLFactory failed: listener TLS: /stores/other.pem: there is no"),
@@ -299,7 +299,7 @@ fn a_changed_file_that_would_cut_the_broker_off_is_not_used_while_it_has_peers()
 }
 
 #[test]
-fn another_name_is_not_shown_without_leave() {
+fn a_new_certificate_name_is_rejected_unless_allowed() {
     with_client("none", None, |broker, _| async move {
         let config = broker.shared.config.current();
         let before = of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
@@ -316,7 +316,7 @@ fn another_name_is_not_shown_without_leave() {
 }
 
 #[test]
-fn rules_make_users_of_names() {
+fn mapping_rules_turn_distinguished_names_into_principals() {
     with_client_by_rules("RULE:^.*CN=(.*)$/$1/U", "required", Some(ALICE), |_, mut client| async move {
         client.versions().await.expect("served");
         assert_eq!(client.principal(), "User:ALICE");
@@ -328,7 +328,7 @@ fn rules_make_users_of_names() {
 }
 
 #[test]
-fn who_has_no_good_certificate_is_sent_away() {
+fn a_client_without_a_valid_certificate_is_rejected() {
     for (client_auth, shown, why) in [
         ("required", None, "TLS: peer sent no certificates"),
         (
@@ -352,7 +352,7 @@ fn who_has_no_good_certificate_is_sent_away() {
 }
 
 #[test]
-fn p1_what_is_no_tls_and_a_slow_handshake_end_the_connection() {
+fn p1_plaintext_and_a_slow_handshake_close_a_tls_connection() {
     with_client("none", None, |_, mut client| async move {
         client.stream.write_all(&frame(0, &ApiVersionsRequest::default())).await.expect("sent");
         let ended = client.connection.run().await;
@@ -369,7 +369,7 @@ fn p1_what_is_no_tls_and_a_slow_handshake_end_the_connection() {
 }
 
 #[test]
-fn large_answers_come_whole_with_what_is_in_files() {
+fn large_responses_with_file_ranges_arrive_intact() {
     with_client("none", None, |broker, mut client| async move {
         client.versions().await.expect("served");
         let runtime = &broker.runtime;

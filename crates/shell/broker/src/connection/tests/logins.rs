@@ -1,4 +1,4 @@
-//! Logins, message by message. Real clients log in in `conformance/oracles/logins`.
+//! SASL authentication, message by message. `conformance/oracles/logins` tests real clients.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::metadata_request::MetadataRequest;
@@ -18,14 +18,14 @@ const USERS: &str =
 
 const UNSECURED: &str = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 
-/// A client on a listener with logins.
+/// A client of a SASL listener.
 struct Client {
     broker: Arc<Broker>,
     stream: Stream,
     ended: TaskHandle<Ended>,
 }
 
-/// Runs a test with a client that has not logged in. A login holds for 20 seconds.
+/// Runs a test with an unauthenticated client. Sessions last 20 seconds.
 fn with_client<F: Future<Output = ()> + 'static>(test: impl FnOnce(Client) -> F + 'static) {
     with_client_of("PLAIN", test);
 }
@@ -67,7 +67,7 @@ impl Client {
         self.ask(2, &SaslAuthenticateRequest { auth_bytes: message.as_bytes().to_vec() }).await
     }
 
-    /// Logs in with a token that expires in so many milliseconds.
+    /// Authenticates with a token that expires after `life_ms`.
     async fn show_token(&self, life_ms: i64) -> SaslAuthenticateResponse {
         self.choose(1, "OAUTHBEARER").await;
         let expires = (self.broker.runtime.wall_clock_ms() + life_ms) as f64 / 1_000.0;
@@ -90,7 +90,7 @@ impl Client {
 }
 
 #[test]
-fn p10_before_a_login_only_versions_are_told() {
+fn p10_only_api_versions_is_served_before_authentication() {
     with_client(|client| async move {
         client.ask(0, &ApiVersionsRequest::default()).await;
         client.stream.write_all(&frame(1, &MetadataRequest::default())).await.expect("sent");
@@ -99,7 +99,7 @@ fn p10_before_a_login_only_versions_are_told() {
 }
 
 #[test]
-fn behind_the_handshake_it_is_too_late_for_versions() {
+fn api_versions_is_rejected_after_the_sasl_handshake() {
     with_client(|client| async move {
         client.choose(1, "PLAIN").await;
         let answer = client.ask(0, &ApiVersionsRequest::default()).await;
@@ -109,7 +109,7 @@ fn behind_the_handshake_it_is_too_late_for_versions() {
 }
 
 #[test]
-fn who_knows_the_password_is_served() {
+fn a_client_with_the_correct_password_is_served() {
     with_client(|client| async move {
         assert_eq!(client.choose(1, "PLAIN").await.mechanisms, ["PLAIN"]);
         let answer = client.log_in("\0alice\0secret").await;
@@ -121,7 +121,7 @@ fn who_knows_the_password_is_served() {
 }
 
 #[test]
-fn who_does_not_is_told_so_a_little_later_and_nothing_else() {
+fn a_failed_authentication_gets_only_a_delayed_error() {
     with_client(|client| async move {
         client.choose(1, "PLAIN").await;
         let before = client.broker.runtime.now();
@@ -141,7 +141,7 @@ fn who_does_not_is_told_so_a_little_later_and_nothing_else() {
 }
 
 #[test]
-fn old_clients_log_in_without_headers() {
+fn old_clients_authenticate_with_raw_sasl_messages() {
     with_client(|client| async move {
         client.choose(0, "PLAIN").await;
         let message = b"\0alice\0secret";
@@ -153,7 +153,7 @@ fn old_clients_log_in_without_headers() {
 }
 
 #[test]
-fn p2_who_never_logs_in_has_a_deadline_and_little_room() {
+fn p2_an_unauthenticated_client_has_a_deadline_and_a_size_limit() {
     with_client(|client| async move {
         client.choose(1, "PLAIN").await;
         let before = client.broker.runtime.now();
@@ -170,7 +170,7 @@ fn p2_who_never_logs_in_has_a_deadline_and_little_room() {
 }
 
 #[test]
-fn p2_who_has_not_logged_in_has_one_request_under_way() {
+fn p2_an_unauthenticated_client_has_one_request_in_flight() {
     let config = config_with(&[
         ("listeners", "PLAINTEXT://node:9092,CONTROLLER://node:9093,LOGIN://node:9094"),
         ("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LOGIN:SASL_PLAINTEXT"),
@@ -193,7 +193,7 @@ fn p2_who_has_not_logged_in_has_one_request_under_way() {
 }
 
 #[test]
-fn a_login_is_repeated_by_the_same_user_or_ends() {
+fn a_session_ends_unless_the_same_user_reauthenticates() {
     with_client(|client| async move {
         client.choose(1, "PLAIN").await;
         client.log_in("\0alice\0secret").await;
@@ -220,7 +220,7 @@ fn a_login_is_repeated_by_the_same_user_or_ends() {
 }
 
 #[test]
-fn a_login_ends_with_its_token_and_may_be_repeated_at_once() {
+fn a_session_expires_with_its_token_and_can_be_renewed_at_once() {
     with_client_of("OAUTHBEARER", |client| async move {
         assert_eq!(client.show_token(60_000).await.session_lifetime_ms, 20_000);
         assert!((4_900..=5_000).contains(&client.show_token(5_000).await.session_lifetime_ms));
@@ -232,7 +232,7 @@ fn a_login_ends_with_its_token_and_may_be_repeated_at_once() {
 }
 
 #[test]
-fn who_overlooks_that_his_token_is_refused_is_not_served() {
+fn a_client_that_ignores_the_rejection_of_its_token_is_not_served() {
     with_client_of("OAUTHBEARER", |client| async move {
         let answer = client.show_token(-3_000).await;
         assert_eq!((answer.error_code, &answer.auth_bytes[..]), (0, &br#"{"status":"invalid_token"}"#[..]));

@@ -1,4 +1,4 @@
-//! What quotas do to a client that ignores them, and to its neighbour, in the node's own time.
+//! The effect of quotas on a client that ignores throttling, and on other clients, in virtual time.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -14,12 +14,12 @@ use crate::api::tests::creation;
 use crate::api::tests::node::{Client as Admin, config_with, with_node_of};
 use crate::api::tests::requests::production;
 
-/// Bytes a second.
+/// The quota, in bytes per second.
 const LIMIT: f64 = 100_000.0;
-/// What may be taken at once is gone after this, and what comes then is measured.
+/// The time to use up the initial burst; measuring starts afterwards.
 const BURST: Duration = Duration::from_secs(12);
 const MEASURED: Duration = Duration::from_secs(40);
-/// What one request writes or reads, about.
+/// The approximate bytes that one request writes or reads.
 const RECORD_BYTES: usize = 10_000;
 
 /// Creates these topics.
@@ -40,14 +40,14 @@ async fn set(admin: &Admin, kind: &str, name: Option<&str>, key: &str, value: f6
     assert_eq!(answer.entries[0].error_code, 0, "{:?}", answer.entries[0].error_message);
 }
 
-/// A client that asks again as soon as it is answered, however long it is told to wait.
+/// A client that ignores `throttle_time_ms` and sends its next request immediately.
 struct Client {
     name: &'static str,
     runtime: Runtime,
     stream: Stream,
 }
 
-/// What a client got.
+/// A client's measured throughput and throttling.
 #[derive(Debug, Default)]
 struct Got {
     per_second: f64,
@@ -61,21 +61,21 @@ impl Client {
         Self { name, runtime: runtime.clone(), stream }
     }
 
-    /// An answer and its length.
+    /// Sends a request and returns the response and its length.
     async fn ask<R: Request>(&self, version: i16, request: &R) -> (R::Response, usize) {
         self.stream.write_all(&frame_of(Some(self.name), version, request)).await.expect("sent");
         let body = body(&self.stream).await;
         (message::<R>(version, &body), body.len())
     }
 
-    /// Writes a record, and gives the bytes of the request and the time to wait.
+    /// Produces a record. Returns its size and the throttle time.
     async fn write(&self, topic: &str, bytes: usize) -> (usize, i32) {
         let (answer, _) = self.ask(9, &production(topic, &"x".repeat(bytes))).await;
         assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
         (bytes, answer.throttle_time_ms)
     }
 
-    /// Reads the first record of a topic, and gives the bytes of the answer and the time to wait.
+    /// Fetches the first record of a topic. Returns the response size and the throttle time.
     async fn read(&self, topic: &str) -> (usize, i32) {
         let partitions = vec![FetchPartition { partition_max_bytes: 1 << 20, ..FetchPartition::default() }];
         let topic = FetchTopic { topic: topic.to_owned(), partitions, ..FetchTopic::default() };
@@ -85,7 +85,7 @@ impl Client {
         (bytes, answer.throttle_time_ms)
     }
 
-    /// Does something again and again, and measures it behind the burst.
+    /// Repeats `work` and measures its rate after the initial burst.
     async fn measure(&self, mut work: impl AsyncFnMut() -> (usize, i32)) -> Got {
         let (begun, mut got, mut sum) = (self.runtime.now(), Got::default(), 0);
         while self.runtime.now() < begun + BURST {
@@ -148,7 +148,7 @@ fn e1_an_address_that_connects_too_often_is_held_and_closed() {
         let runtime = &broker.runtime;
         let admin = create(&broker, &[]).await;
         set(&admin, "ip", None, "connection_creation_rate", 2.0).await;
-        // Ten seconds' worth may come at once.
+        // The initial burst allows ten seconds' worth of connections.
         let mut clients = Vec::new();
         for _ in 0..20 {
             let client = Client::connect(runtime, "any").await;

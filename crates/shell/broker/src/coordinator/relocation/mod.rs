@@ -1,14 +1,14 @@
-//! Keys that earlier builds have left in another partition than Apache Kafka computes move to their place.
+//! Moves groups and transactional ids that earlier builds stored in a different partition than Apache Kafka computes.
 //!
-//! Partitions come in pairs: what one has of such keys belongs to the other ([`partner`]). When a process reads a partition for the
-//! first time, and has the only replicas of both, it
+//! Partitions form pairs: the misplaced keys of one belong in the other ([`partner`]). When a process first loads a partition and has
+//! the only replicas of both, it
 //!
-//! 1. waits for the end of transactions with records about these keys, since their markers come to the old place,
+//! 1. waits for open transactions with records of these keys, because their markers go to the old partition,
 //! 2. copies the records to the partner, and syncs it,
 //! 3. writes tombstones for them, and syncs these.
 //!
-//! Neither of the two serves before both are through. So nothing changes in between, and after a crash the next start finds what
-//! is left and does the same again.
+//! Neither partition serves requests until both are done. So nothing changes in between, and after a crash the next start repeats the
+//! steps for the remaining keys.
 
 mod records;
 #[cfg(test)]
@@ -32,21 +32,21 @@ use super::shard::{Message, Status};
 use super::{APPEND_VERSION, CoordinatorService};
 use records::{LiveRecords, Written};
 
-/// Pause before a partner is looked at again, or a write is repeated.
+/// The delay before checking the partner partition again or retrying a write.
 const RETRY: Duration = Duration::from_secs(1);
-/// How often the log tells of a transaction that is waited for.
+/// How often to log that relocation is waiting for a transaction.
 const REMINDER: Duration = Duration::from_secs(60);
 
-/// How far a partition is that has been read.
+/// The relocation progress of a loaded partition.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
-    /// Its keys are on their way to the partner.
+    /// Misplaced keys are being moved to the partner partition.
     Moving,
-    /// This process writes none of its keys into the partner any more.
+    /// Done: this process writes no more keys to the partner partition.
     Through,
 }
 
-/// How far the partitions of one topic are.
+/// The relocation progress of all partitions of one topic.
 pub(super) struct Relocations {
     table: Arc<PartitionTable>,
     stages: Mutex<BTreeMap<i32, Stage>>,
@@ -67,7 +67,7 @@ impl Relocations {
         Self { table, stages: Mutex::default(), changed: Notify::default() }
     }
 
-    /// The machine of a partition, once all keys are in their place.
+    /// Loads a partition and returns its state machine once relocation is complete.
     pub(super) async fn load<S: CoordinatorService>(
         &self,
         mut loading: Loading<'_, S>,
@@ -80,7 +80,7 @@ impl Relocations {
         let pair = || topic.partition(there).ok().filter(|other| are_alone(own, other));
         let machine = match loading.read(own, S::Machine::default()).await {
             Err(LoadError::Failed(why)) => {
-                // Its partner does not wait for it.
+                // Do not let the partner wait for a partition that failed to load.
                 self.advance(here, Stage::Through);
                 return Err(LoadError::Failed(why));
             }
@@ -104,14 +104,14 @@ impl Relocations {
             if [here, there].iter().all(|index| lock(&self.stages).get(index) == Some(&Stage::Through)) {
                 break;
             }
-            // Nobody tells of a partner that goes offline.
+            // Poll, because there is no notification when the partner goes offline.
             let _ = loading.runtime.timeout(RETRY, changed).await;
             loading.pause(Duration::ZERO).await?;
         }
         if own.extent().1 == end { Ok(machine) } else { loading.read(own, S::Machine::default()).await }
     }
 
-    /// The stage that a partition had. One that had none gets `first`.
+    /// Returns a partition's stage. If it has none, sets it to `first` and returns `None`.
     fn advance(&self, partition: i32, first: Stage) -> Option<Stage> {
         let mut stages = lock(&self.stages);
         let before = stages.get(&partition).copied();
@@ -124,7 +124,7 @@ impl Relocations {
 
     fn finish(&self, partition: i32, moved: &Result<(), LoadError>) {
         match moved {
-            // The coordinator of the next epoch goes on.
+            // The coordinator of the next leader epoch resumes the relocation.
             Err(LoadError::Resigned) => lock(&self.stages).remove(&partition),
             _ => lock(&self.stages).insert(partition, Stage::Through),
         };
@@ -132,7 +132,7 @@ impl Relocations {
     }
 }
 
-/// Whether both are online, and no other broker has a replica.
+/// Whether both partitions are online and have no replica on another broker.
 fn are_alone(one: &Partition, other: &Partition) -> bool {
     [one, other].iter().all(|partition| partition.is_alone() && partition.standing().is_some())
 }
@@ -142,7 +142,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
         load(partition, self.service.load_buffer_bytes(), state).await
     }
 
-    /// Moves the keys. What fails for a while, as on a full disk, is repeated: the partner would serve them without their offsets.
+    /// Moves the keys. Retries temporary failures such as a full disk, because the partner would serve the groups without their
+    /// offsets.
     async fn hand_over(
         &mut self,
         keys: &BTreeSet<Arc<str>>,
@@ -161,7 +162,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
             let moved = match self.read(other, none()).await {
                 Ok(theirs) => self.copy_and_delete(keys, &ours, &theirs, other).await,
                 Err(LoadError::Resigned) => Err(ErrorCode::NotLeaderOrFollower),
-                // Nobody serves the keys there either. They stay until it is repaired.
+                // The partner cannot be loaded, so it does not serve the keys either. They stay here until it is repaired.
                 Err(LoadError::Failed(_)) => break,
             };
             let Err(error) = moved else {
@@ -189,7 +190,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
         self.write(self.partition, tombstones).await
     }
 
-    /// Appends records and syncs the whole log, also in memory mode. A batch for each is never larger than the one it came in.
+    /// Appends records and syncs the whole log, also in memory mode. One batch per record cannot exceed the original batch size.
     async fn write(&self, partition: &Arc<Partition>, records: Vec<Written>) -> Result<(), ErrorCode> {
         for (key, value) in records {
             let compression = Compression::of(self.service.codec());
@@ -207,13 +208,13 @@ impl<S: CoordinatorService> Loading<'_, S> {
         sync(partition).await
     }
 
-    /// Waits until a marker has come and is written, at most so long.
+    /// Waits up to `longest` for a transaction marker, and writes it.
     async fn pause(&mut self, longest: Duration) -> Result<(), LoadError> {
         let deadline = self.runtime.now() + longest;
         while let Ok(message) = self.runtime.timeout_at(deadline, self.messages.recv()).await {
             let message = message.ok_or(LoadError::Resigned)?;
             self.status.queued.fetch_sub(1, Ordering::Relaxed);
-            // The other kind that comes so early only wakes a coordinator.
+            // The only other message during loading is a wake-up, which can be ignored.
             if let Message::EndTransaction(end, sender) = message {
                 let mut marker = end.batch(self.runtime.wall_clock_ms());
                 let append = self.partition.append_as_coordinator(
@@ -223,7 +224,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
                     None,
                 );
                 let committed = append.committed(self.runtime, self.runtime.now() + REMINDER).await;
-                // Its sender may have given up.
+                // The sender may have timed out.
                 let _ = sender.send(committed.map(drop).map_err(|refused| refused.code));
                 break;
             }

@@ -25,23 +25,23 @@ pub(super) struct LiveRecords {
     keys: BTreeSet<Arc<str>>,
     subject: fn(&[u8]) -> Option<Subject>,
     live: ByRecordKey,
-    /// Of transactions that have not ended.
+    /// The records of open transactions.
     pending: BTreeMap<ProducerId, ByRecordKey>,
 }
 
 impl LiveRecords {
-    /// Collects what is about `keys`.
+    /// Collects the records that belong to `keys`.
     pub(super) fn new(keys: BTreeSet<Arc<str>>, subject: fn(&[u8]) -> Option<Subject>) -> Self {
         Self { keys, subject, live: BTreeMap::new(), pending: BTreeMap::new() }
     }
 
-    /// A producer whose transaction has such records and has not ended.
+    /// A producer whose open transaction contains collected records.
     pub(super) fn open_transaction(&self) -> Option<ProducerId> {
         self.pending.keys().next().copied()
     }
 
-    /// What `target` lacks, in the order of the log. It may have a part of an earlier copy, or what Apache Kafka wrote in the same
-    /// directory: then the later record counts, and members are not mixed with others.
+    /// The records that `target` lacks, in log order. It may hold part of an earlier copy, or records that Apache Kafka wrote in the
+    /// same directory: then the newer record wins, and the two memberships of a group are not merged.
     pub(super) fn missing_in(&self, target: &Self) -> Vec<Written> {
         let is_copy =
             |key, theirs: &Stored| self.live.get(key).is_some_and(|ours| ours.value == theirs.value);
@@ -56,7 +56,7 @@ impl LiveRecords {
         missing.into_iter().map(|(key, it)| (key.clone(), Some(it.value.clone()))).collect()
     }
 
-    /// What deletes them all.
+    /// Tombstones for all collected records.
     pub(super) fn tombstones(&self) -> Vec<Written> {
         let mut all: Vec<_> = self.live.iter().collect();
         all.sort_by_key(|(_, it)| it.subject.part);

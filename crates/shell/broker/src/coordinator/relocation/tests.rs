@@ -1,4 +1,4 @@
-//! A whole node on the simulated ground, whose logs are written as earlier builds did.
+//! A complete node on the simulated runtime backend, with logs written as earlier builds did.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ const PARTITIONS: i32 = 3;
 const GROUPS: [&str; 2] = ["orders", "orderq"];
 const PRODUCER: ProducerId = ProducerId(7);
 
-/// A machine in memory mode, where nothing is synced by the way.
+/// A simulated node in memory mode, where nothing is synced incidentally.
 struct Ground(Sim, Node);
 
 impl Ground {
@@ -37,7 +37,7 @@ impl Ground {
         Self(sim, node)
     }
 
-    /// Starts the node, and returns what `main` does while the node still runs.
+    /// Starts the node and returns the result of `main`, leaving the node running.
     fn life<T: 'static>(&self, main: impl AsyncFnOnce(&Broker) -> T + 'static) -> T {
         let config = config_with(&[
             ("offsets.topic.num.partitions", "3"),
@@ -60,7 +60,7 @@ impl Ground {
         self.0.run_until(outcome).expect("the node lives")
     }
 
-    /// A life of an earlier build.
+    /// Simulates one run of an earlier build, then kills the node.
     fn earlier(&self, main: impl AsyncFnOnce(&Broker) + 'static) {
         self.life(async |broker| {
             broker.runtime.sleep(Duration::from_secs(5)).await;
@@ -70,7 +70,7 @@ impl Ground {
     }
 }
 
-/// Writes a record that the running coordinator does not hear of.
+/// Appends a record directly, bypassing the running coordinator.
 async fn write(broker: &Broker, topic: &str, index: i32, (key, value): Written, transactional: bool) {
     let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     let partition = broker.partitions.partition(&name).expect("it is there");
@@ -119,7 +119,7 @@ async fn groups(broker: &Broker) -> Vec<String> {
 }
 
 #[test]
-fn offsets_move_wherever_the_process_or_the_power_ends() {
+fn relocation_survives_a_kill_or_power_loss_at_any_point() {
     let mut interrupted = 0;
     for seed in 0..24 {
         let ground = Ground::new(seed);
@@ -131,7 +131,7 @@ fn offsets_move_wherever_the_process_or_the_power_ends() {
                 }
             }
         });
-        // Six records are there, and ten come.
+        // The logs have six records, and relocation adds ten.
         let reached = 7 + (seed / 2) as i64 % 10;
         interrupted += ground.life(async move |broker| {
             while broker.partitions.all().iter().map(|it| it.extent().1.0).sum::<i64>() < reached {
@@ -153,7 +153,7 @@ fn offsets_move_wherever_the_process_or_the_power_ends() {
 }
 
 #[test]
-fn of_offsets_in_both_places_the_later_one_counts() {
+fn the_newer_offset_wins_if_both_partitions_have_one() {
     let ground = Ground::new(1);
     ground.earlier(async |broker| {
         let (old, new) = (former_place("orders", PARTITIONS), place("orders", PARTITIONS));

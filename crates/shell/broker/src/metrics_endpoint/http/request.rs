@@ -1,4 +1,4 @@
-//! The head of an HTTP request (RFC 9112), as strict as it may be.
+//! A strict parser for the HTTP request line and headers (RFC 9112).
 
 use std::io;
 
@@ -7,22 +7,22 @@ use headwater_runtime::Stream;
 
 use super::MAX_HEAD;
 
-/// What a request asks for.
+/// A parsed request head.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Head {
-    /// The path, without what stands behind a question mark.
+    /// The path, without the query string.
     pub path: String,
-    /// The values of `Accept`, between commas.
+    /// The values of `Accept`, comma-separated.
     pub accept: String,
-    /// What `Authorization: Bearer` has; empty without it.
+    /// The token of `Authorization: Bearer`, or empty.
     pub token: String,
-    /// The client understands chunks.
+    /// Whether the client supports chunked encoding.
     pub chunks: bool,
     /// False for HEAD.
     pub wants_body: bool,
 }
 
-/// Why a request is not served: status and words.
+/// The status and message for a rejected request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refusal(pub &'static str, pub &'static str);
 
@@ -38,7 +38,7 @@ impl Refusal {
 /// Reads a head.
 ///
 /// # Errors
-/// The stream's; its end before a whole head is one.
+/// Stream errors, including EOF before the head is complete.
 pub async fn read(stream: &Transport) -> io::Result<Result<Head, Refusal>> {
     let mut bytes = Vec::with_capacity(512);
     loop {
@@ -52,20 +52,20 @@ pub async fn read(stream: &Transport) -> io::Result<Result<Head, Refusal>> {
         if bytes.len() > MAX_HEAD {
             return Ok(Err(Refusal::LARGE));
         }
-        // Who speaks another protocol is told at once instead of after the time for a head.
+        // Reject other protocols immediately instead of after the timeout.
         if !bytes[0].is_ascii_uppercase() {
             return Ok(Err(Refusal::MALFORMED));
         }
     }
 }
 
-/// Reads what the peer still sends, until it has no more to say.
+/// Discards input until the peer closes the connection.
 pub async fn drain(stream: &Stream) {
     let mut part = [0; 1024];
     while stream.read(&mut part).await.is_ok_and(|n| n > 0) {}
 }
 
-/// Takes a head apart; every line ends with CR LF.
+/// Parses a request head; every line ends with CR LF.
 fn parse(head: &[u8]) -> Result<Head, Refusal> {
     let text = std::str::from_utf8(head).map_err(|_| Refusal::MALFORMED)?;
     let mut lines = text.strip_suffix("\r\n").unwrap_or(text).split("\r\n");

@@ -11,7 +11,7 @@ use super::topics::Seen;
 use crate::metrics::Distribution;
 use crate::metrics::windows::Look;
 
-/// Writes all families.
+/// Writes the log directory metrics.
 pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen, look: &mut Look<'_>) {
     let directories: Vec<&LogDirectory> = observed.data.all().map(|directory| &**directory).collect();
     let offline = directories.iter().filter(|directory| directory.failure().is_some()).count();

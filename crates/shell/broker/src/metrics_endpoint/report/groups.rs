@@ -21,7 +21,7 @@ const STREAMS_STATES: [(&str, &str); 6] = [
 ];
 const CLASSIC_STATES: [&str; 5] = ["PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead"];
 
-/// Writes all families.
+/// Writes the group coordinator metrics.
 pub(super) fn write(
     text: &mut Text,
     broker: &Broker,
@@ -57,7 +57,7 @@ fn groups(text: &mut Text, counts: &GroupCounts) {
     for state in CONSUMER_STATES {
         text.sample(&name, &[("state", &*state.to_lowercase())], count("consumer", state));
     }
-    // Older dashboards know these, of classic groups.
+    // The legacy metrics of classic groups, for older dashboards.
     let manager = "kafka_coordinator_group_groupmetadatamanager";
     let all: usize = counts.groups.values().sum();
     text.single(&format!("{manager}_numgroups"), Kind::Gauge, "Groups.", all);

@@ -23,7 +23,7 @@ const COUNTERS: [Row; 6] = [
     }),
 ];
 
-/// Writes all families.
+/// Writes the log integrity metrics.
 pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen) {
     for (name, help, counter) in COUNTERS {
         let name = format!("headwater_log_directory_{name}_total");

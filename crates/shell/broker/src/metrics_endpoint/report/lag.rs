@@ -13,10 +13,10 @@ use super::text::Kind;
 use super::{Out, Sink};
 use crate::broker::Broker;
 
-/// Offsets that are looked at in one go.
+/// The number of committed offsets processed per I/O job.
 const LOOK_AT_ONCE: usize = 512;
 
-/// A group and a partition, and where the group is in it.
+/// Group, topic, partition and committed offset.
 type Committed = (Arc<str>, Arc<str>, i32, i64);
 
 /// How far a group is behind in a partition.
@@ -29,7 +29,7 @@ struct Lag {
 /// Name, help, and the value of a sample.
 type Family = (&'static str, &'static str, fn(&Lag) -> f64);
 
-/// Writes all families.
+/// Writes the consumer lag metrics.
 pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker) -> io::Result<()> {
     let most = broker.config.current().metrics_partitions_max();
     let (_, committed) = broker.groups.look(headwater_group::Shard::committed_offsets).await;
@@ -40,7 +40,7 @@ pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker) -> io:
         let (part, table) = (std::mem::replace(&mut committed, rest), Arc::clone(&broker.partitions));
         let now_ms = broker.runtime.wall_clock_ms();
         let look = move || part.into_iter().filter_map(|of| lag(&table, of, now_ms)).collect::<Vec<_>>();
-        // The first record that a group has not read may be long out of memory.
+        // A group's first unread record may no longer be in the page cache.
         lags.extend(broker.cold_reads.run(look).await);
     }
     let families: [Family; 3] = [
@@ -72,7 +72,7 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     let name = TopicPartition { topic: topic.to_string(), partition: PartitionIndex(*index) };
     let partition = table.partition(&name)?;
     let offsets = partition.offsets(LeaderEpoch::NONE).ok()?;
-    // What retention has removed is not there to be read.
+    // Records removed by retention do not count as lag.
     let next = Offset((*committed).max(offsets.log_start.0));
     let records = (offsets.high_watermark.0 - next.0).max(0);
     let waits_since = if records > 0 { timestamp_at(&partition, next) } else { None };

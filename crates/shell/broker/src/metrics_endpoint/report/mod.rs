@@ -1,5 +1,5 @@
-//! The whole text, written piece by piece: with ten thousand partitions it has a few megabytes, and nobody shall wait for
-//! all of them, nor hold them all in memory.
+//! Streams the metrics text in chunks. With ten thousand partitions it is several megabytes, which should neither block other tasks nor
+//! be held in memory at once.
 
 mod directories;
 mod groups;
@@ -23,10 +23,10 @@ use headwater_storage::data::DataDirectories;
 use crate::broker::Broker;
 use headwater_runtime::metrics::text::{self, Format, Text};
 
-/// Text is handed on when there is this much of it.
+/// The buffered size at which a chunk is sent.
 const PIECE_BYTES: usize = 32 * 1024;
 
-/// What is looked at.
+/// The sources of the metrics.
 #[derive(Clone)]
 pub struct Observed {
     /// Requests, partitions, metadata.
@@ -35,9 +35,9 @@ pub struct Observed {
     pub data: Arc<DataDirectories>,
 }
 
-/// Where the text goes.
+/// The destination of the metrics text.
 pub trait Sink {
-    /// Takes a piece.
+    /// Sends one chunk.
     fn send(&mut self, piece: String) -> impl Future<Output = io::Result<()>>;
 }
 
@@ -48,14 +48,14 @@ impl Sink for String {
     }
 }
 
-/// The text under way, and where it goes.
+/// The buffered text and its destination.
 struct Out<'a, S: Sink> {
     text: Text,
     sink: &'a mut S,
 }
 
 impl<S: Sink> Out<'_, S> {
-    /// Hands on what there is, if it is enough for a piece, and lets others of this core run.
+    /// If a full chunk is buffered, sends it and yields to the core's other tasks.
     async fn flush(&mut self) -> io::Result<()> {
         if self.text.len() >= PIECE_BYTES {
             self.sink.send(self.text.take()).await?;
@@ -65,10 +65,10 @@ impl<S: Sink> Out<'_, S> {
     }
 }
 
-/// Writes everything.
+/// Writes all metrics.
 ///
 /// # Errors
-/// The sink's.
+/// Errors from the sink.
 pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) -> io::Result<()> {
     let broker = &observed.broker;
     let mut out = Out { text: Text::new(format), sink };

@@ -1,4 +1,4 @@
-//! The node: who it is, its replicas, the controller, its connections and memory.
+//! Node metrics: identity, replicas, controller, connections and memory.
 
 use headwater_base::NodeId;
 use headwater_metadata::Image;
@@ -8,10 +8,10 @@ use super::text::{Kind, Text};
 use super::topics::Seen;
 use crate::broker::Broker;
 
-/// Kafka's number for a broker at work (`BrokerState.RUNNING`).
+/// The value of Kafka's `BrokerState.RUNNING`.
 const RUNNING: i64 = 3;
 
-/// Writes all families.
+/// Writes the node metrics.
 pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
     identity(text, broker);
     let image = broker.image();

@@ -6,7 +6,7 @@ use super::text::{Kind, Text};
 use crate::broker::Broker;
 use crate::metrics::windows::Look;
 
-/// Writes all families; none on a ground without processes.
+/// Writes the process metrics, if the runtime backend has any.
 pub(super) fn write(text: &mut Text, broker: &Broker, look: &mut Look<'_>) {
     let Some(usage) = broker.runtime.process_usage() else { return };
     let gauges = [

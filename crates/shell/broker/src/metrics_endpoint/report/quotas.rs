@@ -1,4 +1,4 @@
-//! What clients with quotas use, and how long they are told to wait.
+//! The usage and throttle times of clients with quotas.
 
 use headwater_quota::QuotaKind;
 
@@ -6,7 +6,7 @@ use super::text::{Kind, Text};
 use crate::broker::Broker;
 use crate::client_quotas::Measured;
 
-/// A family, and what belongs into it.
+/// A metric family's name, help text and value function.
 type Family = (&'static str, &'static str, fn(QuotaKind, Measured) -> Option<f64>);
 
 const FAMILIES: &[Family] = &[
@@ -23,7 +23,7 @@ const FAMILIES: &[Family] = &[
     ),
 ];
 
-/// Writes all families, if anybody has a quota.
+/// Writes the quota metrics, if any client has a quota.
 pub(super) fn write(text: &mut Text, broker: &Broker) {
     let measured = broker.client_quotas.measured(broker.runtime.now());
     if measured.is_empty() {

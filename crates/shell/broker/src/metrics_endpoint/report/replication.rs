@@ -1,11 +1,11 @@
-//! What replicas copy, and how far behind they are.
+//! Replication traffic and follower lag.
 
 use super::text::{Kind, Text};
 use super::topics::Seen;
 use crate::broker::Broker;
 use crate::replication::spread;
 
-/// Writes all families.
+/// Writes the replication metrics.
 pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
     let copies = &broker.copies;
     let counts = [
@@ -24,7 +24,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
     lags(text, broker, seen);
 }
 
-/// Each follower here, and the largest of them.
+/// Writes the lag of each follower replica on this broker, and the maximum.
 fn lags(text: &mut Text, broker: &Broker, seen: &Seen) {
     let partitions = seen.topics.iter().flat_map(|topic| &topic.partitions);
     let following = partitions.filter_map(|(partition, standing)| Some((partition, standing.lag?)));

@@ -53,7 +53,7 @@ impl Used<'_> {
         all
     }
 
-    /// What Kafka calls the requests. It counts fetches also by who sends them; here that is always a consumer.
+    /// Kafka's `request` labels for this API. Kafka also splits fetches by sender; here all count as consumer fetches.
     fn names(&self) -> &'static [&'static str] {
         match self.key {
             ApiKey::Fetch => &["Fetch", "FetchConsumer"],
@@ -62,7 +62,7 @@ impl Used<'_> {
     }
 }
 
-/// Writes all families.
+/// Writes the request metrics.
 pub fn write(text: &mut Text, metrics: &Metrics, look: &mut Look<'_>) {
     let used: Vec<Used<'_>> = ApiKey::rows()
         .iter()
@@ -126,7 +126,7 @@ fn counts(text: &mut Text, used: &[Used<'_>]) {
     });
 }
 
-/// Quantiles of late; count and sum since the start.
+/// Writes a summary: recent quantiles, and the count and sum since startup.
 pub fn summary(
     text: &mut Text,
     name: &str,

@@ -40,7 +40,7 @@ const FAMILIES: [Family; 8] = [
         |row| Some(row.stats?.removed_records.cast_signed())),
 ];
 
-/// Writes all families.
+/// Writes the share group metrics.
 pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker) -> io::Result<()> {
     totals(&mut out.text, broker);
     let rows = rows(broker).await;

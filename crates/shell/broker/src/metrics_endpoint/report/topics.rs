@@ -1,5 +1,4 @@
-//! Topics and partitions: the only families that grow with a cluster, so their number is bounded and they leave in
-//! pieces.
+//! Topic and partition metrics. They grow with the cluster, so their number is capped and they are sent in chunks.
 
 use std::io;
 use std::sync::Arc;
@@ -11,30 +10,30 @@ use super::text::Kind;
 use super::{Out, Sink};
 use crate::broker::Broker;
 
-/// Partitions that are looked at in one go.
+/// The number of partitions inspected per I/O job.
 const LOOK_AT_ONCE: usize = 512;
 
-/// All topics of the node, as they stand.
+/// A snapshot of all topics on this node.
 pub struct Seen {
-    /// In the order of names.
+    /// Sorted by name.
     pub topics: Vec<SeenTopic>,
     /// Counts of all topics, those that are gone included.
     pub all: Counts,
 }
 
-/// One topic.
+/// A snapshot of one topic.
 pub struct SeenTopic {
-    /// What the node has of it.
+    /// The topic's entry in the partition table.
     pub of: Arc<TopicPartitions>,
-    /// Partitions that are here, and how they stand.
+    /// The local partitions and their statistics.
     pub partitions: Vec<(Arc<Partition>, PartitionStats)>,
     /// Partitions that should be here and could not be opened.
     pub unopened: usize,
-    /// Counts of its partitions.
+    /// The summed counters of its partitions.
     pub counts: Counts,
 }
 
-/// Looks at every partition, on a thread for files: sizes may have to be asked for.
+/// Collects the statistics of every partition on an I/O thread, because sizes may need file system calls.
 pub async fn look(broker: &Broker) -> Seen {
     let (topics, gone) = broker.partitions.topics();
     let mut seen = Seen { topics: Vec::with_capacity(topics.len()), all: gone };
@@ -163,7 +162,7 @@ const BY_PARTITION: &[ByPartition] = &[
     },
 ];
 
-/// Writes all families.
+/// Writes the topic and partition metrics.
 pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker, seen: &Seen) -> io::Result<()> {
     let most = broker.config.current().metrics_partitions_max();
     for family in BY_TOPIC {

@@ -10,13 +10,13 @@ use super::text::{Kind, Text};
 use super::topics::Seen;
 use crate::broker::Broker;
 
-/// Partitions that are looked at before others of this core run.
+/// The number of partitions inspected before yielding to other tasks.
 const LOOK_AT_ONCE: usize = 512;
-/// Shorter waits are those of everyday work.
+/// The transaction age from which a partition is reported as held back. Shorter waits are normal.
 const HELD_BACK_MS: i64 = 10_000;
-/// So many partitions have a line of their own, those that wait longest.
+/// The most held-back partitions that are reported, longest wait first.
 const MAX_HELD_BACK: usize = 20;
-/// Behind the longest time that a transaction may take, its end has this much (`LATE_TRANSACTION_BUFFER_MS`).
+/// The grace period after the maximum transaction timeout before a transaction counts as late (`LATE_TRANSACTION_BUFFER_MS`).
 const LATE_AFTER_MS: i64 = 5 * 60_000;
 
 /// The oldest transaction of a partition.
@@ -28,14 +28,14 @@ struct Oldest {
     age_ms: i64,
 }
 
-/// What there is of them.
+/// A summary of the open transactions.
 pub(super) struct Open {
     transactions: usize,
     late_partitions: usize,
     held_back: Vec<Oldest>,
 }
 
-/// Looks at all partitions, and asks the coordinators about those that wait.
+/// Scans all partitions for open transactions, and gets their details from the coordinators.
 pub(super) async fn look(broker: &Broker, seen: &Seen) -> Open {
     let now_ms = broker.runtime.wall_clock_ms();
     let (mut transactions, mut oldest) = (0, Vec::new());
@@ -50,7 +50,7 @@ pub(super) async fn look(broker: &Broker, seen: &Seen) -> Open {
             let first = open.next().and_then(|(_, id)| Some((id, producers.get(id)?.last_timestamp)));
             (count, first)
         });
-        // A partition that is offline is told of elsewhere.
+        // Other metrics report offline partitions.
         let Ok((count, first)) = found else { continue };
         transactions += count;
         oldest.extend(first.map(|(producer_id, last_ms)| Oldest {
@@ -90,7 +90,7 @@ async fn name(broker: &Broker, open: &mut [Oldest], now_ms: i64) {
     }
 }
 
-/// Writes all families.
+/// Writes the transaction metrics.
 pub(super) fn write(text: &mut Text, open: &Open) {
     text.single(
         "headwater_open_transactions",

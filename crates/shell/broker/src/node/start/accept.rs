@@ -1,4 +1,4 @@
-//! Accepting on the listeners: first on those of the controller, and when the broker is unfenced on its own.
+//! Starts accepting connections: first on the controller listeners, then on the broker listeners once the broker is unfenced.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::connection::listener;
 use crate::connection::quotas::ConnectionQuotas;
 use crate::node::Bound;
 
-/// What the connections of all listeners have in common.
+/// The state shared by all listeners.
 pub(super) struct Acceptors {
     pub(super) quotas: Arc<ConnectionQuotas>,
     balancer: Arc<CoreBalancer>,
@@ -21,7 +21,7 @@ impl Acceptors {
         Self { quotas: ConnectionQuotas::new(), balancer: CoreBalancer::new(runtime.cores()) }
     }
 
-    /// Accepts on listeners of which `server` answers the requests.
+    /// Starts accepting on `listeners`, whose requests `server` handles.
     pub(super) fn accept(
         &self,
         server: &Server,
@@ -40,7 +40,7 @@ impl Acceptors {
     }
 }
 
-/// Tasks of a node that starts. They end when the start fails.
+/// The tasks of a starting node, aborted if the startup fails.
 #[derive(Default)]
 pub(super) struct Tasks(pub(super) Vec<TaskHandle<()>>);
 

@@ -1,8 +1,8 @@
 //! Ports of the controller's listeners that are configured as 0: the system chooses each once, and it is kept with the metadata
 //! log, since other voters find the node by it.
 //!
-//! A port that another program has by now is given up for a new one: that is registered with the quorum at the start, as
-//! every change of address is, for which the node has to find the leader, and not the leader the node.
+//! If another program has taken the stored port, a new one is chosen. Like any address change it is registered with the quorum at
+//! startup, which requires only that this node can reach the leader.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,7 +14,7 @@ use headwater_runtime::{ListenOptions, Listener, Runtime};
 
 /// Holds a line for each listener: `CONTROLLER=41234`. Where it is missing or damaged the next start chooses anew.
 pub const FILE: &str = ".headwater_controller_port";
-/// Longer than any such file.
+/// The read limit, larger than any valid file.
 const MAX_BYTES: u64 = 64 << 10;
 
 fn read(disk: &dyn Disk) -> BTreeMap<String, String> {
@@ -22,8 +22,8 @@ fn read(disk: &dyn Disk) -> BTreeMap<String, String> {
     bytes.and_then(|bytes| properties::read(&bytes).ok()).unwrap_or_default()
 }
 
-/// Binds the listener `name` at `address`, whose port is 0, in a log directory that is locked: a predecessor that is being
-/// killed has let go of its port.
+/// Binds the listener `name` at `address`, whose port is 0. The log directory is locked, so a killed predecessor has already released
+/// its port.
 pub(super) async fn listen(
     runtime: &Runtime,
     disk: &dyn Disk,

@@ -38,12 +38,12 @@ const COLD_READ_THREADS: usize = 4;
 /// Cold reads that may wait for such a thread.
 const COLD_READ_QUEUE: usize = 4_096;
 
-/// What the program that runs a node chooses, beside the node's configuration.
+/// Options that the embedding program sets, in addition to the node's configuration.
 #[derive(Clone, Debug, Default)]
 pub struct StartOptions {
     /// A broker's listener on `127.0.0.1` also binds `::1`, so that `localhost` works whichever of the two a client picks.
     pub ipv6_loopback: bool,
-    /// Judges the records of topics with `headwater.schema.validation`.
+    /// Validates the records of topics with `headwater.schema.validation`.
     pub record_validator: Option<Arc<dyn RecordValidator>>,
 }
 
@@ -92,7 +92,7 @@ pub async fn start_with(
     let mut quorum = quorum::start(runtime, &config, &data, &bound, subscribers, &links);
     let (cluster_id, handle) = (data.cluster_id.clone(), quorum.handle.clone());
     let shared = SharedServer::new(runtime.clone(), live, limits, cluster_id, handle, client_quotas, links);
-    // Other nodes and tools reach the controller before there is a leader: without them there would be none.
+    // Controller listeners accept before there is a leader, because the election needs them.
     let acceptors = Acceptors::new(runtime);
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
@@ -113,7 +113,7 @@ pub async fn start_with(
     if config.roles.controller {
         registration::register_controller(&broker, &config, &bound).await?;
     }
-    // A controller alone has no partitions: it leaves the folders of a broker that was here before as they are.
+    // A controller-only node has no partitions, and leaves the directories of a former broker untouched.
     if config.roles.broker {
         tasks.0.push(registration::register_broker(&broker, &config, &bound).await?);
         tasks.0.extend(housekeeping::spawn_lazy_syncs(&storage));
@@ -134,7 +134,7 @@ fn no_threads(source: std::io::Error) -> NodeError {
     NodeError::Io("threads for cold reads".to_owned(), source)
 }
 
-/// The task that puts new certificates in force, where anything is encrypted.
+/// Starts the certificate renewal task, if TLS is used anywhere.
 fn renew_certificates(server: &SharedServer, bound: &[Bound], metrics: &Endpoint) -> Option<TaskHandle<()>> {
     let of_listeners = bound.iter().filter_map(|it| Some((Arc::clone(&it.name), it.tls.clone()?)));
     let of_metrics = metrics.tls.clone().map(|it| (METRICS_LISTENER.into(), it));

@@ -1,10 +1,10 @@
-//! The partitions that the start found come into order before clients see them.
+//! Reconciles the partitions found at startup before clients can see them.
 
 use headwater_storage::{moves, strays};
 
 use crate::broker::Broker;
 
-/// Waits for what a killed process left behind, and clears up what the metadata does not know.
+/// Waits for unsynced records to become durable, sets stray partitions aside, and resumes directory moves.
 pub(super) async fn settle(broker: &Broker) {
     wait_until_durable(broker).await;
     strays::set_aside(&broker.storage);
@@ -12,14 +12,14 @@ pub(super) async fn settle(broker: &Broker) {
     moves::resume(&broker.storage);
 }
 
-/// Waits until what a killed process left behind is durable: it becomes visible then, and whoever saw it before the kill
-/// shall not see the high watermark go back.
+/// Waits until the records that a killed process left unsynced are durable and thus visible, so that clients do not see the high
+/// watermark move back.
 async fn wait_until_durable(broker: &Broker) {
-    // Others would be waited for without limit.
+    // Only partitions with a single replica: waiting for followers could take indefinitely.
     let alone = broker.partitions.all().into_iter().filter(|partition| partition.is_alone());
     let waiting: Vec<_> = alone.filter_map(|partition| partition.wait_for_end()).collect();
     for ticket in waiting {
-        // A failure is told to those who ask for the partition.
+        // Requests for the partition report a failure.
         let _ = ticket.await;
     }
 }

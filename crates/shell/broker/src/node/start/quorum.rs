@@ -1,4 +1,4 @@
-//! What the metadata quorum needs to know of the configuration.
+//! Builds the metadata quorum's settings from the node configuration.
 
 use std::sync::Arc;
 use std::time::Duration;

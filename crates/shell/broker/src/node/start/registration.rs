@@ -26,15 +26,15 @@ use crate::silent_brokers;
 
 /// Pause before the controller is asked again.
 const ASK_AGAIN: Duration = Duration::from_millis(50);
-/// Pause after a refusal that ends by itself: the session of the process before.
+/// The retry delay after a temporary rejection, such as while the previous process's session is still active.
 const REGISTER_AGAIN: Duration = Duration::from_millis(500);
 /// Lost replicas in one request. The controller writes a record for each.
 const LOST_PER_REQUEST: usize = 2_000;
-/// How long a single node that is not fenced any more waits for its own metadata to say so.
+/// How long a single node waits for its own metadata to show it as unfenced.
 const IMAGE_WAIT: Duration = Duration::from_secs(10);
 
-/// Waits until the node has the cluster's metadata. Where the controllers are other nodes, one of them must be found within
-/// `initial.broker.registration.timeout.ms`, as in Kafka; then the log takes as long as it takes. A controller waits without limit:
+/// Waits until the node has the cluster's metadata. A broker-only node must find a controller within
+/// `initial.broker.registration.timeout.ms`, as in Kafka; catching up then has no time limit. A controller waits indefinitely, because
 /// the others may need its vote.
 pub(super) async fn catch_up(
     runtime: &Runtime,
@@ -61,7 +61,7 @@ pub(super) async fn register_broker(
     let deadline = broker.runtime.now() + patience;
     let random = Uuid::from_random(broker.runtime.random_u64(), broker.runtime.random_u64());
     let evidence = broker.storage.prepare_registration(&broker.image(), random).await;
-    // The same each time: the controller may have carried out one whose answer was lost.
+    // Retries use the same request: the controller may have applied one whose response was lost.
     let request = request(broker, config, bound, evidence.incarnation, evidence.previous_broker_epoch);
     loop {
         broker.storage.registered(register(broker, &request, deadline).await?);
@@ -130,8 +130,8 @@ async fn register(
             Ok(answer) => {
                 let code = ErrorCode::from_code(answer.error_code);
                 let why = format!("{}: {}", code.name(), code.message());
-                // The controller waits until the session of a broker that was killed has ended. Other refusals of this process's own
-                // controller are final; elsewhere somebody may put right what is wrong, and Kafka's brokers ask on too.
+                // A duplicate registration is retried until the killed broker's session expires. Other rejections by a local controller
+                // are final. With a remote one, an operator may fix the cause, and Kafka's brokers retry too.
                 (is_remote || code == ErrorCode::DuplicateBrokerRegistration, why)
             }
             Err(error) => (is_remote || error == SubmitError::TimedOut, error.to_string()),
@@ -146,7 +146,7 @@ async fn register(
     }
 }
 
-/// Tells the controller which replicas have lost records. The broker must not be unfenced before: it could be elected for them.
+/// Reports the replicas that have lost records. This must precede unfencing, or the broker could be elected their leader.
 async fn report_lost(broker: &Broker, lost: &[TopicIdPartition], deadline: Tick) -> Result<(), NodeError> {
     for partitions in lost.chunks(LOST_PER_REQUEST) {
         let placed: Vec<Placed> = partitions
@@ -164,14 +164,14 @@ async fn report_lost(broker: &Broker, lost: &[TopicIdPartition], deadline: Tick)
     Ok(())
 }
 
-/// Sends heartbeats until the broker is not fenced, and its own metadata show that. The controller of this process lets it in
-/// at the first one; another one waits until the broker has read its registration.
+/// Sends heartbeats until the broker is unfenced and its own metadata shows that. A local controller unfences it on the first
+/// heartbeat; a remote one waits until the broker has replayed its registration.
 async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let is_remote = !broker.quorum.is_only_voter();
     let (id, epoch) = (broker.node_id, broker.broker_epoch());
     let mut images = broker.quorum.images();
     let registered = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));
-    // If that takes longer, heartbeats say how far it is.
+    // After the timeout, the heartbeats report the broker's metadata offset as it advances.
     let _ = broker.runtime.timeout(ASK_AGAIN, registered).await;
     loop {
         match heartbeat(broker, false).await {
@@ -185,7 +185,7 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
             }
         }
         let unfenced = images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| !it.fenced));
-        // Metadata of other nodes may take longer than a session lasts, so the heartbeats go on.
+        // Fetching remote metadata may take longer than the session timeout, so keep sending heartbeats.
         match broker.runtime.timeout(if is_remote { ASK_AGAIN } else { IMAGE_WAIT }, unfenced).await {
             Ok(Ok(_)) => return Ok(()),
             _ if !is_remote => return Ok(()),

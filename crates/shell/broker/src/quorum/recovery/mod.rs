@@ -1,7 +1,7 @@
 //! Rebuilds a quorum from the metadata log of one stopped node. File operations block: no node runs beside this.
 //!
-//! One rename commits a recovery: that of a snapshot that lies beyond the log and names this node as the only voter. Whatever opens the
-//! log next drops the old segments, as after a snapshot fetch. Before the rename, only a copy of the log has been written.
+//! One rename commits a recovery: that of a snapshot that ends beyond the log and names this node as the only voter. The next open of
+//! the log drops the old segments, as after a snapshot fetch. Before the rename, only a copy of the log has been written.
 
 mod download;
 mod probe;
@@ -23,14 +23,14 @@ use super::{replica, storage};
 pub(crate) use download::latest_snapshot;
 pub(crate) use probe::{Reply, probe};
 
-/// What the log of a stopped node says, including records that were not known to be committed.
+/// The state in a stopped node's metadata log, including records that were not known to be committed.
 pub(crate) struct StoredReplica {
     pub image: Image,
     pub voters: VoterSet,
     pub end: LogEnd,
-    /// The latest that the node has entered; its log may end in an earlier one.
+    /// The node's latest election epoch; its log may end in an earlier one.
     pub epoch: LeaderEpoch,
-    /// It was recovered, and has not run since.
+    /// Whether the node was recovered and has not run since.
     pub is_recovered: bool,
 }
 

@@ -19,7 +19,7 @@ use crate::quorum::quorum_links::send;
 pub(super) const TIMEOUT_MS: u64 = 10_000;
 const MAX_RESPONSE_BYTES: usize = 1 << 20;
 
-/// What is at an address.
+/// The result of probing an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Reply {
     /// Nothing, another cluster, or a node without the voter's data.

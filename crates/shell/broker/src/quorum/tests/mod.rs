@@ -1,4 +1,4 @@
-//! The driver on the simulated ground: starts, crashes, full disks, snapshots.
+//! The quorum driver on the simulated runtime backend: starts, crashes, full disks, snapshots.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -77,7 +77,7 @@ fn format(disk: &dyn Disk) {
     disk.sync_dir("").expect("synced");
 }
 
-/// What a test can see of published images, in order.
+/// Records the published images, in order.
 #[derive(Clone, Default)]
 struct Seen(Rc<RefCell<Vec<Image>>>);
 
@@ -113,7 +113,7 @@ fn start_on(runtime: &Runtime, config: QuorumConfig, seen: Seen) -> RunningQuoru
     start(runtime, directory, config, vec![Box::new(seen)])
 }
 
-/// Runs one life of a node on the world's disk, as a task of the node itself.
+/// Starts the simulated node and runs `main` as one of its tasks.
 fn life<F, T>(sim: &Sim, node: Node, main: impl FnOnce(Runtime) -> F + 'static) -> T
 where
     F: Future<Output = T> + 'static,
@@ -219,7 +219,7 @@ fn the_first_start_writes_the_bootstrap_and_the_second_continues() {
 }
 
 #[test]
-fn before_there_is_a_leader_questions_are_answered_and_operations_refused() {
+fn without_a_leader_describe_returns_none_and_operations_fail() {
     let (sim, node, _disk) = world(21);
     life(&sim, node, |runtime| async move {
         let mut quorum = start_on(&runtime, config(), Seen::default());
@@ -246,7 +246,7 @@ fn nothing_is_written_while_nothing_happens() {
 }
 
 #[test]
-fn answers_come_in_order_and_share_syncs() {
+fn responses_come_in_order_and_share_syncs() {
     let (sim, node, disk) = world(3);
     life(&sim, node, move |runtime| async move {
         let quorum = Rc::new(open(&runtime, config()).await.expect("starts"));
@@ -276,7 +276,7 @@ fn answers_come_in_order_and_share_syncs() {
     });
 }
 
-/// Lives of a node that loses its power at chosen moments; gives the hash of all that happened.
+/// Runs a node repeatedly with power losses in between. Returns a hash of the history and the number of responses.
 fn lives(seed: u64) -> (u64, usize) {
     let (sim, node, _disk) = world(seed);
     let answered: Rc<RefCell<Vec<i64>>> = Rc::default();
@@ -322,7 +322,7 @@ fn lives(seed: u64) -> (u64, usize) {
 }
 
 #[test]
-fn power_losses_at_any_moment_lose_nothing_that_was_answered() {
+fn power_losses_at_any_moment_lose_nothing_acknowledged() {
     let seeds = headwater_testkit::seed_count(100);
     let total: usize = (1..=seeds).map(|seed| lives(seed).1).sum();
     assert!(total as u64 > 10 * seeds, "the lives do something: {total}");
@@ -364,7 +364,7 @@ fn a_large_bootstrap_is_all_or_nothing() {
         });
         let configs = image.configs.of(&ConfigResource::cluster()).expect("configs");
         assert_eq!(configs.len(), 25_000);
-        // What was aborted keeps its offsets.
+        // Aborted records still occupy offsets.
         assert_eq!(image.provenance.offset > Offset(30_000), aborted, "{:?}", image.provenance);
     }
 }
@@ -415,7 +415,7 @@ fn a_failed_sync_ends_the_driver() {
 }
 
 #[test]
-fn a_failed_promise_ends_the_start_and_a_failed_snapshot_nothing() {
+fn a_failed_quorum_state_write_is_fatal_but_a_failed_snapshot_is_not() {
     let (sim, node, disk) = world(11);
     let fault = |path: &str, after| Fault {
         kind: FaultKind::Write,
@@ -487,7 +487,7 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
     assert!(!said.contains("eligible"), "{said}");
     assert_eq!(names(&disk), before);
 
-    // A log that began with other levels is not judged by the file with which it began.
+    // Once the log has feature levels, those in the bootstrap file are ignored.
     life(&sim, node, |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") });
     let records: Vec<Vec<u8>> =
         Bootstrap::new(MetadataVersion::LATEST, &levels_of_a_later_release(), &BTreeMap::new())
@@ -510,7 +510,7 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
 }
 
 #[test]
-fn damaged_promises_are_refused() {
+fn a_damaged_quorum_state_file_is_rejected() {
     let (sim, node, disk) = world(10);
     life(&sim, node, |runtime| async move { drop(open(&runtime, config()).await.expect("starts")) });
     let file = disk.open(&format!("{METADATA_DIR}/quorum-state"), OpenMode::Existing).expect("there");
@@ -520,7 +520,7 @@ fn damaged_promises_are_refused() {
 }
 
 #[test]
-fn handles_are_for_every_core() {
+fn the_handle_is_send_and_sync() {
     fn is_send<T: Send + Sync>() {}
     is_send::<super::QuorumHandle>();
 }

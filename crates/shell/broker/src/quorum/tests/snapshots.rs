@@ -1,4 +1,4 @@
-//! Snapshots: when they are made, what they let go, and what a damaged one costs.
+//! Snapshots: scheduling, retention, and recovery from a damaged one.
 
 use super::*;
 
@@ -24,7 +24,7 @@ fn snapshots_by_bytes_and_by_time() {
         runtime.sleep(Duration::from_secs(36_000)).await;
         assert_eq!(count(), by_bytes + 1, "nothing happened, nothing is written");
     });
-    // The newest snapshot stands for everything: the log may even be gone.
+    // The newest snapshot holds the complete state, so the log may even be missing.
     let newest = *storage::list_snapshots(&disk).expect("listed").last().expect("one");
     let loaded = storage::read_snapshot(&disk, newest).expect("valid");
     assert_eq!(loaded.header.kraft_version, Some(1));
@@ -99,7 +99,7 @@ fn d17_a_damaged_snapshot_falls_back_to_an_older_one_and_the_log() {
     });
     let snapshots = storage::list_snapshots(&disk).expect("listed");
     assert!(snapshots.len() > 2, "{snapshots:?}");
-    // One after the other, newest first, until only the log is left; even the one with the first voters.
+    // Damage the snapshots newest first, including the one with the initial voters, until only the log is left.
     for id in snapshots.into_iter().rev() {
         damage(&disk, &id.file_name());
         let after = life(&sim, node, |runtime| async move {

@@ -96,7 +96,7 @@ fn begin(
     if message.share_session_epoch == FINAL_EPOCH {
         shares.close_session(&session);
     }
-    // A client with a quota gets little at a time, so that it never waits long for the next records.
+    // Limit the response size for a client with a quota, so that it is never throttled for long.
     let quota = request.limits().and_then(|limits| Some(limits.fetch.as_ref()?.at_a_time() as u64));
     let max_bytes = u64::try_from(message.max_bytes).unwrap_or(0).min(broker.limits.fetch_max_bytes);
     let max_bytes = max_bytes.min(quota.unwrap_or(u64::MAX));
@@ -176,11 +176,11 @@ impl ShareFetch {
                 self.unpark();
                 return self;
             }
-            // Either way the next round decides.
+            // The next iteration handles both a wake-up and a timeout.
             let _ = runtime.timeout_at(deadline, self.parked.progress.notified()).await;
             yield_now().await;
             if !self.broker.shares.sessions().contains(&self.session) {
-                // Nothing would release records that it acquired now.
+                // The session has closed, so records acquired now would not be released.
                 self.unpark();
                 return self;
             }

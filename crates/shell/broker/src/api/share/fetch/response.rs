@@ -33,8 +33,8 @@ impl ShareFetch {
         cold_reads.run(respond).await
     }
 
-    /// How the records of each source leave. With `cached`, `None` if one of them would wait for the disk. Records that cannot be
-    /// read stay acquired until their locks expire.
+    /// Decides for each partition whether to copy its records. With `cached`, returns `None` if any would need a disk read. Unreadable
+    /// records stay acquired until their locks expire.
     fn carry(&mut self, cached: Option<&Runtime>) -> Option<Vec<Carried>> {
         let (mut all, mut left) = (Vec::with_capacity(self.sources.len()), COPY_ALL_BYTES);
         for Source { partition, outcome, .. } in &mut self.sources {

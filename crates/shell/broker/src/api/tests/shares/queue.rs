@@ -133,7 +133,7 @@ impl Queue {
         self.sleep(1_000).await;
     }
 
-    /// What `read` makes of each record of a topic.
+    /// Maps each record of a topic with `read`.
     pub(super) fn log<T>(&self, topic: &str, read: impl Fn(Record<'_>) -> T) -> Vec<T> {
         match self.broker.partition(topic, 0).expect("the topic exists").copy_from(
             Offset::ZERO,
