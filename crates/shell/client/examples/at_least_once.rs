@@ -1,5 +1,5 @@
-//! Reads at least once: records are worked on first and committed afterwards. After a crash the last ones come again, so the
-//! work must bear being done twice. `at_least_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! At-least-once consumption: records are processed first and committed afterwards. After a crash the last records are redelivered, so
+//! processing must be idempotent. `at_least_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -25,7 +25,7 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String)
         for record in batch.records() {
             println!("{}-{} {}", record.topic, record.partition, record.offset());
         }
-        // Only now: what was worked on will not come again. A rebalance in between gives it to somebody else again.
+        // Commit only after processing. A rebalance before the commit redelivers the records to another member.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so these come again: {error}");
         }

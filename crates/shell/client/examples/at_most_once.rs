@@ -1,5 +1,5 @@
-//! Reads at most once: records are committed first and worked on afterwards. After a crash what was under way is not read
-//! again: some work may never be done, none is done twice. `at_most_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! At-most-once consumption: records are committed first and processed afterwards. A crash may skip records, but none is processed
+//! twice. `at_most_once TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -22,7 +22,7 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String, group: String)
         if batch.is_empty() {
             return consumer.close().await;
         }
-        // First: whatever happens now, these do not come again. Without the commit they are not worked on.
+        // Commit first, so that these records are never redelivered. If the commit fails, skip them.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so not worked on: {error}");
             continue;

@@ -1,5 +1,5 @@
-//! Writes or reads many records as fast as it goes, for `bench/client`: `bench produce|consume|stream TOPIC COUNT SIZE [key=value…]`,
-//! with the broker in `$BOOTSTRAP`. Says `seconds=S records=N`.
+//! Produces or consumes records as fast as possible, for `bench/client`: `bench produce|consume|stream TOPIC COUNT SIZE [key=value…]`,
+//! with the broker in `$BOOTSTRAP`. Prints `seconds=S records=N`.
 #![allow(clippy::print_stdout, clippy::expect_used)]
 
 use std::cell::Cell;

@@ -1,5 +1,5 @@
-//! Sums up orders in an SQLite database, each exactly once, also over crashes: the sums, and how far was read, change in one transaction
-//! of the database. The key of an order is its customer, the value its amount.
+//! Sums orders in an SQLite database exactly once, even across crashes: one database transaction updates both the sums and the offsets.
+//! An order's key is the customer, and its value is the amount.
 //!
 //! `database TOPIC FILE`, with the broker in `$BOOTSTRAP`. `database TOPIC FILE STEP` crashes at that step, to try it out.
 #![allow(clippy::print_stdout)]
@@ -17,7 +17,7 @@ const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS positions (
         topic TEXT, partition INTEGER, next_offset INTEGER NOT NULL, PRIMARY KEY (topic, partition));";
 
-/// Changes nothing when the order was counted before.
+/// Advances the stored offset. Changes no row if the order was already counted.
 const ADVANCE: &str = "
     INSERT INTO positions VALUES (?1, ?2, ?3 + 1)
     ON CONFLICT DO UPDATE SET next_offset = excluded.next_offset WHERE next_offset <= ?3";
@@ -26,7 +26,7 @@ const ADD: &str = "
     INSERT INTO sums VALUES (?1, ?2)
     ON CONFLICT DO UPDATE SET amount = amount + excluded.amount";
 
-/// How many steps are left until the program crashes, if it is to.
+/// The number of steps until a simulated crash, if one was requested.
 struct Crash(Option<u32>);
 
 impl Crash {
@@ -34,14 +34,14 @@ impl Crash {
         let Some(left) = &mut self.0 else { return };
         *left = left.saturating_sub(1);
         if *left == 0 {
-            // Nothing is closed, and nothing is given back.
+            // Exit without closing or releasing anything.
             std::process::exit(99);
         }
     }
 }
 
 fn count(database: &mut Connection, orders: ConsumerRecords, crash: &mut Crash) -> rusqlite::Result<()> {
-    // Nobody else writes meanwhile: of two programs on one database each order counts once, too.
+    // Take the write lock now, so that two programs on one database still count each order once.
     let transaction = database.transaction_with_behavior(TransactionBehavior::Immediate)?;
     for order in orders {
         if transaction.execute(ADVANCE, params![&*order.topic, order.partition, order.offset])? == 1 {
@@ -58,7 +58,7 @@ fn count(database: &mut Connection, orders: ConsumerRecords, crash: &mut Crash) 
     Ok(())
 }
 
-/// The database says where to go on, so the program needs no group.
+/// The database stores the offsets, so the consumer needs no group.
 async fn consumer(
     bootstrap: &str,
     topic: &str,
@@ -91,7 +91,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut database = Connection::open(file)?;
     database.execute_batch(TABLES)?;
     let mut consumer = consumer(&bootstrap, &topic, &database).await?;
-    // Until there was nothing to read for a while.
+    // Consume until a poll times out.
     loop {
         let orders = consumer.poll(Duration::from_secs(2)).await?;
         if orders.is_empty() {

@@ -1,5 +1,5 @@
-//! Copies a topic in capital letters, each record exactly once, also over crashes of this program and of brokers: what is written and how
-//! far was read are one transaction. `exactly_once FROM TO GROUP`, with the broker in `$BOOTSTRAP`.
+//! Copies a topic in upper case exactly once, even across crashes of this program and of brokers: one transaction covers the output
+//! records and the input offsets. `exactly_once FROM TO GROUP`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -15,9 +15,9 @@ struct Copy {
 }
 
 impl Copy {
-    /// Works until there was nothing to read for a while.
+    /// Copies until a poll times out.
     async fn run(&self, runtime: &Runtime) -> Result<(), Error> {
-        // First the producer: what another one with this id has left open is ended before offsets are read.
+        // Create the producer first, which ends a previous instance's open transaction before the offsets are read.
         let mut producer = TransactionalProducer::from_properties(
             runtime,
             &properties([
@@ -48,7 +48,7 @@ impl Copy {
             let transaction = producer.begin().await?;
             for record in batch.records() {
                 let text = String::from_utf8_lossy(record.value().unwrap_or_default()).to_uppercase();
-                // The commit waits for it.
+                // The commit waits for the delivery.
                 drop(transaction.enqueue(Record::new(&self.to, text)).await?);
             }
             transaction.send_offsets(&consumer.group_metadata()?, consumer.positions()).await?;
@@ -60,7 +60,7 @@ impl Copy {
 
 async fn copy(runtime: Runtime, copy: Copy) -> Result<(), Error> {
     while let Err(error) = copy.run(&runtime).await {
-        // Nothing of the last transaction counts, or all of it: the committed offsets say where to go on.
+        // The last transaction was committed entirely or not at all, so resume from the committed offsets.
         println!("beginning again: {error:#}");
         runtime.sleep(Duration::from_secs(1)).await;
     }

@@ -11,19 +11,19 @@ async fn read(runtime: Runtime, bootstrap: String, topic: String) -> Result<(), 
         &runtime,
         &properties([("bootstrap.servers", bootstrap.as_str()), ("auto.offset.reset", "earliest")]),
     )?;
-    // Without a group: all partitions, by hand.
+    // Assign all partitions manually, without a group.
     let partitions = consumer.partitions_for(&topic).await?.partitions;
     let at = |index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) };
     consumer.assign(partitions.iter().map(|partition| at(partition.index)).collect());
 
-    // A batch borrows its records from what came over the network.
+    // A batch borrows its records from the fetch responses.
     let batch = consumer.poll(Duration::from_secs(2)).await?;
     for record in batch.records() {
         let value = String::from_utf8_lossy(record.value().unwrap_or_default());
         println!("{}-{} {}: {value}", record.topic, record.partition, record.offset());
     }
 
-    // A stream gives one after the other, and goes on where the batch ended.
+    // A stream returns single records, and continues where the batch ended.
     let mut records = consumer.stream();
     while let Ok(Some(record)) = runtime.timeout(Duration::from_secs(2), records.next()).await {
         let record = record?;

@@ -5,14 +5,14 @@ use headwater_client::shared::{Codec, SharedProducer};
 use headwater_client::{Error, Record};
 
 async fn write(bootstrap: &str, topic: &str) -> Result<(), Error> {
-    // All replicas have to acknowledge and nothing is written twice, unless told otherwise.
+    // The defaults are `acks=all` and idempotence.
     let producer = SharedProducer::builder(bootstrap).compression(Codec::Lz4).build()?;
 
-    // One, and wait for it.
+    // Send one record and wait for its acknowledgement.
     let place = producer.send(Record::new(topic, "rivers").with_key("first")).await?;
     println!("{}-{} {}", place.topic, place.partition, place.offset);
 
-    // Many: they share batches, and this waits only while `buffer.memory` is full.
+    // Enqueue many records. They share batches, and this waits only while `buffer.memory` is full.
     let mut deliveries = Vec::new();
     for index in 0..100 {
         let record = Record::new(topic, format!("drop {index}"));
@@ -25,12 +25,12 @@ async fn write(bootstrap: &str, topic: &str) -> Result<(), Error> {
         }
     }
 
-    // With a task of its own that waits for the outcome.
+    // Await the result in a separate task.
     let delivery = producer.enqueue(Record::new(topic, "sea")).await?;
     let task = tokio::spawn(async { println!("the last one: {}", delivery.await.is_ok()) });
     task.await.expect("the task does not panic");
 
-    // Waits for what is under way.
+    // Closing waits for pending records.
     producer.close().await
 }
 

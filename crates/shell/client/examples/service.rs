@@ -18,7 +18,7 @@ async fn bill(mut consumer: SharedConsumer, topic: String) -> Result<()> {
     for _ in 0..ORDERS {
         let order = consumer.next().await?;
         println!("{}-{} {}: {}", order.topic, order.partition, order.offset, order.text());
-        // Only now: after a crash what was not billed is read again.
+        // Commit after billing, so that unbilled orders are redelivered after a crash.
         consumer.commit_record(&order).await?;
     }
     consumer.close().await

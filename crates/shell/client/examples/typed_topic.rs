@@ -1,5 +1,5 @@
-//! A topic with text as keys and JSON as values: writes three orders and something that is none, reads the orders and says what it
-//! left out. `typed_topic TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
+//! A topic with text keys and JSON values. Writes three orders and one invalid record, then reads the orders and reports the skipped
+//! record. `typed_topic TOPIC GROUP`, with the broker in `$BOOTSTRAP`.
 #![allow(clippy::print_stdout)]
 
 use std::time::Duration;
@@ -41,7 +41,7 @@ async fn run(runtime: Runtime, bootstrap: String, topic: String, group: String) 
     for _ in 0..4 {
         match runtime.timeout(Duration::from_secs(10), stream.next()).await {
             Ok(Some(Ok(record))) => println!("{:?} {:?}", record.key, record.value),
-            // It has its bytes with it, and the next one follows.
+            // The error contains the raw record, and the stream continues with the next one.
             Ok(Some(Err(ReadError::Unreadable(it)))) => println!("left out: {it}"),
             Ok(Some(Err(ReadError::Client(error)))) => return Err(error),
             Ok(None) | Err(_) => break,

@@ -1,4 +1,4 @@
-//! Why something failed, and what a caller may do about it.
+//! The client's error type.
 
 use std::fmt;
 use std::sync::Arc;
@@ -8,28 +8,28 @@ use headwater_link::{LinkError, LinkErrorKind};
 
 use crate::position::Discontinuity;
 
-/// What kind of failure it was.
+/// The kind of an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
-    /// A broker's answer carries this code.
+    /// A broker's response has this error code.
     Api(ErrorCode),
-    /// No connection could be made, or it ended before the answer came.
+    /// The connection could not be established, or closed before the response arrived.
     Disconnected,
-    /// The time allowed was over.
+    /// The operation timed out.
     Timeout,
-    /// The broker does not offer the API, or no version of it that can carry what was asked.
+    /// The broker does not support the API, or no version of it that can express the request.
     UnsupportedVersion,
-    /// What came is not what Kafka's protocol says. The connection was closed.
+    /// A response violates the Kafka protocol. The connection was closed.
     Protocol,
-    /// A configuration or an argument that cannot be, or one with which no connection can be encrypted.
+    /// An invalid configuration or argument, including one that makes the TLS handshake fail.
     Config,
     /// A record that is larger than the producer's limits.
     RecordTooLarge,
-    /// The bytes of a record do not fit what the topic's type says.
+    /// A record does not match the format of its typed topic.
     Serialization,
     /// The client, or this part of it, was closed.
     Closed,
-    /// The call does not fit the state: no group, a partition that is not assigned, another call under way.
+    /// The call is invalid in the current state: no group, an unassigned partition, or another call in progress.
     IllegalState,
     /// There is no committed offset and the reset policy is `none`, or a position is invalid ([`Error::discontinuity`]).
     NoOffset,
@@ -37,8 +37,7 @@ pub enum ErrorKind {
     CorruptRecord,
 }
 
-/// A failure of the client. Its text is Kafka's sentence; `{error:#}` goes on with what led to it, such as the connection that
-/// was refused for as long as the call waited.
+/// A client error. It displays Kafka's message; `{error:#}` appends the causes, such as the refused connection that led to a timeout.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     kind: ErrorKind,
@@ -49,14 +48,14 @@ pub struct Error {
     discontinuity: Option<Arc<Discontinuity>>,
 }
 
-/// Kafka's words for all of it.
+/// Kafka's message for every TLS handshake failure.
 const HANDSHAKE_FAILED: &str = "SSL handshake failed";
 
-/// What the client's functions give.
+/// The result type of client operations.
 pub type Result<T> = std::result::Result<T, Error>;
 
 impl Error {
-    /// A failure with words of its own.
+    /// An error with a custom message.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Error {
         Error {
@@ -83,21 +82,21 @@ impl Error {
         }
     }
 
-    /// The same failure, of a request whose bytes may have reached the broker.
+    /// Sets whether the failed request may have reached the broker.
     #[must_use]
     pub(crate) fn with_written(mut self, written: bool) -> Error {
         self.written = written;
         self
     }
 
-    /// The same failure, with what led to it.
+    /// Sets the error's cause.
     #[must_use]
     pub(crate) fn caused_by(mut self, cause: &Error) -> Error {
         self.cause = Some(Arc::new(cause.clone()));
         self
     }
 
-    /// The same failure, with what led to the other one.
+    /// Copies the cause of `other`.
     #[must_use]
     pub(crate) fn caused_as(mut self, other: &Error) -> Error {
         self.cause.clone_from(&other.cause);
@@ -125,13 +124,13 @@ impl Error {
         Error::new(ErrorKind::Closed, "the client is closed")
     }
 
-    /// What kind of failure it was.
+    /// The kind of the error.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.kind
     }
 
-    /// The broker's error code, where a broker gave one.
+    /// The broker's error code, if there is one.
     #[must_use]
     pub fn code(&self) -> Option<ErrorCode> {
         match self.kind {
@@ -140,7 +139,7 @@ impl Error {
         }
     }
 
-    /// Whether this is that error code of a broker.
+    /// Whether the error has this broker error code.
     #[must_use]
     pub fn is(&self, code: ErrorCode) -> bool {
         self.kind == ErrorKind::Api(code)
@@ -152,21 +151,20 @@ impl Error {
         self.discontinuity.as_deref()
     }
 
-    /// The sentence without the kind.
+    /// The error message, without the kind.
     #[must_use]
     pub fn message(&self) -> &str {
         &self.message
     }
 
-    /// Whether a connection could not be encrypted, because one side does not trust the other or does not speak TLS
-    /// (`SslAuthenticationException`). What led to it says which.
+    /// Whether the TLS handshake failed, because one side does not trust the other or does not use TLS (`SslAuthenticationException`).
+    /// The error's cause has the details.
     #[must_use]
     pub fn is_handshake_failure(&self) -> bool {
         self.kind == ErrorKind::Config && self.message == HANDSHAKE_FAILED
     }
 
-    /// Whether the same call may succeed later (`RetriableException`). The client has then already tried for as long as
-    /// it was allowed to.
+    /// Whether the same call may succeed later (`RetriableException`). The client has already exhausted its own retries.
     #[must_use]
     pub fn retriable(&self) -> bool {
         match self.kind {
@@ -176,15 +174,15 @@ impl Error {
         }
     }
 
-    /// Whether a newer producer has the same `transactional.id`: this producer can do nothing more. So it is, where
-    /// `transaction.version` is below 2, after a transaction that its coordinator has ended for its age.
+    /// Whether the producer was fenced by a newer one with the same `transactional.id`, and is no longer usable. With
+    /// `transaction.version` below 2, a transaction timeout also fences the producer.
     #[must_use]
     pub fn is_fenced(&self) -> bool {
         matches!(self.code(), Some(ErrorCode::ProducerFenced | ErrorCode::InvalidProducerEpoch))
     }
 
-    /// Whether what was to be written may have been written although this error says that it failed: the request left,
-    /// and no answer says that it was refused. False means that it was certainly not written.
+    /// Whether the write may have succeeded despite this error: the request was sent, and no response proves that it was rejected.
+    /// False means that nothing was written.
     #[must_use]
     pub fn may_have_been_written(&self) -> bool {
         self.written
@@ -193,8 +191,8 @@ impl Error {
                 ErrorKind::Api(
                     ErrorCode::NotEnoughReplicasAfterAppend
                         | ErrorCode::RequestTimedOut
-                        // What a broker says that stops leading, or loses the disk, while an append waits for its commit
-                        // (`DelayedProduce.tryComplete`); the same code may mean that it was refused at the door.
+                        // A broker returns these if it loses leadership or its disk while an append awaits replication
+                        // (`DelayedProduce.tryComplete`). The same codes can also mean a rejection before the append.
                         | ErrorCode::NotLeaderOrFollower
                         | ErrorCode::KafkaStorageError
                         | ErrorCode::UnknownServerError
@@ -211,7 +209,7 @@ impl fmt::Display for Error {
         let (mut said, mut cause) = (&self.message, &self.cause);
         f.write_str(said.trim_end_matches('.'))?;
         while let Some(next) = cause {
-            // Some sentences name their cause already.
+            // Some messages already include their cause.
             if !said.ends_with(&next.message) {
                 write!(f, ": {}", next.message.trim_end_matches('.'))?;
             }
@@ -259,7 +257,7 @@ impl From<LinkError> for Error {
     }
 }
 
-/// Nothing, or the error that a code stands for.
+/// Converts an error code to a result.
 pub(crate) fn check(code: i16) -> Result<()> {
     check_with(code, None)
 }
@@ -277,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_say_what_may_be_done() {
+    fn errors_are_classified_as_retriable_fenced_or_possibly_written() {
         let refused = Error::api(ErrorCode::InvalidTopicException, None);
         assert!(!refused.retriable() && !refused.may_have_been_written());
         assert!(!refused.is_fenced() && Error::api(ErrorCode::ProducerFenced, None).is_fenced());

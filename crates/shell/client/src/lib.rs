@@ -1,10 +1,10 @@
 //! A native Kafka client.
 //!
-//! What it is: [`Admin`] for every API of administration, [`Producer`], idempotent by default, and [`Consumer`], with
-//! partitions assigned by hand or by a group of either protocol, over a pool of connections that negotiate versions,
-//! so that it works against Headwater and against Apache Kafka. Records are read in batches that borrow, or as a `Stream`;
-//! [`share`] has the consumer of share groups, and [`typed`] has topics with serializers. It stands on the `runtime` crate. A client belongs to the core on which it was
-//! made and is not `Send`; make one per core. [`shared`] has handles for programs whose tasks move between threads.
+//! It provides [`Admin`] for all admin APIs, [`Producer`], which is idempotent by default, and [`Consumer`], with manual assignment or
+//! either group protocol. Pooled connections negotiate API versions, so it works with both Headwater and Apache Kafka. Records are read
+//! as borrowing batches or as a `Stream`. [`share`] has the share group consumer, and [`typed`] has topics with serializers. The crate
+//! builds on `runtime`. A client is bound to the core on which it was created and is not `Send`; create one per core. [`shared`] has
+//! handles for programs whose tasks move between threads.
 //!
 //! ```no_run
 //! use headwater_client::{Record, Result, shared::SharedProducer};
@@ -18,7 +18,7 @@
 //! }
 //! ```
 //!
-//! And back, with the clients themselves:
+//! Reading the record back, with a single-threaded client:
 //!
 //! ```no_run
 //! use std::time::Duration;
@@ -45,18 +45,18 @@
 //! # Ok::<(), Error>(())
 //! ```
 //!
-//! Everything is configured by Kafka's keys. `examples/` has whole programs: a first producer and consumer, delivery at least once, at
-//! most once and exactly once, and a typed topic.
+//! Configuration uses Kafka's setting names. `examples/` has complete programs: a first producer and consumer, at-least-once,
+//! at-most-once and exactly-once delivery, and a typed topic.
 //!
 //! Invariants:
-//! - What decides lies in `machine` and knows no clock, socket or task.
-//! - Every length that comes from a broker is bounded by the bytes that came; every queue has a named bound.
-//! - Every future may be dropped at any time; what was sent stays sent.
+//! - The protocol logic is in `machine` and uses no clock, socket or task.
+//! - Every length in a response is checked against the bytes received; every queue has a named bound.
+//! - Every future may be dropped at any time; that does not cancel a request that was already sent.
 //! - An [`Error`] says whether the call may be tried again and whether something may have been written.
 //!
-//! What it does not know: how a broker works inside, and who uses it.
+//! The crate depends neither on broker internals nor on its callers.
 
-// Other people build on this crate.
+// This crate is a public API.
 #![warn(missing_docs)]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
@@ -89,12 +89,11 @@ pub use headwater_protocol::Request;
 pub use net::routing::Target;
 pub use producer::{Delivery, Producer, Record, RecordMetadata};
 
-/// Runs a program that uses this crate on the calling thread, until it ends. All that clients do in the background ends with it, so
-/// close them before: a producer has written everything then, and a consumer has left its group. For clients beside an
-/// executor of another kind see [`shared`].
+/// Runs a program that uses this crate to completion on the calling thread. The clients' background tasks end with it, so close the
+/// clients first: that flushes a producer and makes a consumer leave its group. For use with another executor, see [`shared`].
 ///
 /// # Errors
-/// Those of `main`, and [`ErrorKind::IllegalState`] when the system gives no threads.
+/// The error of `main`, or [`ErrorKind::IllegalState`] if threads cannot be started.
 pub fn run<T, E: From<Error>, F: Future<Output = std::result::Result<T, E>>>(
     main: impl FnOnce(Runtime) -> F,
 ) -> std::result::Result<T, E> {
@@ -104,12 +103,12 @@ pub fn run<T, E: From<Error>, F: Future<Output = std::result::Result<T, E>>>(
     ground.block_on(main)
 }
 
-/// The programs of the page about this crate compile.
+/// Compiles the examples of the Rust client guide as doctests.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/develop/rust.md")]
 struct Page;
 
-/// So does the program of the page about queues.
+/// Compiles the example of the queues guide as a doctest.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/develop/queues.md")]
 struct QueuesPage;

@@ -36,7 +36,7 @@ pub enum DiscontinuityKind {
 pub struct Discontinuity {
     /// The partition.
     pub partition: TopicPartition,
-    /// What happened to its log.
+    /// The cause of the discontinuity.
     pub kind: DiscontinuityKind,
     /// The invalid position.
     pub position: LogPosition,
@@ -53,7 +53,7 @@ pub enum PositionCheck {
     Invalid(Discontinuity),
 }
 
-/// What the leader reports about a partition.
+/// A partition's topic id and offsets, as reported by its leader.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LogBounds {
     pub(crate) topic_id: Uuid,

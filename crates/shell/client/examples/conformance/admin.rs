@@ -1,4 +1,4 @@
-//! Administration.
+//! Checks of the admin client.
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_client::admin::{
@@ -10,7 +10,7 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 
 use crate::{Check, Outcome, World, checks, equal, text};
 
-/// Last, as a broker is busy with so many partitions for a while.
+/// These checks run last, because their many partitions keep the broker busy for a while.
 pub const HEAVY: &[Check] = checks![admin::many_partitions_in_pages];
 
 pub const CHECKS: &[Check] = checks![
@@ -158,7 +158,7 @@ async fn configurations(world: World) -> Outcome {
     equal("bad value", error.code(), Some(ErrorCode::InvalidConfig))
 }
 
-/// With the older API what is not named goes back to its default.
+/// The older AlterConfigs API reverts omitted settings to their defaults.
 async fn configurations_replaced(world: World) -> Outcome {
     let admin = world.admin();
     let name = world.topic("replace", 1).await?;

@@ -1,4 +1,4 @@
-//! The consumer with partitions that are assigned by hand.
+//! Checks of the consumer with manually assigned partitions.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -112,7 +112,7 @@ async fn keys_headers_and_times_come_back(world: World) -> Outcome {
     equal("record", found, expected)
 }
 
-/// The broker's time counts, and both sides are told.
+/// With `LogAppendTime`, both the producer and the consumer get the broker's timestamp.
 async fn times_of_the_broker(world: World) -> Outcome {
     let name = world.fresh("stamped");
     let configs = vec![("message.timestamp.type".to_owned(), Some("LogAppendTime".to_owned()))];
@@ -343,6 +343,6 @@ async fn topic_made_again(world: World) -> Outcome {
     }
     equal("made again", made, true)?;
     fill(&world, &topic, 0, 3).await?;
-    // The position lies behind the end of the new log: the policy leads to its beginning.
+    // The position is after the end of the new log, so the reset policy moves it to the start.
     equal("new records", take(&consumer, 3).await?[0].offset, 0)
 }

@@ -52,7 +52,7 @@ pub async fn fill(world: &World, topic: &str, partitions: i32, each: u32) -> Out
     Ok(())
 }
 
-/// Polls all members in turn until `done` says so; counts how often each record came.
+/// Polls the members in turn until `done` returns true, and counts the deliveries of each record.
 pub async fn poll_until(
     members: &[&Consumer],
     seen: &mut BTreeMap<(i32, i64), u32>,
@@ -144,7 +144,7 @@ async fn members_put_out_by_an_administrator(world: World) -> Outcome {
     equal("removed", codes, vec![(Some("two".to_owned()), unknown), (Some("one".to_owned()), None)])?;
     let described = admin.describe_classic_groups(std::slice::from_ref(&group)).await.remove(0).1;
     equal("afterwards", described.map_err(text)?.group_state, "Empty".to_owned())?;
-    // It hears of it, and comes back.
+    // The member detects its removal and rejoins.
     fill(&world, &topic, 2, 10).await?;
     poll_until(&[&member], &mut seen, |seen| seen.len() == 40).await
 }
@@ -234,7 +234,7 @@ pub async fn matching_topics(world: World) -> Outcome {
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 2).await?;
     create(&world, format!("{prefix}-b"), 2).await?;
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 4).await?;
-    // More partitions of a topic are shared out too.
+    // Partitions added to a topic are assigned too.
     let more =
         headwater_client::admin::NewPartitions { topic: format!("{prefix}-b"), total: 5, assignments: None };
     world.admin().create_partitions(vec![more], false).await.map_err(text)?.remove(0).1.map_err(text)?;
@@ -300,7 +300,7 @@ async fn twins_of_static_members(world: World) -> Outcome {
     poll_until(&[&first], &mut BTreeMap::new(), |_| first.assignment().len() == 2).await?;
     second.subscribe(&[&topic]).map_err(text)?;
     poll_until(&[&second], &mut BTreeMap::new(), |_| second.assignment().len() == 2).await?;
-    // The one that was there before is out for good: else the two would put each other out again and again.
+    // The older member is fenced permanently. Otherwise the two would keep fencing each other.
     let mut told = Vec::new();
     for _ in 0..60 {
         if let Err(error) = first.poll(Duration::from_millis(50)).await {

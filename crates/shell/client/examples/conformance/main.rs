@@ -1,6 +1,6 @@
 //! The native client's checks against the broker at `$BOOTSTRAP`; `conformance/clients/native/run` starts it.
 //!
-//! A check is a function; one line of output for each, then the sum:
+//! Each check is a function. The output has one line per check, then the totals:
 //!
 //! ```text
 //! ok NAME
@@ -33,12 +33,12 @@ type Check = (&'static str, fn(World) -> Pin<Box<dyn Future<Output = Outcome>>>)
 /// How long a check may take.
 const PER_CHECK: Duration = Duration::from_secs(60);
 
-/// What a check works with.
+/// The context of a check.
 #[derive(Clone)]
 struct World {
     runtime: Runtime,
     bootstrap: String,
-    /// What a member of a group is configured with.
+    /// The settings for group members.
     member: &'static [(&'static str, &'static str)],
 }
 
@@ -53,7 +53,7 @@ impl World {
         Admin::from_properties(&self.runtime, &self.with(&[])).expect("configuration")
     }
 
-    /// A name nobody used before.
+    /// A unique name.
     fn fresh(&self, word: &str) -> String {
         format!("native-{word}-{:010x}", self.runtime.random_u64() >> 24)
     }
@@ -64,11 +64,11 @@ impl World {
         let mut topic = headwater_client::admin::NewTopic::new(&name);
         topic.partitions = Some(partitions);
         topic.replication_factor = Some(1);
-        // Some records are of 1970, and retention looks several times a second.
+        // Some records have timestamps in 1970, and retention runs several times a second.
         topic.configs.push(("retention.ms".to_owned(), Some("-1".to_owned())));
         let results = self.admin().create_topics(vec![topic], false).await.map_err(text)?;
         results.into_iter().next().ok_or("no result")?.1.map_err(text)?;
-        // A broker may hear of it a little after the controller has answered.
+        // A broker may learn of the topic shortly after the controller has responded.
         for _ in 0..1500 {
             let described = self.admin().describe_topics(std::slice::from_ref(&name)).await.map_err(text)?;
             if described.iter().all(|(_, topic)| topic.is_ok()) {

@@ -86,7 +86,7 @@ async fn modern_long_polls_stay(world: World) -> Outcome {
         first.assignment().len() + second.assignment().len() == 1 && second.membership().is_some()
     })
     .await?;
-    // The one that has no partition hears nothing for long.
+    // The member without a partition spends a long time in an empty poll.
     let idle = if first.assignment().is_empty() { &first } else { &second };
     let before = idle.membership();
     idle.poll(Duration::from_millis(4_000)).await.map_err(text)?;
@@ -131,7 +131,7 @@ async fn modern_static_members(world: World) -> Outcome {
     poll_until(&[&first, &second], &mut seen, |_| shared(&[&first, &second], 4)).await?;
     let before = first.assignment();
     first.close().await.map_err(text)?;
-    // Its place stays empty.
+    // The static member's partitions are not reassigned.
     for _ in 0..20 {
         second.poll(Duration::from_millis(50)).await.map_err(text)?;
     }
@@ -140,7 +140,7 @@ async fn modern_static_members(world: World) -> Outcome {
     again.subscribe(&[&topic]).map_err(text)?;
     poll_until(&[&again, &second], &mut seen, |_| shared(&[&again, &second], 4)).await?;
     equal("the same place", again.assignment(), before)?;
-    // Somebody else with that name while it lives.
+    // A second consumer uses the instance id of a live member.
     let twin = make("one")?;
     twin.subscribe(&[&topic]).map_err(text)?;
     let told = first_error(&twin).await?;
@@ -206,9 +206,9 @@ async fn modern_commits_with_epochs(world: World) -> Outcome {
     let mut members = Vec::new();
     let mut seen: BTreeMap<(i32, i64), u32> = BTreeMap::new();
     let mut waited = Vec::new();
-    // Epochs change with each member that comes, while all of them commit all the time.
+    // Each joining member changes the epochs, while all members commit continuously.
     for round in 0.. {
-        // On a busy machine the last one is slow to get its share.
+        // On a busy machine the last member is slow to get its assignment.
         if round >= 60 && (seen.len() == 120 || round == 600) {
             break;
         }
@@ -227,11 +227,11 @@ async fn modern_commits_with_epochs(world: World) -> Outcome {
         }
     }
     equal("all", seen.len(), 120)?;
-    // Behind fetches that wait for records most commits would take half a second.
+    // Most commits would take half a second if they were queued after long-polling fetches.
     waited.sort_unstable();
     equal("quick", waited[waited.len() / 2] < Duration::from_millis(300), true)?;
     equal("once", seen.values().all(|count| *count == 1), true)?;
-    // A commit of who is no member is refused while there are members.
+    // A non-member's commit is rejected while the group has members.
     let stranger = make(&world, &group, &pairs)?;
     let refused = stranger.commit_offsets(BTreeMap::from([(at(&topic, 0), 1.into())])).await.err();
     equal("stranger", refused.and_then(|error| error.code()), Some(ErrorCode::UnknownMemberId))
@@ -247,7 +247,7 @@ async fn modern_put_out(world: World) -> Outcome {
     consumer.subscribe(&[&topic]).map_err(text)?;
     let mut seen = BTreeMap::new();
     poll_until(&[&consumer], &mut seen, |seen| seen.len() == 10).await?;
-    // The coordinator forgets it: somebody leaves in its name.
+    // Remove the member by sending a leave heartbeat with its id.
     let (_, member_id) = consumer.membership().ok_or("no member")?;
     let request =
         headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest {
@@ -258,7 +258,7 @@ async fn modern_put_out(world: World) -> Outcome {
         };
     let target = headwater_client::Target::Group(group.clone());
     equal("left", world.admin().call(&target, &request).await.map_err(text)?.error_code, 0)?;
-    // It comes back without partitions where the new assignment is not computed yet.
+    // The member rejoins without partitions if the new assignment is not computed yet.
     let calls = || log.0.borrow().iter().filter(|call| *call != "assigned 0").cloned().collect::<Vec<_>>();
     poll_until(&[&consumer], &mut seen, |_| calls().len() == 3).await?;
     equal("calls", calls(), vec!["assigned 2".into(), "lost 2".into(), "assigned 2".into()])

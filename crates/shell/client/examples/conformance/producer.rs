@@ -1,4 +1,4 @@
-//! The producer; what it wrote is read with plain Fetch requests.
+//! Checks of the producer. Its records are read back with raw Fetch requests.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ pub const CHECKS: &[Check] = checks![
     producer::closed,
 ];
 
-/// A record as it lies in the log.
+/// A record as stored in the log.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Read {
     pub offset: i64,
@@ -253,7 +253,7 @@ async fn too_large(world: World) -> Outcome {
     equal("next", producer.send(Record::new(&topic, "v")).await.map_err(text)?.offset, 0)
 }
 
-/// Batches grow while they compress well. Then nothing does any more: the broker refuses them, and they are taken apart.
+/// Batches grow while they compress well. Once the records become incompressible, the broker rejects batches and they are split.
 async fn too_large_together(world: World) -> Outcome {
     let admin = world.admin();
     let name = world.fresh("together");

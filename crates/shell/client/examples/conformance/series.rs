@@ -1,6 +1,6 @@
 //! This client's part in `conformance/clients/transactions`: `transact TOPIC NAME` and `print TOPIC COUNT ISOLATION`.
 //!
-//! `conformance/lib/transactions.py` says what the series is.
+//! `conformance/lib/transactions.py` defines the series of transactions.
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ async fn write(world: &World, topic: &str, name: &str) -> Result<(), String> {
             let record = record.with_partition(index % PARTITIONS);
             sent.push(transaction.enqueue(record).await.map_err(text)?);
         }
-        // An abort drops what has not left yet, and all has to be there for those who read it uncommitted.
+        // An abort drops unsent records, but `read_uncommitted` consumers expect all of them.
         for delivery in sent {
             delivery.await.map_err(text)?;
         }

@@ -44,7 +44,7 @@ async fn values(
     level: &str,
 ) -> Result<BTreeSet<String>, String> {
     let mut given = reader(world, topic, level);
-    // Without a group nothing but the records is waited for.
+    // Without a group, the consumer does not wait for a coordinator.
     given.remove("group.id");
     let consumer = Consumer::from_properties(&world.runtime, &given).map_err(text)?;
     let all = (0..partitions).map(|index| TopicPartition {
@@ -72,7 +72,7 @@ fn names(words: &[&str]) -> BTreeSet<String> {
     words.iter().flat_map(|word| (0..20).map(move |index| format!("{word} {index}"))).collect()
 }
 
-/// Committed, aborted, and dropped without an end.
+/// Covers committed, aborted and dropped transactions.
 pub async fn transactions_commit_and_abort(world: World) -> Outcome {
     let topic = world.topic("ends", 4).await?;
     let mut producer = producer(&world, &topic).await?;
@@ -101,7 +101,7 @@ pub async fn transactions_commit_and_abort(world: World) -> Outcome {
     equal("aborted", all.contains("aborted and written"), true)
 }
 
-/// The next producer with the id ends what the one before has left, and fences it.
+/// A new producer with the same transactional id aborts the old one's transaction and fences it.
 pub async fn transactional_id_in_use(world: World) -> Outcome {
     let topic = world.topic("fencing", 1).await?;
     let mut older = producer(&world, &topic).await?;
@@ -117,7 +117,7 @@ pub async fn transactional_id_in_use(world: World) -> Outcome {
     equal("values", values(&world, &topic, 1, "read_committed").await?, ["newer".to_owned()].into())
 }
 
-/// A record that cannot be written spoils its transaction, and not the next one.
+/// A failed record fails its own transaction, but not the next one.
 pub async fn transaction_with_a_bad_record(world: World) -> Outcome {
     let topic = world.topic("failure", 1).await?;
     let mut producer = producer(&world, &topic).await?;
@@ -126,7 +126,7 @@ pub async fn transaction_with_a_bad_record(world: World) -> Outcome {
         let number = world.runtime.random_u64();
         drop(transaction.enqueue(Record::new(&topic, format!("{name} {number}"))).await.map_err(text)?);
         if name == "spoilt" {
-            // The broker says no: the partition does not take records of the far future.
+            // The broker rejects timestamps in the far future.
             let future = Record::new(&topic, "future").with_timestamp(i64::MAX / 2);
             drop(transaction.enqueue(future).await.map_err(text)?);
         }
@@ -194,7 +194,7 @@ async fn epoch(world: &World, topic: &str) -> Result<i32, String> {
     }
 }
 
-/// Changes `transaction.version`, and waits until new connections are told so.
+/// Changes `transaction.version` and waits until new connections report it.
 async fn set_level(world: &World, level: i16, upgrade_type: i8) -> Outcome {
     let feature = "transaction.version".to_owned();
     let update = FeatureUpdate { feature, level, upgrade_type };
@@ -210,7 +210,7 @@ async fn set_level(world: &World, level: i16, upgrade_type: i8) -> Outcome {
     }
 }
 
-/// A producer lives while the cluster is raised to the second protocol, in which every transaction has an epoch of its own.
+/// A producer keeps running during an upgrade to `transaction.version` 2, in which each transaction has its own epoch.
 pub async fn transactions_of_both_protocols(world: World) -> Outcome {
     const LOWER: i8 = 2;
     const RAISE: i8 = 1;
@@ -222,7 +222,7 @@ pub async fn transactions_of_both_protocols(world: World) -> Outcome {
     for number in 0..6 {
         if number == 3 {
             set_level(&world, 2, RAISE).await?;
-            // The next connections tell it.
+            // The producer learns the new level when it reconnects.
             world.runtime.sleep(Duration::from_secs(2)).await;
         }
         let transaction = producer.begin().await.map_err(text)?;
@@ -231,13 +231,13 @@ pub async fn transactions_of_both_protocols(world: World) -> Outcome {
         epochs.push(epoch(&world, &topic).await?);
     }
     let steps: Vec<i32> = epochs.windows(2).map(|pair| pair[1] - pair[0]).collect();
-    // The fourth transaction has begun before the producer knew. An epoch lies between it and the fifth, which ends in the next one.
+    // The fourth transaction began before the producer saw the upgrade. The epoch is bumped before the fifth, and again at its end.
     equal("epochs", steps, vec![0, 0, 0, 2, 1])?;
     let expected = (0..6).map(|number| format!("{number}")).collect();
     equal("values", values(&world, &topic, 1, "read_committed").await?, expected)
 }
 
-/// The coordinator ends them for their age. Their producers go on.
+/// The coordinator aborts timed-out transactions, and their producers can continue.
 pub async fn transactions_that_take_too_long(world: World) -> Outcome {
     let topic = world.topic("late", 1).await?;
     let ids = ["commits", "sends"].map(|word| format!("{topic}-{word}"));
@@ -277,7 +277,7 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
     equal("values", values(&world, &topic, 1, "read_committed").await?, expected)
 }
 
-/// Copies with tasks of tokio's threads.
+/// Copies a topic transactionally from tasks on a multi-threaded tokio runtime.
 pub async fn transactions_of_a_service(world: World) -> Outcome {
     let (from, to) = (world.topic("from", 2).await?, world.topic("to", 1).await?);
     let mut writer = producer(&world, &from).await?;
@@ -325,7 +325,7 @@ async fn copy(bootstrap: String, from: String, to: String) -> headwater_client::
             continue;
         }
         transaction.abort().await?;
-        // What was given up is read again.
+        // Read the input of the aborted transaction again.
         for (partition, records) in records.by_partition() {
             consumer.seek(&partition, records[0].offset).await?;
         }

@@ -60,7 +60,7 @@ async fn stream_gives_each_record_once(world: World) -> Outcome {
     let consumer = consumer(&world, &[])?;
     consumer.assign((0..3).map(|index| at(&topic, index)).collect());
     let mut stream = consumer.stream();
-    // As any combinator would ask it.
+    // Poll through the `Stream` trait, as a combinator would.
     let mut next = async || {
         let polled = std::future::poll_fn(|context| Pin::new(&mut stream).poll_next(context));
         world.runtime.timeout(WAIT, polled).await.map_err(|_| "no record came".to_owned())
@@ -81,7 +81,7 @@ async fn stream_gives_each_record_once(world: World) -> Outcome {
     equal("partitions", expected.into_values().collect::<Vec<_>>(), vec![700; 3])
 }
 
-/// Waits are given up at random, and so are streams; polls read between them.
+/// Drops pending reads and streams at random, with polls in between.
 async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
     let topic = world.topic("given-up", 1).await?;
     fill(&world, &topic, 1, 1_000).await?;
@@ -152,7 +152,7 @@ async fn stream_of_a_group(world: World) -> Outcome {
     }
     equal("all of it", found.into_values().collect::<Vec<_>>(), vec![50; 4])?;
     stream.into_consumer().close().await.map_err(text)?;
-    // The close committed; nothing comes again.
+    // Closing has committed the offsets, so nothing is redelivered.
     let second = consumer(&world, &pairs)?;
     second.subscribe(&[&topic]).map_err(text)?;
     let mut stream = second.stream();
@@ -241,7 +241,7 @@ async fn unreadable_records_are_skipped_or_read_again(world: World) -> Outcome {
         };
         equal("where", (bad.part, bad.place(), bad.record.offset), (Part::Value, at(&topic, 0), 1))?;
         equal("bytes", bad.record.value, Some(vec![1, 2]))?;
-        // Once more, the same one.
+        // Seek back to read the same record again.
         consumer.seek(&at(&topic, 0), bad.record.offset).map_err(text)?;
     }
     consumer.seek(&at(&topic, 0), 2).map_err(text)?;
@@ -288,7 +288,7 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
     producer.flush().await.map_err(text)?;
     let written = world.with(&[("auto.offset.reset", "earliest")]);
     let expected_topic = topic.clone();
-    // The consumer lives on the thread, what it reads comes here.
+    // The consumer runs on the client thread and returns its records here.
     let read = thread.run(move |runtime| async move {
         let consumer = Consumer::from_properties(&runtime, &written)?;
         consumer.assign(vec![at(&expected_topic, 0)]);

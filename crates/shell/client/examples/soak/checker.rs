@@ -1,24 +1,23 @@
-//! What was sent, what was said about it and what is there: every record knows who wrote it, where to, as how manieth, and the
-//! checksum of all that.
+//! Compares sent records and their results with the log. Each record contains its writer, partition, sequence number and a checksum.
 
 use std::collections::BTreeMap;
 
 /// Topic and partition.
 pub type Place = (String, i32);
 
-/// A writer's record.
+/// The identity of a record.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Name {
-    /// The writer, a number for each producer that ever was.
+    /// A unique number for each producer instance.
     pub writer: u32,
     /// Counts the writer's records of this partition.
     pub number: u64,
 }
 
-/// What the client said of a record.
+/// The send result that the client reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fate {
-    /// Nothing, or that nobody knows.
+    /// No result, or an unknown outcome.
     Unknown,
     /// Written, at this offset where it is known.
     Acknowledged(Option<i64>),
@@ -26,7 +25,7 @@ pub enum Fate {
     Refused,
 }
 
-/// The bytes of a record's value.
+/// Encodes a record's value.
 pub fn write(place: &Place, name: &Name) -> Vec<u8> {
     let mut bytes = vec![place.0.len() as u8];
     bytes.extend(place.0.as_bytes());
@@ -39,7 +38,7 @@ pub fn write(place: &Place, name: &Name) -> Vec<u8> {
     bytes
 }
 
-/// What a value says of itself.
+/// Decodes and verifies a record's value.
 pub fn read(bytes: &[u8]) -> Option<(Place, Name)> {
     let topic = bytes.get(1..1 + usize::from(*bytes.first()?))?;
     let rest = &bytes[1 + topic.len()..];
@@ -52,31 +51,31 @@ pub fn read(bytes: &[u8]) -> Option<(Place, Name)> {
     (write(&place, &name) == bytes).then_some((place, name))
 }
 
-/// Who was given a record last, and when.
+/// The reader and time of a record's last delivery.
 #[derive(Clone, Debug)]
 struct Delivery {
     name: Name,
-    /// Not for the eye of a compiler, but of whoever looks for the reason of a fault.
+    /// Used only in the debug output of a failure.
     #[allow(dead_code)]
     reader: u32,
     #[allow(dead_code)]
     at_ms: u64,
 }
 
-/// All that is known.
+/// All observations of a run.
 #[derive(Default)]
 pub struct Checker {
-    /// By place and writer, each record by its number.
+    /// Send results by partition and writer, indexed by sequence number.
     sent: BTreeMap<(Place, u32), Vec<Fate>>,
-    /// By place, each record by its offset.
+    /// The records in the log, by partition and offset.
     found: BTreeMap<Place, BTreeMap<i64, Name>>,
-    /// What readers of the group saw, by place and offset.
+    /// The records delivered to the group, by partition and offset.
     delivered: BTreeMap<Place, BTreeMap<i64, Delivery>>,
-    /// What is wrong.
+    /// The violations found.
     pub faults: Vec<String>,
 }
 
-/// More would only be repetition.
+/// The limit on reported violations. Further ones would be repetitive.
 const MAX_FAULTS: usize = 20;
 
 impl Checker {
@@ -86,14 +85,14 @@ impl Checker {
         }
     }
 
-    /// A record is about to be sent; gives its name.
+    /// Registers a record before it is sent, and returns its identity.
     pub fn sends(&mut self, place: &Place, writer: u32) -> Name {
         let numbers = self.sent.entry((place.clone(), writer)).or_default();
         numbers.push(Fate::Unknown);
         Name { writer, number: numbers.len() as u64 - 1 }
     }
 
-    /// The client has said what became of it.
+    /// Records the result of a send.
     pub fn told(&mut self, place: &Place, name: &Name, fate: Fate) {
         let numbers = self.sent.get_mut(&(place.clone(), name.writer));
         let Some(old) = numbers.and_then(|numbers| numbers.get_mut(name.number as usize)) else {
@@ -106,7 +105,7 @@ impl Checker {
         *old = fate;
     }
 
-    /// A record lies there; offsets come in order.
+    /// Registers a record found in the log. Call it in offset order.
     pub fn finds(&mut self, place: &Place, offset: i64, value: &[u8]) {
         let Some(name) = self.identify(place, offset, value) else { return };
         self.found.entry(place.clone()).or_default().insert(offset, name);
@@ -141,7 +140,7 @@ impl Checker {
         }
     }
 
-    /// How many were sent, acknowledged and found.
+    /// The numbers of sent, acknowledged and found records.
     pub fn counts(&self) -> (usize, usize, usize) {
         let acknowledged =
             |fates: &Vec<Fate>| fates.iter().filter(|fate| matches!(fate, Fate::Acknowledged(_))).count();
@@ -152,14 +151,14 @@ impl Checker {
         )
     }
 
-    /// The group has got all that is there.
+    /// Whether the group has received every record in the log.
     pub fn all_delivered(&self) -> bool {
         self.found.iter().all(|(place, found)| {
             self.delivered.get(place).is_some_and(|delivered| delivered.len() >= found.len())
         })
     }
 
-    /// Compares all with all.
+    /// Cross-checks the sent, stored and delivered records.
     pub fn judge(&mut self) {
         let found = std::mem::take(&mut self.found);
         for (place, records) in &found {

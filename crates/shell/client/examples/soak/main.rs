@@ -1,10 +1,9 @@
-//! Writes and reads for `$SECONDS_TO_WRITE` seconds with a broker that is killed and started again meanwhile, drops futures,
-//! producers and consumers at random, then reads all of it and checks every record's topic, partition, number, offset and
-//! checksum: what was acknowledged is there once and in order, what was refused is not there, and a group was given all of it.
-//! `conformance/clients/native/soak` kills the broker.
+//! Produces and consumes for `$SECONDS_TO_WRITE` seconds, dropping futures, producers and consumers at random, while
+//! `conformance/clients/native/soak` kills and restarts the broker. Then checks every record's topic, partition, number, offset and
+//! checksum: acknowledged records are in the log once and in order, rejected ones are absent, and a group has received the whole log.
 //!
-//! `REPLICAS` is how many each partition has, `SOAK_PRODUCER` has more of the producer's configuration (`enable.idempotence=false`
-//! is a way to see it fail), `SOAK_TELL` shows readers' errors.
+//! `REPLICAS` sets the replication factor. `SOAK_PRODUCER` adds producer settings (`enable.idempotence=false` provokes a failure).
+//! `SOAK_TELL` prints the readers' errors.
 #![allow(clippy::print_stdout, clippy::unwrap_used, clippy::expect_used)]
 
 mod checker;
@@ -27,7 +26,7 @@ const PARTITIONS: i32 = 3;
 const WRITERS: u32 = 2;
 const READERS: usize = 2;
 
-/// What everybody works with.
+/// The context shared by all tasks.
 #[derive(Clone)]
 pub struct World {
     runtime: Runtime,
@@ -50,7 +49,7 @@ impl World {
         self.topics.iter().flat_map(|topic| (0..PARTITIONS).map(|index| (topic.clone(), index)))
     }
 
-    /// A producer of one kind or another.
+    /// A producer with random settings.
     fn producer(&self) -> Producer {
         let any = |values: &[&'static str]| values[self.below(values.len() as u64) as usize];
         let mut all = self.with(&[
@@ -74,7 +73,7 @@ fn fate(outcome: Result<RecordMetadata, Error>) -> Fate {
     }
 }
 
-/// Sends a record in one of the ways there are, and may lose interest in it at any moment.
+/// Sends a record through a randomly chosen API, and may drop the future at any time.
 async fn send(world: &World, producer: &Producer, checker: &Rc<RefCell<Checker>>, place: Place, name: Name) {
     let value = checker::write(&place, &name);
     let record = Record { partition: Some(place.1), ..Record::new(&place.0, value) };
@@ -87,7 +86,7 @@ async fn send(world: &World, producer: &Producer, checker: &Rc<RefCell<Checker>>
     };
     match world.below(40) {
         0 => {
-            // Dropped while it is placed or while it waits: it is there once or not at all.
+            // If the future is dropped before or after enqueueing, the record is written at most once.
             let allowed = Duration::from_micros(world.below(3_000));
             if let Ok(outcome) = world.runtime.timeout(allowed, producer.send(record)).await {
                 told(outcome);
@@ -126,7 +125,7 @@ async fn write(world: World, first: u32, seconds: u64, checker: Rc<RefCell<Check
         if world.runtime.now() >= end || world.below(2) == 0 {
             producer.close().await;
         }
-        // Otherwise it is dropped with all that is under way.
+        // Otherwise the producer is dropped with its pending records.
         writer += WRITERS;
     }
 }
@@ -159,13 +158,13 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     }
     mood.set(Mood::Calm);
     readers::all(&world, &checker).await?;
-    // The group catches up with what is there.
+    // Wait until the group has consumed the whole log.
     let until = runtime.now() + Duration::from_secs(90);
     while !checker.borrow().all_delivered() && runtime.now() < until {
         runtime.sleep(Duration::from_millis(100)).await;
     }
     mood.set(Mood::Over);
-    // The last writer's callbacks hold it too.
+    // The last writer's callbacks still hold references to the checker.
     Ok(checker.take())
 }
 

@@ -1,8 +1,8 @@
-//! The checker is only worth something if it finds what is wrong: each fault is made once, in a small log, and has to be found.
+//! The checker's self-test: each kind of fault is injected into a small log and must be detected.
 
 use crate::checker::{Checker, Fate, Place, write};
 
-/// What a fault does to the log of values.
+/// Injects a fault into a log of values.
 type Plant = fn(&mut Vec<Vec<u8>>);
 
 fn place() -> Place {

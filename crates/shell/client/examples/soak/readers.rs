@@ -1,4 +1,4 @@
-//! Readers of a group, which come, go and give up waiting, and the reader that sees all at the end.
+//! Group members that join, leave and cancel reads at random, and the final reader of the whole log.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -34,18 +34,18 @@ impl RebalanceListener for Next {
     }
 }
 
-/// How restless readers are.
+/// The readers' behaviour in the current phase.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Mood {
-    /// They come and go and give up.
+    /// Readers join, leave and cancel reads at random.
     Wild,
-    /// They stay, to catch up.
+    /// Readers stay in the group to catch up.
     Calm,
-    /// They end.
+    /// Readers stop.
     Over,
 }
 
-/// Reads in the group until it is over; each round is a member.
+/// Consumes in the group until the run ends, as a new member in each iteration.
 pub async fn member(world: World, group: String, checker: Rc<RefCell<Checker>>, mood: Rc<Cell<Mood>>) {
     let mut number = world.below(1_000) as u32 * 1_000;
     while mood.get() != Mood::Over {
@@ -58,7 +58,7 @@ pub async fn member(world: World, group: String, checker: Rc<RefCell<Checker>>, 
     }
 }
 
-/// While the broker is away all sorts of errors come; they are only of interest to who looks.
+/// Prints an error only with `SOAK_TELL`, because errors are expected while the broker is down.
 fn tell(error: &Error) {
     if std::env::var_os("SOAK_TELL").is_some() {
         println!("reader: {error}");
@@ -84,13 +84,13 @@ async fn read_as_member(
     consumer.set_listener(next.clone());
     consumer.subscribe(&world.topics)?;
     let mut stream = consumer.stream();
-    // What was worked on: committed by hand, so that each record comes at least once.
+    // The processed offsets, committed manually for at-least-once delivery.
     let mut done: BTreeMap<TopicPartition, CommittedOffset> = BTreeMap::new();
     for round in 0.. {
         if mood.get() == Mood::Over || (mood.get() == Mood::Wild && round >= rounds) {
             break;
         }
-        // A wait that is given up at a random moment loses nothing.
+        // Cancelling a read at a random time must lose no record.
         let most = if mood.get() == Mood::Calm || world.below(50) == 0 { 300_000 } else { 2_000 };
         let allowed = Duration::from_micros(world.below(most));
         let Ok(Some(record)) = world.runtime.timeout(allowed, stream.next()).await else { continue };
@@ -117,7 +117,7 @@ async fn read_as_member(
             let assigned = consumer.assignment();
             done.retain(|key, _| assigned.contains(key));
             let allowed = Duration::from_micros(world.below(20_000));
-            // Given up or not: it is committed or not.
+            // A cancelled commit may or may not take effect. Both are valid.
             if let Ok(Err(error)) =
                 world.runtime.timeout(allowed, consumer.commit_offsets(done.clone())).await
             {
@@ -127,13 +127,13 @@ async fn read_as_member(
     }
     drop(stream);
     match world.below(3) {
-        // As if the process had died, but for the connections.
+        // Drop the consumer without closing it, which approximates a crash.
         0 => Ok(()),
         _ => world.runtime.timeout(Duration::from_secs(5), consumer.close()).await.unwrap_or(Ok(())),
     }
 }
 
-/// Reads everything that is there.
+/// Reads all partitions from start to end.
 pub async fn all(world: &World, checker: &RefCell<Checker>) -> Result<(), Error> {
     let consumer =
         Consumer::from_properties(&world.runtime, &world.with(&[("auto.offset.reset", "earliest")]))?;

@@ -38,13 +38,13 @@ use crate::net::together::together;
 pub struct FeatureUpdate {
     /// The feature.
     pub feature: String,
-    /// Its new level; 0 ends its use.
+    /// The new level; 0 disables the feature.
     pub level: i16,
     /// 1 upgrade, 2 safe downgrade, 3 unsafe downgrade.
     pub upgrade_type: i8,
 }
 
-/// What Metadata says of the cluster itself.
+/// Converts a Metadata response to a DescribeCluster response.
 fn of_metadata(response: MetadataResponse) -> DescribeClusterResponse {
     let node = |it: MetadataResponseBroker| DescribeClusterBroker {
         broker_id: it.node_id,
@@ -62,10 +62,10 @@ fn of_metadata(response: MetadataResponse) -> DescribeClusterResponse {
 }
 
 impl Admin {
-    /// The cluster's id, its brokers and who answers for the controller; with fenced brokers if they are asked for.
+    /// Describes the cluster: its id, the reported controller id and the brokers, optionally including fenced ones.
     ///
     /// # Errors
-    /// When no broker answers in time.
+    /// No broker responds in time.
     #[boxed]
     pub async fn describe_cluster(&self, include_fenced_brokers: bool) -> Result<DescribeClusterResponse> {
         let deadline = self.api_deadline();
@@ -83,10 +83,10 @@ impl Admin {
             .await
     }
 
-    /// What a node says about itself: API versions, supported and finalized features.
+    /// A node's API versions and its supported and finalized features.
     ///
     /// # Errors
-    /// When it does not answer in time.
+    /// The node does not respond in time.
     #[boxed]
     pub async fn api_versions(&self, target: &Target) -> Result<ApiVersionsResponse> {
         let deadline = self.api_deadline();
@@ -101,7 +101,7 @@ impl Admin {
     /// Changes levels of features.
     ///
     /// # Errors
-    /// When the controller refuses the request as a whole, or does not answer in time.
+    /// The controller rejects the whole request, or does not respond in time.
     #[boxed]
     pub async fn update_features(
         &self,
@@ -136,10 +136,10 @@ impl Admin {
             .collect())
     }
 
-    /// The metadata quorum: leader, voters, observers and how far each is.
+    /// Describes the metadata quorum: leader, voters, observers and their replication progress.
     ///
     /// # Errors
-    /// When no broker answers in time, or the quorum has no leader for as long.
+    /// No broker responds in time, or the quorum has no leader until the timeout.
     #[boxed]
     pub async fn describe_quorum(&self) -> Result<(PartitionData, DescribeQuorumResponse)> {
         let deadline = self.api_deadline();
@@ -160,7 +160,7 @@ impl Admin {
         .await
     }
 
-    /// Attempts at any broker, or at the controllers until one of them leads.
+    /// Runs `attempt` with retries against any broker, or against the controllers until it reaches the quorum leader.
     async fn of_quorum<T>(
         &self,
         name: &str,
@@ -178,7 +178,7 @@ impl Admin {
     /// Adds a controller to the voters; `listeners` are name, host and port.
     ///
     /// # Errors
-    /// What the controller says.
+    /// The controller's error.
     #[boxed]
     pub async fn add_raft_voter(
         &self,
@@ -207,7 +207,7 @@ impl Admin {
     /// Removes a controller from the voters.
     ///
     /// # Errors
-    /// What the controller says.
+    /// The controller's error.
     #[boxed]
     pub async fn remove_raft_voter(
         &self,
@@ -221,10 +221,10 @@ impl Admin {
         check_with(response.error_code, response.error_message.as_deref())
     }
 
-    /// Forgets a broker that is off.
+    /// Removes the registration of a broker that has been shut down.
     ///
     /// # Errors
-    /// What the controller says.
+    /// The controller's error.
     #[boxed]
     pub async fn unregister_broker(&self, broker_id: i32) -> Result<()> {
         let deadline = self.api_deadline();
@@ -255,7 +255,7 @@ impl Admin {
         together(brokers.iter().map(async |broker| {
             let answer = self.call(&Target::Node(*broker), &request).await;
             let answer = answer.and_then(|response| {
-                // Before version 3 a refusal is an empty list.
+                // Before version 3, an authorization failure is reported as an empty list.
                 let refused = response.results.is_empty() && response.error_code == 0;
                 let code = if refused && request.topics.is_none() {
                     ErrorCode::ClusterAuthorizationFailed.code()

@@ -16,7 +16,7 @@ use super::{Admin, Each};
 use crate::error::{Error, ErrorKind, Result, check, check_with};
 use crate::net::routing::Target;
 
-/// What has a configuration (`ConfigResource.Type`).
+/// The type of a configuration resource (`ConfigResource.Type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(i8)]
 pub enum ResourceType {
@@ -32,23 +32,23 @@ pub enum ResourceType {
     Group = 32,
 }
 
-/// One thing that has a configuration.
+/// A resource that has a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConfigResource {
-    /// Its kind.
+    /// The resource type.
     pub kind: ResourceType,
-    /// Its name; of a broker the node id.
+    /// The resource name; for a broker, its node id.
     pub name: String,
 }
 
 impl ConfigResource {
-    /// A resource.
+    /// Creates a resource from its type and name.
     #[must_use]
     pub fn new(kind: ResourceType, name: &str) -> ConfigResource {
         ConfigResource { kind, name: name.to_owned() }
     }
 
-    /// Brokers answer for themselves.
+    /// The target of requests for this resource. Requests about a specific broker go to that broker.
     fn target(&self) -> Result<Target> {
         match self.kind {
             ResourceType::Broker if self.name.is_empty() => Ok(Target::Any),
@@ -63,13 +63,13 @@ impl ConfigResource {
     }
 }
 
-/// What to do with a key (`AlterConfigOp.OpType`).
+/// An operation on a setting (`AlterConfigOp.OpType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum AlterOperation {
-    /// Set it to the value.
+    /// Sets the value.
     Set = 0,
-    /// Back to what holds without it.
+    /// Reverts the setting to its default.
     Delete = 1,
     /// Add the value to the list.
     Append = 2,
@@ -80,18 +80,18 @@ pub enum AlterOperation {
 /// One change of a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterConfig {
-    /// The key.
+    /// The name of the setting.
     pub name: String,
-    /// What to do.
+    /// The operation to apply.
     pub operation: AlterOperation,
     /// The value, if the operation has one.
     pub value: Option<String>,
 }
 
-/// Keys and values; a key without a value goes back to what holds without it.
+/// Setting names and values. A setting without a value reverts to its default.
 pub type ConfigEntries = Vec<(String, Option<String>)>;
 
-/// What became of one resource: both APIs answer alike, in types of their own.
+/// Extracts one resource's result. AlterConfigs and IncrementalAlterConfigs responses have the same fields but different types.
 macro_rules! altered {
     ($answer:ident, $resource:ident) => {
         $answer.as_ref().map_err(Clone::clone).and_then(|responses| {
@@ -104,7 +104,7 @@ macro_rules! altered {
 }
 
 impl Admin {
-    /// Describes configurations; of each resource the named keys only, or all with `None`.
+    /// Describes the named settings of each resource, or all its settings with `None`.
     #[boxed]
     pub async fn describe_configs(
         &self,
@@ -139,7 +139,7 @@ impl Admin {
         results
     }
 
-    /// Changes single keys of configurations.
+    /// Changes individual settings.
     #[boxed]
     pub async fn incremental_alter_configs(
         &self,
@@ -168,7 +168,7 @@ impl Admin {
         results
     }
 
-    /// Replaces whole configurations (the older API: what is not named goes back to what holds without it).
+    /// Replaces whole configurations with the older AlterConfigs API: omitted settings revert to their defaults.
     #[boxed]
     pub async fn alter_configs(
         &self,
@@ -197,10 +197,10 @@ impl Admin {
         results
     }
 
-    /// Names of what has a configuration of its own, as pairs of kind and name; all kinds when `kinds` is empty.
+    /// Lists configuration resources as (type, name) pairs. An empty `kinds` selects all types.
     ///
     /// # Errors
-    /// When no broker answers in time, or it knows client metrics only and other kinds were asked for.
+    /// No broker responds in time, or the broker supports only client metrics and other types were requested.
     #[boxed]
     pub async fn list_config_resources(&self, kinds: &[ResourceType]) -> Result<Vec<(i8, String)>> {
         let request =
@@ -215,7 +215,7 @@ fn missing() -> Error {
     Error::new(ErrorKind::Protocol, "the response does not name the resource")
 }
 
-/// Splits by the broker that answers; what has none gets its error at once.
+/// Groups resources by target broker. Those with an invalid broker id get an error in `results`.
 fn by_target<Q, T>(
     resources: Vec<(ConfigResource, Q)>,
     results: &mut Each<ConfigResource, T>,

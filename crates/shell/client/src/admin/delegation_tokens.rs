@@ -117,7 +117,7 @@ impl Admin {
         check(response.error_code).map(|()| response.expiry_timestamp_ms)
     }
 
-    /// The tokens that these principals own or may renew; an empty slice stands for all that the client may see.
+    /// The tokens that these principals own or may renew. An empty slice selects all tokens that the client may see.
     ///
     /// # Errors
     /// As [`Admin::create_delegation_token`].

@@ -1,7 +1,7 @@
-//! Topics as they are: partitions, leaders, replicas, eligible leaders.
+//! Topic descriptions: partitions, leaders, replicas and eligible leader replicas.
 //!
-//! Asked with DescribeTopicPartitions, page by page; a broker without that API is asked with Metadata, which knows no
-//! eligible leader replicas.
+//! Uses paginated DescribeTopicPartitions requests. Brokers without that API get a Metadata request, which does not report eligible
+//! leader replicas.
 
 use std::collections::BTreeMap;
 
@@ -23,37 +23,37 @@ use crate::net::routing::Target;
 /// Partitions in one page (`DescribeTopicsOptions.partitionSizeLimitPerResponse`).
 const PAGE: i32 = 2_000;
 
-/// One topic.
+/// The description of a topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TopicDescription {
-    /// Its name.
+    /// The topic name.
     pub name: String,
-    /// Its id.
+    /// The topic id.
     pub id: Uuid,
-    /// Whether it is one of Kafka's own.
+    /// Whether the topic is internal.
     pub internal: bool,
-    /// In the order of indexes.
+    /// The partitions, sorted by index.
     pub partitions: Vec<PartitionDescription>,
-    /// Bits of what the asker may do; `i32::MIN` when it was not asked for.
+    /// Bit field of the client's authorized operations; `i32::MIN` if it was not requested.
     pub authorized_operations: i32,
 }
 
-/// One partition.
+/// The description of a partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PartitionDescription {
     /// Index inside the topic.
     pub index: i32,
     /// Node id of the leader, if there is one.
     pub leader: Option<i32>,
-    /// Its epoch, −1 when the broker does not say.
+    /// The leader epoch; −1 if the broker does not report it.
     pub leader_epoch: i32,
-    /// The preferred leader first.
+    /// The replicas, starting with the preferred leader.
     pub replicas: Vec<i32>,
     /// Replicas in sync.
     pub isr: Vec<i32>,
-    /// Replicas that may be elected though they are not in sync (KIP-966); `None` when the broker does not say.
+    /// Replicas outside the ISR that may be elected (KIP-966); `None` if the broker does not report them.
     pub eligible_leader_replicas: Option<Vec<i32>>,
-    /// Who led last when nobody is eligible.
+    /// The last known leader, for a partition without an eligible replica.
     pub last_known_elr: Option<Vec<i32>>,
     /// Replicas that are offline.
     pub offline: Vec<i32>,
@@ -63,7 +63,7 @@ impl Admin {
     /// Describes topics.
     ///
     /// # Errors
-    /// When no broker answers in time; what is wrong with a topic (it does not exist) is in its place of the result.
+    /// No broker responds in time. Each topic has its own result, which is an error if the topic does not exist.
     #[boxed]
     pub async fn describe_topics(&self, names: &[String]) -> Result<Each<String, TopicDescription>> {
         let deadline = self.api_deadline();

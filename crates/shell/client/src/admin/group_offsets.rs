@@ -23,21 +23,21 @@ use crate::net::spread::by_topic;
 use headwater_link::Link;
 use headwater_runtime::Tick;
 
-/// The highest versions that name topics: the next ones have ids, which an administrator need not know.
+/// The highest versions that use topic names. Later ones need topic ids, which the admin client may not know.
 const COMMIT_BY_NAME: i16 = 9;
 const FETCH_BY_NAME: i16 = 9;
-/// From here on OffsetFetch gives all partitions of a group, and from here on it can wait for transactions.
+/// The first OffsetFetch versions that support fetching all partitions and `require_stable`, respectively.
 const WITHOUT_TOPICS: i16 = 2;
 const REQUIRE_STABLE: i16 = 7;
 
-/// A position that a group has committed, or is to commit: `offset.into()` when there is nothing else to say.
+/// An offset that a group has committed or will commit. `offset.into()` creates one without leader epoch and metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedOffset {
     /// The next offset to read.
     pub offset: i64,
-    /// Epoch of the record before it, −1 when it is not known.
+    /// The leader epoch of the preceding record; −1 if unknown.
     pub leader_epoch: i32,
-    /// What the committer wrote beside it.
+    /// Application metadata stored with the offset.
     pub metadata: String,
 }
 
@@ -47,7 +47,7 @@ impl From<i64> for CommittedOffset {
     }
 }
 
-/// Who asks: a member in its epoch, or nobody.
+/// The member id and epoch for an OffsetFetch request. A non-member has no id.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Asker {
     pub(crate) member_id: Option<String>,
@@ -55,8 +55,8 @@ pub(crate) struct Asker {
 }
 
 impl Cluster {
-    /// One attempt to read a group's committed offsets; of all partitions with `None`. A broker that cannot hold back offsets
-    /// of open transactions (before version 7, Kafka 2.5) is asked without `require_stable`.
+    /// One attempt to fetch a group's committed offsets; `None` selects all partitions. `require_stable` is omitted for brokers that do
+    /// not support it (before version 7, Kafka 2.5).
     pub(crate) async fn fetch_offsets(
         &self,
         link: &Link,
@@ -133,11 +133,11 @@ fn committed(mut response: OffsetFetchResponse) -> Result<Each<TopicPartition, O
 }
 
 impl Admin {
-    /// A group's committed offsets, of the partitions or of all that it has with `None`. `None` in a place of the result
-    /// is a partition without one.
+    /// A group's committed offsets for `partitions`, or for all its partitions with `None`. The result is `None` for a partition
+    /// without a committed offset.
     ///
     /// # Errors
-    /// When the group cannot be asked.
+    /// The request to the group coordinator fails.
     #[boxed]
     pub async fn list_group_offsets(
         &self,
@@ -163,7 +163,7 @@ impl Admin {
     /// Sets committed offsets of a group that has no members.
     ///
     /// # Errors
-    /// When the group cannot be asked; what is wrong with a partition is in its place of the result.
+    /// The request to the group coordinator fails. Each partition has its own result.
     #[boxed]
     pub async fn alter_group_offsets(
         &self,
@@ -216,7 +216,7 @@ impl Admin {
                 for topic in response.topics {
                     for it in topic.partitions {
                         let answer = check(it.error_code);
-                        // The coordinator speaks for all partitions at once.
+                        // A coordinator error applies to all partitions.
                         if let Err(error) = &answer
                             && is_of_coordinator(error)
                         {
@@ -233,7 +233,7 @@ impl Admin {
     /// Deletes committed offsets of a group, of topics to which no member is subscribed.
     ///
     /// # Errors
-    /// When the group cannot be asked; what is wrong with a partition is in its place of the result.
+    /// The request to the group coordinator fails. Each partition has its own result.
     #[boxed]
     pub async fn delete_group_offsets(
         &self,
@@ -265,7 +265,7 @@ impl Admin {
     }
 }
 
-/// Whether an error says that the coordinator is another, or not ready.
+/// Whether the error means that the coordinator has moved or is not ready.
 pub(crate) fn is_of_coordinator(error: &crate::Error) -> bool {
     matches!(
         error.code(),

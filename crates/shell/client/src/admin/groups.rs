@@ -23,9 +23,9 @@ use crate::net::together::together;
 /// A group that uses the classic or the consumer protocol.
 #[derive(Clone, Debug, PartialEq)]
 pub enum GroupDescription {
-    /// A classic group, as DescribeGroups tells it.
+    /// A classic group, from DescribeGroups.
     Classic(classic::DescribedGroup),
-    /// A group of KIP-848, as ConsumerGroupDescribe tells it.
+    /// A consumer protocol group (KIP-848), from ConsumerGroupDescribe.
     Consumer(consumer::DescribedGroup),
 }
 
@@ -36,7 +36,7 @@ pub struct MemberToRemove {
     pub member_id: String,
     /// The id of a static member.
     pub group_instance_id: Option<String>,
-    /// Why.
+    /// The reason for the removal.
     pub reason: Option<String>,
 }
 
@@ -58,10 +58,10 @@ impl GroupDescription {
 }
 
 impl Admin {
-    /// The groups of all brokers, those in one of the states and of one of the types, of every one when these are empty.
+    /// Lists the groups of all brokers, filtered by state and type. An empty filter matches every group.
     ///
     /// # Errors
-    /// When a broker does not answer in time.
+    /// A broker does not respond in time.
     #[boxed]
     pub async fn list_groups(&self, states: &[String], types: &[String]) -> Result<Vec<ListedGroup>> {
         let deadline = self.api_deadline();
@@ -75,10 +75,10 @@ impl Admin {
         Ok(groups.into_values().collect())
     }
 
-    /// The same of one broker, in the order in which it gives them.
+    /// As [`Admin::list_groups`], for one broker and in the order of its response.
     ///
     /// # Errors
-    /// When it does not answer in time, or its coordinators load for as long.
+    /// The broker does not respond in time, or its coordinator is still loading at the timeout.
     #[boxed]
     pub async fn list_groups_of(
         &self,
@@ -134,8 +134,8 @@ impl Admin {
         .await
     }
 
-    /// Describes groups of either kind (`describeConsumerGroups`): first as a group of KIP-848, and as a classic one
-    /// when the coordinator knows no such group or not the API.
+    /// Describes groups of either protocol (`describeConsumerGroups`). Tries ConsumerGroupDescribe (KIP-848) first, and DescribeGroups
+    /// if the coordinator does not find the group or lacks that API.
     #[boxed]
     pub async fn describe_consumer_groups(&self, groups: &[String]) -> Each<String, GroupDescription> {
         let describe = async |group: &String| (group.clone(), self.describe_consumer_group(group).await);
@@ -192,10 +192,10 @@ impl Admin {
         results
     }
 
-    /// Removes members from a classic group, or from a group of KIP-848 those with an instance id.
+    /// Removes members from a classic group, or static members from a KIP-848 group.
     ///
     /// # Errors
-    /// When the group as a whole refuses; what is wrong with a member is in its place of the result.
+    /// A group-level error. Each member has its own result.
     #[boxed]
     pub async fn remove_group_members(
         &self,

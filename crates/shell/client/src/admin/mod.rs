@@ -56,10 +56,10 @@ pub use transactions::{
     TransactionState,
 };
 
-/// A result for each of the things that were asked about.
+/// A result for each requested item.
 pub type Each<K, T> = Vec<(K, Result<T>)>;
 
-/// The result for the one thing that was asked about.
+/// The result of a request for a single item.
 pub(crate) fn only<K, T>(each: Each<K, T>) -> Result<T> {
     let missing = || Error::new(ErrorKind::Protocol, "the response says nothing about what was asked");
     each.into_iter().next().ok_or_else(missing)?.1
@@ -69,7 +69,7 @@ pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// The administrator of a cluster. Cheap to clone; belongs to the core on which it was made.
+/// The admin client. Cheap to clone; bound to the core on which it was created.
 #[derive(Clone)]
 pub struct Admin {
     pub(crate) cluster: Cluster,
@@ -82,10 +82,10 @@ impl Admin {
         Admin { cluster: Cluster::new(runtime, config) }
     }
 
-    /// As [`Admin::new`], from Kafka's keys. Warnings are logged.
+    /// As [`Admin::new`], from Kafka properties. Warnings are logged.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with the reference's sentence.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_properties(runtime: &Runtime, properties: &Properties) -> Result<Admin> {
         let (config, warnings) = ClientConfig::from_properties(properties)?;
         for warning in warnings {
@@ -94,9 +94,8 @@ impl Admin {
         Ok(Admin::new(runtime, config))
     }
 
-    /// Sends any request to any target, in the highest version that both sides know, and gives the response as it came.
-    /// Lost connections and requests that were not answered are tried again until `default.api.timeout.ms` is over; what
-    /// errors inside of the response mean is the caller's to decide.
+    /// Sends a request to a target in the highest version that both sides support, and returns the raw response. Retries after
+    /// disconnects and request timeouts until `default.api.timeout.ms` expires. The caller handles error codes in the response.
     ///
     /// # Errors
     /// Timeout, an unsupported version, a target that cannot be found.
@@ -149,13 +148,13 @@ impl Admin {
         Ok(self.cluster.inner.metadata.borrow().brokers().map(|broker| broker.id).collect())
     }
 
-    /// What a request may tell the broker about its time.
+    /// The value for a request's `timeout_ms` field.
     fn timeout_ms(&self, deadline: Tick) -> i32 {
         let left = self.cluster.request_deadline(deadline).since(self.cluster.now());
         i32::try_from(left.as_millis()).unwrap_or(i32::MAX)
     }
 
-    /// Attempts at the controller, until it is the one.
+    /// Runs `attempt` with retries until it reaches the active controller.
     async fn controlled<T: Message>(
         &self,
         name: &str,
@@ -169,7 +168,7 @@ impl Admin {
                 let response = attempt(link, self.timeout_ms(deadline)).await;
                 let response = self.found_lost(&target, response)?;
                 let codes = Admin::codes_of(&response);
-                // A controller that does not lead says so in the quorum's words where the request is for the quorum.
+                // For quorum requests, an inactive controller returns NOT_LEADER_OR_FOLLOWER instead of NOT_CONTROLLER.
                 let has_resigned =
                     self.cluster.config().controllers && codes.contains(&ErrorCode::NotLeaderOrFollower);
                 if has_resigned || codes.contains(&ErrorCode::NotController) {
@@ -189,7 +188,7 @@ impl Admin {
         .await
     }
 
-    /// Attempts at a group's coordinator, until it is the one.
+    /// Sends a request with retries until it reaches the group's current coordinator.
     async fn of_group<R: Request, T>(
         &self,
         name: &str,
@@ -208,7 +207,7 @@ impl Admin {
             .await
     }
 
-    /// Notes that the target has to be looked for again when the answer says so.
+    /// Invalidates the cached target if the error suggests that it has moved.
     fn found_lost<T>(&self, target: &Target, answer: Result<T>) -> Result<T> {
         if let Err(error) = &answer
             && error.retriable()
@@ -220,7 +219,7 @@ impl Admin {
         answer
     }
 
-    /// Whether some part of the request has to be made again after the time that the broker says, and waits for it.
+    /// Waits for the throttle time after THROTTLING_QUOTA_EXCEEDED, if that fits the API timeout. Returns whether to retry.
     async fn rest_if_throttled(&self, response: &impl Message, throttle_time_ms: i32) -> bool {
         if !Admin::codes_of(response).contains(&ErrorCode::ThrottlingQuotaExceeded) {
             return false;
@@ -233,7 +232,7 @@ impl Admin {
         possible
     }
 
-    /// Closes the connections. Calls under way end first.
+    /// Closes the connections. Calls in progress finish first.
     pub fn close(&self) {
         self.cluster.close();
     }

@@ -42,7 +42,7 @@ impl Admin {
     /// Computes a reset without committing it.
     ///
     /// # Errors
-    /// [`ErrorKind::NoOffset`] for a shift without a committed offset; why an offset could not be looked up.
+    /// [`ErrorKind::NoOffset`] for a shift without a committed offset, or the error of an offset lookup.
     #[boxed]
     pub async fn plan_offset_reset(
         &self,
@@ -116,7 +116,7 @@ impl Admin {
     /// Moves each offset that is outside of its log to the log's start or end.
     ///
     /// # Errors
-    /// Why an offset could not be looked up.
+    /// An offset lookup fails.
     #[boxed]
     pub async fn clamp_offsets(
         &self,
@@ -131,7 +131,7 @@ impl Admin {
         Ok(offsets)
     }
 
-    /// Has an entry for each of the partitions.
+    /// Looks up offsets. The result has an entry for every partition.
     async fn log_offsets(&self, partitions: &[TopicPartition], spec: OffsetSpec) -> Result<Offsets> {
         let wanted = partitions.iter().map(|key| (key.clone(), spec)).collect();
         let found = self.list_offsets(wanted, IsolationLevel::ReadUncommitted).await;
@@ -152,7 +152,7 @@ fn shifted(partitions: &[TopicPartition], current: &Offsets, distance: i64) -> R
         let message =
             || format!("Cannot shift offset for partition {key} since there is no current committed offset");
         let offset = current.get(key).ok_or_else(|| Error::new(ErrorKind::NoOffset, message()))?;
-        // It overflows as Kafka's tool does.
+        // The addition wraps on overflow, as in Kafka's tool.
         Ok((key.clone(), offset.wrapping_add(distance)))
     };
     partitions.iter().map(shift).collect()

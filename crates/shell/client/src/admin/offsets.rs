@@ -1,4 +1,4 @@
-//! Offsets of partitions: looked up by time, and records deleted up to one.
+//! Offset lookups (ListOffsets) and record deletion (DeleteRecords).
 
 use headwater_base::TopicPartition;
 use headwater_macros::boxed;
@@ -16,22 +16,22 @@ use crate::net::cluster::Cluster;
 use crate::net::spread::{Answers, Routing, by_topic};
 use headwater_runtime::Tick;
 
-/// Which offset of a partition.
+/// Selects the offset to look up in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OffsetSpec {
-    /// The first one that is there.
+    /// The log start offset.
     Earliest,
-    /// The one that the next record will have; with `read_committed` the last stable one.
+    /// The offset of the next record; with `read_committed`, the last stable offset.
     Latest,
-    /// That of the record with the largest timestamp.
+    /// The offset of the record with the largest timestamp.
     MaxTimestamp,
-    /// The first one on the leader's own disks (KIP-405).
+    /// The first offset on the leader's local disks (KIP-405).
     EarliestLocal,
-    /// The last one in tiered storage.
+    /// The last offset in tiered storage.
     LatestTiered,
-    /// The first one that waits for its upload to tiered storage.
+    /// The first offset that awaits upload to tiered storage.
     EarliestPendingUpload,
-    /// That of the first record with at least this timestamp, in milliseconds.
+    /// The offset of the first record with at least this timestamp, in milliseconds.
     Timestamp(i64),
 }
 
@@ -48,7 +48,7 @@ impl OffsetSpec {
         }
     }
 
-    /// The first version of ListOffsets that knows it.
+    /// The first ListOffsets version that supports this lookup.
     fn lowest_version(self) -> i16 {
         match self {
             OffsetSpec::MaxTimestamp => 7,
@@ -60,20 +60,20 @@ impl OffsetSpec {
     }
 }
 
-/// Which records a consumer or a question sees.
+/// Selects the records that are visible to a consumer or an offset lookup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum IsolationLevel {
-    /// All.
+    /// All records, including those of open and aborted transactions.
     #[default]
     ReadUncommitted,
-    /// Those of transactions only when they are committed.
+    /// Transactional records are visible only once committed.
     ReadCommitted,
 }
 
 /// An offset that was found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListedOffset {
-    /// The offset, −1 when no record has the asked time.
+    /// The offset; −1 if no record has the requested timestamp or a later one.
     pub offset: i64,
     /// The record's timestamp, −1 where there is none.
     pub timestamp: i64,
@@ -82,7 +82,7 @@ pub struct ListedOffset {
 }
 
 impl Cluster {
-    /// Looks offsets up.
+    /// Looks up offsets at the partition leaders.
     pub(crate) async fn list_offsets(
         &self,
         questions: Vec<(TopicPartition, OffsetSpec)>,
@@ -164,7 +164,7 @@ impl Admin {
             .await
     }
 
-    /// Deletes the records before an offset (−1: all that consumers may read); gives where each log begins now.
+    /// Deletes the records before an offset (−1: the high watermark). Returns the new log start offsets.
     #[boxed]
     pub async fn delete_records(&self, before: Vec<(TopicPartition, i64)>) -> Each<TopicPartition, i64> {
         let deadline = self.api_deadline();

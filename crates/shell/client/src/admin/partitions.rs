@@ -1,4 +1,4 @@
-//! Partitions: leaders elected, replicas moved.
+//! Leader elections and partition reassignments.
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_macros::boxed;
@@ -15,21 +15,21 @@ use super::{Admin, Each};
 use crate::error::{Result, check_with};
 use crate::net::spread::by_topic;
 
-/// Who may be elected.
+/// The type of a leader election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum ElectionType {
-    /// The first replica in the list.
+    /// Elects the first replica of the assignment.
     Preferred = 0,
     /// Any replica when none in sync is left; records may be lost.
     Unclean = 1,
 }
 
 impl Admin {
-    /// Elects leaders of the partitions, or of all that need it with `None`. With `None` what needed none is left out.
+    /// Elects leaders for `partitions`. `None` selects all partitions, and the result then omits those that needed no election.
     ///
     /// # Errors
-    /// When nobody answers in time; what is wrong with a partition is in its place of the result.
+    /// No node responds in time. Each partition has its own result.
     #[boxed]
     pub async fn elect_leaders(
         &self,
@@ -64,7 +64,7 @@ impl Admin {
         Ok(answers)
     }
 
-    /// Moves partitions to other replicas; `None` gives a move up.
+    /// Reassigns partitions to other replicas; `None` cancels a reassignment.
     ///
     /// # Errors
     /// As [`Admin::elect_leaders`].
@@ -102,10 +102,10 @@ impl Admin {
         Ok(answers)
     }
 
-    /// Moves under way, of the partitions or all with `None`.
+    /// Lists the ongoing reassignments of `partitions`, or all with `None`.
     ///
     /// # Errors
-    /// When nobody answers in time.
+    /// No node responds in time.
     #[boxed]
     pub async fn list_partition_reassignments(
         &self,

@@ -1,4 +1,4 @@
-//! Who writes to partitions.
+//! The active producers of partitions (DescribeProducers).
 
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_macros::boxed;
@@ -10,7 +10,7 @@ use crate::error::{Error, Result};
 use crate::net::spread::{Routing, by_topic};
 
 impl Admin {
-    /// Who produces to partitions, as their leaders know it.
+    /// The active producers of partitions, as reported by their leaders.
     #[boxed]
     pub async fn describe_producers(
         &self,
@@ -19,7 +19,7 @@ impl Admin {
         self.describe_producers_at(None, partitions).await
     }
 
-    /// Who produces to partitions, as one broker knows it that has replicas of them.
+    /// The active producers of partitions, as reported by the replicas on one broker.
     #[boxed]
     pub async fn describe_producers_on(
         &self,
@@ -60,7 +60,7 @@ impl Admin {
     }
 }
 
-/// What a partition says of its producers, asked at its leader or at this broker.
+/// Converts one partition's DescribeProducers response. `broker` is `None` if the request went to the leader.
 fn producers(
     found: PartitionResponse,
     partition: &TopicPartition,

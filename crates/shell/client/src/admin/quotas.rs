@@ -15,7 +15,7 @@ use super::{Admin, Each};
 use crate::error::{Error, ErrorKind, Result, check_with};
 use crate::net::routing::Target;
 
-/// What a part of an entity names (`ClientQuotaEntity`).
+/// The type of a quota entity's component (`ClientQuotaEntity`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum QuotaEntityType {
     /// A user.
@@ -38,28 +38,28 @@ impl QuotaEntityType {
     }
 }
 
-/// Whom quotas belong to: a user, a client id, both, or an address. `None` is the default one of its type.
+/// A quota entity: a user, a client id, both, or an IP address. `None` is the default entity of its type.
 pub type QuotaEntity = BTreeMap<QuotaEntityType, Option<String>>;
 
 /// Quotas to set, such as `producer_byte_rate`, by their names. One without a value is removed.
 pub type QuotaChanges = Vec<(String, Option<f64>)>;
 
-/// What is asked of a part of an entity (`ClientQuotaFilterComponent`).
+/// A filter on one component of an entity (`ClientQuotaFilterComponent`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum QuotaMatch {
-    /// It has this name.
+    /// Matches this name.
     Name(String),
-    /// It is the default one.
+    /// Matches the default entity.
     Default,
-    /// It is there.
+    /// Matches any entity that has the component.
     Any,
 }
 
 impl Admin {
-    /// The quotas of all entities that have these parts; with `strict` of those that have no others.
+    /// The quotas of all entities that match the filter. `strict` excludes entities with additional components.
     ///
     /// # Errors
-    /// When no broker answers in time, or the client may not know.
+    /// No broker responds in time, or the client is not authorized.
     #[boxed]
     pub async fn describe_client_quotas(
         &self,
@@ -77,7 +77,7 @@ impl Admin {
     /// As [`Admin::describe_client_quotas`], in the form and the order of the broker's response.
     ///
     /// # Errors
-    /// As there.
+    /// As [`Admin::describe_client_quotas`].
     #[boxed]
     pub async fn describe_client_quota_entries(
         &self,

@@ -16,17 +16,17 @@ use super::{Admin, Each};
 use crate::error::{Error, Result, check_with};
 use crate::net::routing::Target;
 
-/// Brokers refuse more. Checking it first bounds the time for which hashing blocks the client's thread.
+/// Brokers reject more iterations. Checking first limits how long hashing blocks the client's thread.
 const MAX_ITERATIONS: i32 = 16_384;
 const SALT_BYTES: usize = 32;
 
-/// What a broker tells about a stored credential.
+/// The description of a stored SCRAM credential.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ScramCredentialInfo {
     /// The mechanism; `None` if this client does not know it.
     pub mechanism: Option<SaslMechanism>,
-    /// How often the password was hashed.
+    /// The number of hash iterations.
     pub iterations: i32,
 }
 
@@ -65,7 +65,7 @@ impl ScramAlteration {
 }
 
 impl Admin {
-    /// The credentials of these users; an empty slice stands for all users.
+    /// The credentials of these users. An empty slice selects all users.
     ///
     /// # Errors
     /// A missing permission, or a timeout. The result of a user without credentials is RESOURCE_NOT_FOUND.
@@ -126,7 +126,7 @@ impl Admin {
     }
 }
 
-/// With the controller's messages.
+/// Validates the iteration count, with the same error messages as the controller.
 fn check_iterations(iterations: i32) -> Result<()> {
     let message = match iterations {
         ..MIN_ITERATIONS => "Too few iterations",

@@ -56,7 +56,7 @@ impl Admin {
     /// has not consumed has `None`.
     ///
     /// # Errors
-    /// The error of the group as a whole; that of a partition is in its place.
+    /// A group-level error. Each partition has its own result.
     #[boxed]
     pub async fn list_share_group_offsets(
         &self,
@@ -100,7 +100,7 @@ impl Admin {
     /// Sets start offsets of a share group that has no members, and discards its delivery state there. The group need not exist.
     ///
     /// # Errors
-    /// The error of the group as a whole, such as NON_EMPTY_GROUP; that of a partition is in its place.
+    /// A group-level error, such as NON_EMPTY_GROUP. Each partition has its own result.
     #[boxed]
     pub async fn alter_share_group_offsets(
         &self,
@@ -138,10 +138,10 @@ impl Admin {
         .await
     }
 
-    /// Deletes the state of a share group that has no members in these topics.
+    /// Deletes a share group's state for these topics. The group must have no members.
     ///
     /// # Errors
-    /// The error of the group as a whole, such as NON_EMPTY_GROUP; that of a topic is in its place.
+    /// A group-level error, such as NON_EMPTY_GROUP. Each topic has its own result.
     #[boxed]
     pub async fn delete_share_group_offsets(
         &self,

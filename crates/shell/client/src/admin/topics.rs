@@ -1,4 +1,4 @@
-//! Topics: made, removed, listed, described, given more partitions.
+//! Creating, deleting and listing topics, and adding partitions.
 
 use headwater_base::{ErrorCode, Uuid};
 use headwater_macros::boxed;
@@ -16,18 +16,18 @@ use super::{Admin, Each};
 use crate::error::{Result, check_with};
 use crate::net::cluster::Topics;
 
-/// A topic to be made.
+/// A topic to create.
 #[derive(Clone, Debug, Default)]
 pub struct NewTopic {
-    /// Its name.
+    /// The topic name.
     pub name: String,
     /// Number of partitions; `None` is the broker's default.
     pub partitions: Option<i32>,
     /// Replicas of each partition; `None` is the broker's default.
     pub replication_factor: Option<i16>,
-    /// The replicas of each partition, in place of the two numbers.
+    /// Explicit replica assignments, instead of `partitions` and `replication_factor`.
     pub assignments: Vec<(i32, Vec<i32>)>,
-    /// Its configuration.
+    /// The topic's settings.
     pub configs: Vec<(String, Option<String>)>,
 }
 
@@ -60,33 +60,33 @@ impl NewTopic {
     }
 }
 
-/// How many partitions a topic is to have.
+/// An increase of a topic's partition count.
 #[derive(Clone, Debug, Default)]
 pub struct NewPartitions {
     /// The topic.
     pub topic: String,
     /// Number of partitions, old and new ones.
     pub total: i32,
-    /// The replicas of each new one, if they are to be chosen.
+    /// Optional replica assignments for the new partitions.
     pub assignments: Option<Vec<Vec<i32>>>,
 }
 
 /// A topic in a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicListing {
-    /// Its name.
+    /// The topic name.
     pub name: String,
-    /// Its id.
+    /// The topic id.
     pub id: Uuid,
-    /// Whether it is one of Kafka's own.
+    /// Whether the topic is internal.
     pub internal: bool,
 }
 
 impl Admin {
-    /// Makes topics (or, with `validate_only`, says whether it would).
+    /// Creates topics, or only validates the request with `validate_only`.
     ///
     /// # Errors
-    /// When no broker answers in time; what is wrong with a topic is in its place of the result.
+    /// No broker responds in time. Each topic has its own result.
     #[boxed]
     pub async fn create_topics(
         &self,
@@ -178,7 +178,7 @@ impl Admin {
     /// All topics, by name.
     ///
     /// # Errors
-    /// When no broker answers in time.
+    /// No broker responds in time.
     #[boxed]
     pub async fn list_topics(&self, with_internal: bool) -> Result<Vec<TopicListing>> {
         let deadline = self.api_deadline();
@@ -200,7 +200,7 @@ impl Admin {
         Ok(topics)
     }
 
-    /// Gives topics more partitions.
+    /// Adds partitions to topics.
     ///
     /// # Errors
     /// As [`Admin::create_topics`].

@@ -1,4 +1,4 @@
-//! Transactions and their producers: listed, described, ended from outside.
+//! Listing, describing and aborting transactions, and fencing producers.
 
 use std::fmt;
 
@@ -21,21 +21,21 @@ use crate::net::routing::Target;
 use crate::net::spread::Answers;
 use crate::net::together::together;
 
-/// How far a transaction is.
+/// The state of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TransactionState {
-    /// The producer is initialized and has begun none.
+    /// The producer is initialized and has not begun a transaction.
     Empty,
-    /// It is open.
+    /// The transaction is open.
     Ongoing,
-    /// It is decided that it commits; not every partition knows it yet.
+    /// The commit is decided, but not all markers are written yet.
     PrepareCommit,
-    /// It is decided that it aborts; not every partition knows it yet.
+    /// The abort is decided, but not all markers are written yet.
     PrepareAbort,
-    /// It was committed.
+    /// The transaction was committed.
     CompleteCommit,
-    /// It was aborted.
+    /// The transaction was aborted.
     CompleteAbort,
     /// A state that this client does not know.
     Unknown,
@@ -51,7 +51,7 @@ impl TransactionState {
         Self::CompleteAbort,
     ];
 
-    /// Kafka's name.
+    /// The state's name in Kafka.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -76,16 +76,16 @@ impl fmt::Display for TransactionState {
     }
 }
 
-/// Which transactions are listed. What is left as it is by default lets all through.
+/// A filter for listing transactions. A field with its default value matches all transactions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionFilter {
-    /// In one of these states.
+    /// Matches transactions in one of these states.
     pub states: Vec<TransactionState>,
-    /// Of one of these producers.
+    /// Matches transactions with one of these producer ids.
     pub producer_ids: Vec<i64>,
-    /// Begun longer ago than this, in milliseconds.
+    /// Matches transactions that began more than this many milliseconds ago.
     pub longer_than_ms: Option<i64>,
-    /// Whose whole transactional id matches this regular expression.
+    /// A regular expression that the whole transactional id must match.
     pub transactional_id_pattern: Option<String>,
 }
 
@@ -95,11 +95,11 @@ pub struct TransactionFilter {
 pub struct TransactionListing {
     /// `transactional.id`.
     pub transactional_id: String,
-    /// Node id of the broker that coordinates it.
+    /// Node id of the transaction coordinator.
     pub coordinator_id: i32,
-    /// Its producer.
+    /// The producer id.
     pub producer_id: i64,
-    /// How far its transaction is.
+    /// The transaction state.
     pub state: TransactionState,
 }
 
@@ -109,9 +109,9 @@ pub struct TransactionListing {
 pub struct TransactionDescription {
     /// Node id of the coordinator.
     pub coordinator_id: i32,
-    /// How far its transaction is.
+    /// The transaction state.
     pub state: TransactionState,
-    /// Its producer.
+    /// The producer id.
     pub producer_id: i64,
     /// The producer's epoch.
     pub producer_epoch: i16,
@@ -119,16 +119,16 @@ pub struct TransactionDescription {
     pub timeout_ms: i32,
     /// When the transaction began, in milliseconds since 1970.
     pub start_time_ms: Option<i64>,
-    /// The partitions that the transaction has written to and that do not know its end yet.
+    /// The transaction's partitions that have no marker yet.
     pub partitions: Vec<TopicPartition>,
 }
 
-/// A transaction that is to be aborted in one partition, as [`Admin::describe_producers`] tells of it.
+/// A transaction to abort in one partition, identified by values from [`Admin::describe_producers`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AbortTransaction {
-    /// Where.
+    /// The partition with the open transaction.
     pub partition: TopicPartition,
-    /// Whose.
+    /// The producer id.
     pub producer_id: i64,
     /// The producer's epoch.
     pub producer_epoch: i16,
@@ -137,13 +137,13 @@ pub struct AbortTransaction {
 }
 
 impl AbortTransaction {
-    /// What this producer has open in a partition.
+    /// Identifies the producer's open transaction in a partition.
     #[must_use]
     pub fn of(partition: TopicPartition, producer: &ProducerState) -> AbortTransaction {
         AbortTransaction {
             partition,
             producer_id: producer.producer_id,
-            // This answer alone gives an epoch 32 bits.
+            // Only the DescribeProducers response has a 32-bit producer epoch.
             producer_epoch: i16::try_from(producer.producer_epoch).unwrap_or(-1),
             // −1 before the first marker, and no coordinator's epoch is below 0.
             coordinator_epoch: producer.coordinator_epoch.max(0),
@@ -152,7 +152,7 @@ impl AbortTransaction {
 }
 
 impl fmt::Display for AbortTransaction {
-    /// As Kafka's messages name it.
+    /// Uses the format of Kafka's error messages.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { partition, producer_id, producer_epoch, coordinator_epoch } = self;
         write!(
@@ -163,12 +163,12 @@ impl fmt::Display for AbortTransaction {
     }
 }
 
-/// What a producer with a transactional id has from its coordinator.
+/// The producer id and epoch that the coordinator assigned to a transactional id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProducerIdAndEpoch {
     /// The producer id.
     pub producer_id: i64,
-    /// Its epoch.
+    /// The producer epoch.
     pub producer_epoch: i16,
 }
 
@@ -180,7 +180,7 @@ impl Admin {
     /// The transactional ids that the coordinators of all brokers know.
     ///
     /// # Errors
-    /// When a coordinator does not answer in time, or refuses the pattern.
+    /// A coordinator does not respond in time, or rejects the pattern.
     #[boxed]
     pub async fn list_transactions(&self, filter: &TransactionFilter) -> Result<Vec<TransactionListing>> {
         let deadline = self.api_deadline();
@@ -240,7 +240,7 @@ impl Admin {
             .collect())
     }
 
-    /// What their coordinators know of transactional ids.
+    /// Describes transactional ids, as reported by their coordinators.
     #[boxed]
     pub async fn describe_transactions(&self, ids: &[String]) -> Each<String, TransactionDescription> {
         together(ids.iter().map(async |id| (id.clone(), self.describe_transaction(id).await))).await
@@ -280,12 +280,11 @@ impl Admin {
         .await
     }
 
-    /// Aborts a transaction in one partition without asking its coordinator. It is for one that hangs, as nobody ends it: where the
-    /// coordinator still counts on the transaction, its other partitions may be committed all the same.
+    /// Aborts a transaction in one partition, bypassing its coordinator. Use it only for hanging transactions: if the coordinator still
+    /// tracks the transaction, it may commit the other partitions.
     ///
     /// # Errors
-    /// INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED when the partition knows newer ones, or that its leader does not
-    /// answer in time.
+    /// INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED if the partition has seen a newer epoch, or a timeout.
     #[boxed]
     pub async fn abort_transaction(&self, transaction: &AbortTransaction) -> Result<()> {
         let request = WriteTxnMarkersRequest {
@@ -315,7 +314,7 @@ impl Admin {
         answers.into_iter().next().ok_or_else(no_answer)?.1
     }
 
-    /// Ends what is open under transactional ids, and gives each a new producer: the one that has the id now can do nothing more.
+    /// Fences the current producers of these transactional ids and ends their open transactions.
     #[boxed]
     pub async fn fence_producers(&self, ids: &[String]) -> Each<String, ProducerIdAndEpoch> {
         together(ids.iter().map(async |id| (id.clone(), self.fence_producer(id).await))).await
@@ -352,7 +351,7 @@ impl Admin {
         .await
     }
 
-    /// Attempts at a transactional id's coordinator, whose node id is told too, until it is the one.
+    /// Runs `attempt` with retries until it reaches the current transaction coordinator. `attempt` receives the coordinator's node id.
     async fn of_transaction<T>(
         &self,
         name: &str,
@@ -372,7 +371,7 @@ impl Admin {
     }
 }
 
-/// What a partition says to the marker that aborts `transaction`.
+/// Converts a partition's WriteTxnMarkers error code to the result of aborting `transaction`.
 fn marker_written(code: i16, transaction: &AbortTransaction) -> Result<()> {
     let failed = format!("WriteTxnMarkers request with {transaction} failed");
     let message = match ErrorCode::from_code(code) {

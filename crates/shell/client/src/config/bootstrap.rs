@@ -1,4 +1,4 @@
-//! Where a cluster is found.
+//! A cluster's bootstrap addresses.
 
 use std::ops::Deref;
 
@@ -6,7 +6,7 @@ use headwater_base::config::host_port::HostPort;
 
 use super::security::Security;
 
-/// Addresses, and how connections to them, and to all that they name, are encrypted and authenticated.
+/// Bootstrap addresses, and the TLS and SASL settings for connections to them and to all discovered nodes.
 #[derive(Clone, Debug)]
 pub struct Bootstrap {
     addresses: Vec<HostPort>,

@@ -1,4 +1,4 @@
-//! What all clients share.
+//! Settings common to all clients.
 
 use headwater_base::config::host_port::{self, HostPort};
 
@@ -12,16 +12,16 @@ use crate::machine::backoff::Backoff;
 pub enum RecoveryStrategy {
     /// Begin again with the bootstrap servers.
     Rebootstrap,
-    /// Keep trying those that are known.
+    /// Keep trying the known brokers.
     None,
 }
 
-/// Connections, metadata, retries.
+/// Settings for connections, metadata and retries.
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
-    /// `bootstrap.servers`, and what `security.protocol` asks of connections.
+    /// `bootstrap.servers`, with the security settings selected by `security.protocol`.
     pub bootstrap: Bootstrap,
-    /// Whether these are controllers, not brokers.
+    /// Whether the bootstrap addresses are controllers instead of brokers.
     pub controllers: bool,
     /// `client.id`.
     pub client_id: String,
@@ -33,7 +33,8 @@ pub struct ClientConfig {
     pub retries: u32,
     /// `retry.backoff.ms` and `retry.backoff.max.ms`.
     pub retry_backoff: Backoff,
-    /// `reconnect.backoff.ms` and `reconnect.backoff.max.ms`; its patience is `metadata.recovery.rebootstrap.trigger.ms`.
+    /// `reconnect.backoff.ms` and `reconnect.backoff.max.ms`, with `metadata.recovery.rebootstrap.trigger.ms` as the overall time
+    /// limit.
     pub reconnect_backoff: Backoff,
     /// `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
     pub setup_timeout: Backoff,
@@ -43,15 +44,15 @@ pub struct ClientConfig {
     pub metadata_max_age_ms: u64,
     /// `metadata.recovery.strategy`.
     pub recovery: RecoveryStrategy,
-    /// The largest frame that is taken from a broker, in bytes.
+    /// The maximum size of a response frame, in bytes.
     pub max_response_bytes: usize,
 }
 
-/// Larger than any answer that a broker makes of our requests: `fetch.max.bytes` bounds it to 50 MiB and one batch.
+/// Larger than any expected response: `fetch.max.bytes` limits a response to 50 MiB plus one batch.
 const MAX_RESPONSE_BYTES: usize = 1 << 30;
 
 impl ClientConfig {
-    /// What the client demands of TLS servers; `None` without TLS.
+    /// The client's TLS settings; `None` without TLS.
     #[must_use]
     pub fn tls(&self) -> Option<&headwater_tls::ClientTerms> {
         self.bootstrap.security.encryption.as_ref()
@@ -60,17 +61,17 @@ impl ClientConfig {
     /// The configuration of an admin client, and the warnings about it.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_properties(given: &Properties) -> Result<(ClientConfig, Vec<String>)> {
         let loaded = Loaded::parse(Role::Admin, given)?;
         let config = ClientConfig::from_loaded(&loaded)?;
         Ok((config, loaded.warnings))
     }
 
-    /// The shared part of a role's configuration.
+    /// Extracts the common settings from the configuration of any client type.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_loaded(loaded: &Loaded) -> Result<ClientConfig> {
         let bootstrap = bootstrap_addresses(loaded)?;
         let api_timeout_ms = match loaded.unsigned("default.api.timeout.ms") {

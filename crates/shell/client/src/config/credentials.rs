@@ -55,7 +55,7 @@ impl Credentials {
         self
     }
 
-    /// What the SASL exchange sends. `configured` is the value of `sasl.mechanism`.
+    /// The credentials for the SASL exchange. `configured` is the value of `sasl.mechanism`.
     pub(super) fn for_sasl(&self, configured: &str) -> Result<SaslCredentials> {
         use SaslMechanism::{OAuthBearer, Plain, ScramSha256, ScramSha512};
         let name = self.mechanism.map_or(configured, |mechanism| mechanism.name());

@@ -1,8 +1,7 @@
-//! The client's configuration: Kafka's keys, types, defaults, rules and messages.
+//! Client configuration, with Kafka's setting names, types, defaults, validation and messages.
 //!
-//! A configuration is made of a map of texts, as a properties file gives it. Keys that nobody knows, and keys that are
-//! known and have no effect, are named in [`Loaded::warnings`]; a key that would restrict something (security) and that
-//! this client cannot obey is an error.
+//! A configuration is parsed from a map of strings, as in a properties file. Unknown and ineffective settings are listed in
+//! [`Loaded::warnings`]. A security restriction that this client cannot enforce is an error.
 
 mod bootstrap;
 mod common;
@@ -28,10 +27,10 @@ pub use credentials::Credentials;
 pub use headwater_base::config::node::SaslMechanism;
 pub(crate) use settings::Settings;
 
-/// Keys and values as texts.
+/// Setting names and values as strings.
 pub type Properties = BTreeMap<String, String>;
 
-/// What a client is for; each kind has keys and defaults of its own.
+/// The type of a client. Each type has its own settings and defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// `AdminClientConfig`.
@@ -42,28 +41,28 @@ pub enum Role {
     Consumer,
 }
 
-/// Parsed values of all keys of a role.
+/// The parsed values of all settings of a client type.
 #[derive(Clone, Debug)]
 pub struct Loaded {
     values: BTreeMap<&'static str, Value>,
-    /// Sentences about keys that have no effect.
+    /// Warnings about settings that have no effect.
     pub warnings: Vec<String>,
-    /// What [`Settings`] has already parsed.
+    /// The security settings that [`Settings`] has already parsed.
     parsed: Security,
     credentials: Option<Credentials>,
 }
 
-/// Makes properties of pairs.
+/// Builds properties from (name, value) pairs.
 #[must_use]
 pub fn properties<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Properties {
     pairs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
 
 impl Loaded {
-    /// Reads the keys of `role`, with what the variables of `config.providers` stand for.
+    /// Parses the settings of `role`, after resolving `config.providers` variables.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn parse(role: Role, given: &Properties) -> Result<Loaded> {
         if given.contains_key(providers::KEY) {
             return Loaded::parse_resolved(role, &providers::resolve_for_client(given.clone())?);
@@ -109,7 +108,7 @@ impl Loaded {
             loaded.values.insert(row.name, value);
         }
         for key in given.keys().filter(|key| !rows.contains_key(key.as_str())) {
-            // What configures transport security must not be dropped in silence.
+            // Transport security settings must not be ignored silently.
             if (key.starts_with("ssl.") || key.starts_with("sasl.")) && has_effect(key, protocol, mechanism) {
                 return Err(Error::new(ErrorKind::Config, format!("{key} is not supported by this client")));
             }
@@ -129,7 +128,7 @@ impl Loaded {
         self.values.get(key).unwrap_or(&Value::Null)
     }
 
-    /// A whole number; a key that the role does not have is 0.
+    /// An integer setting; 0 if the role does not define it.
     #[must_use]
     pub fn integer(&self, key: &str) -> i64 {
         match self.value(key) {
@@ -138,13 +137,13 @@ impl Loaded {
         }
     }
 
-    /// A number of milliseconds or bytes; what is negative is 0.
+    /// A setting in milliseconds or bytes. Negative values become 0.
     #[must_use]
     pub fn unsigned(&self, key: &str) -> u64 {
         u64::try_from(self.integer(key)).unwrap_or(0)
     }
 
-    /// A text, if there is one.
+    /// A string setting, if it has a value.
     #[must_use]
     pub fn text(&self, key: &str) -> Option<&str> {
         match self.value(key) {
@@ -153,7 +152,7 @@ impl Loaded {
         }
     }
 
-    /// A list, empty when there is none.
+    /// A list setting; empty if it has no value.
     #[must_use]
     pub fn list(&self, key: &str) -> &[String] {
         match self.value(key) {
@@ -162,7 +161,7 @@ impl Loaded {
         }
     }
 
-    /// A truth value.
+    /// A boolean setting.
     #[must_use]
     pub fn boolean(&self, key: &str) -> bool {
         *self.value(key) == Value::Boolean(true)
@@ -180,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn every_row_has_a_good_default() {
+    fn every_setting_has_a_valid_default() {
         for role in [Role::Admin, Role::Producer, Role::Consumer] {
             let given = properties([("bootstrap.servers", "a:1")]);
             let loaded = Loaded::parse(role, &given).expect("defaults");
@@ -195,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_are_the_references() {
+    fn error_messages_match_the_reference() {
         let message = fails(Role::Admin, &[("request.timeout.ms", "x")]);
         assert_eq!(message, "Invalid value x for configuration request.timeout.ms: Not a number of type INT");
         let message = fails(Role::Producer, &[("acks", "2")]);
@@ -232,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_without_effect_draw_a_warning() {
+    fn unused_settings_cause_a_warning() {
         let given =
             properties([("bootstrap.servers", "a:1"), ("zz", "1"), ("key.serializer", "x.Y"), ("acks", "1")]);
         let loaded = Loaded::parse(Role::Producer, &given).expect("fine");

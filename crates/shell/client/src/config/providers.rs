@@ -1,11 +1,11 @@
-//! Values of a node's or a client's file that stand elsewhere: `config.providers`, and what their classes give
+//! Resolves `config.providers` variables in the configuration of a node or a client
 //! (`org.apache.kafka.common.config.ConfigTransformer`).
 //!
-//! | variable | class | stands for |
+//! | variable | class | value |
 //! | --- | --- | --- |
 //! | `${NAME:FILE:KEY}` | `FileConfigProvider` | the value of a key in a properties file |
-//! | `${NAME:FOLDER:FILE}` | `DirectoryConfigProvider` | all that a file has, as secrets are mounted into containers |
-//! | `${NAME:VARIABLE}` | `EnvVarConfigProvider` | a variable of the environment |
+//! | `${NAME:DIRECTORY:FILE}` | `DirectoryConfigProvider` | the contents of a file, such as a secret mounted into a container |
+//! | `${NAME:VARIABLE}` | `EnvVarConfigProvider` | an environment variable |
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -19,20 +19,20 @@ use regex::Regex;
 
 pub(super) const KEY: &str = "config.providers";
 const PACKAGE: &str = "org.apache.kafka.common.config.provider.";
-/// No file of secrets is longer, in bytes.
+/// The maximum size of a secrets file, in bytes.
 const MAX_FILE_BYTES: u64 = 16 << 20;
 
 enum Provider {
     File(AllowedPaths),
     Directory(AllowedPaths),
-    /// The names that may be asked for.
+    /// Holds the pattern of allowed variable names.
     Environment(Regex),
 }
 
-/// Puts what variables stand for in their place. Returns it with one sentence for each variable that stays as it is.
+/// Substitutes variables. Returns the resolved settings and warnings about unresolved variables.
 ///
 /// # Errors
-/// A provider that is not there, what cannot be read, and a variable that stays in a secret: whoever guesses it would come in.
+/// An unknown provider, an unreadable file, or an unresolved variable in a secret, which would make the secret easy to guess.
 pub fn resolve(
     texts: &BTreeMap<String, String>,
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
@@ -68,7 +68,7 @@ pub fn resolve(
         *text = replaced(key, text, &providers, &mut stayed)?;
         for (variable, has_provider) in stayed {
             let nothing = || format!("{key}: ${{{variable}}} names nothing that is there or may be read");
-            // Without a provider it may be a piece of the secret, and is not shown.
+            // Without a provider, the variable's text may be part of the secret, so the message omits it.
             let nobody = || format!("{key} has a variable, and {KEY} names no provider with a class for it");
             match (is_secret(key), has_provider) {
                 (true, true) => {
@@ -84,12 +84,12 @@ pub fn resolve(
     Ok((resolved, unknown))
 }
 
-/// The same for the file of a client, which is not shown the keys of the providers.
+/// As [`resolve`], for a client. Removes the providers' own settings after resolving.
 ///
 /// # Errors
 /// Those of [`resolve`].
 pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<String, String>, ConfigError> {
-    // A class that is not there does no harm where nothing is asked of it.
+    // An unknown provider class is harmless if no value contains a variable.
     if !texts.values().any(|text| text.contains("${")) {
         return Ok(texts);
     }
@@ -101,7 +101,7 @@ pub fn resolve_for_client(texts: BTreeMap<String, String>) -> Result<BTreeMap<St
     Ok(resolved)
 }
 
-/// Whether a key is of the type of passwords, also behind the name of a listener.
+/// Whether a setting has the password type, with or without a listener prefix.
 #[must_use]
 pub fn is_secret(key: &str) -> bool {
     let is_named =
@@ -109,7 +109,7 @@ pub fn is_secret(key: &str) -> bool {
     definitions().any(|row| row.is_sensitive() && is_named(row.name))
 }
 
-/// `stayed` gets each variable that stays as it is, and whether its provider is there.
+/// Substitutes the variables in `text`. `stayed` receives each unresolved variable and whether its provider exists.
 fn replaced(
     key: &str,
     text: &str,
@@ -142,7 +142,7 @@ fn replaced(
 }
 
 impl Provider {
-    /// What a variable stands for, if there is such a thing.
+    /// The value of a variable, if it exists.
     fn value(&self, path: &str, key: &str) -> Result<Option<String>, String> {
         match self {
             Self::Environment(_) if !path.is_empty() => {
@@ -161,7 +161,7 @@ impl Provider {
             }
             Self::Directory(_) => {
                 let file = Path::new(path).join(key);
-                // A name alone: it leads to no other folder.
+                // Accept only a plain file name, which cannot escape the directory.
                 if file.file_name() != Some(key.as_ref()) {
                     return Ok(None);
                 }
@@ -180,7 +180,7 @@ impl Provider {
     }
 }
 
-/// Where files may be read; everywhere when nothing is said (`org.apache.kafka.common.config.internals.AllowedPaths`).
+/// The paths that a provider may read; empty allows all (`org.apache.kafka.common.config.internals.AllowedPaths`).
 struct AllowedPaths(Vec<PathBuf>);
 
 impl AllowedPaths {
@@ -202,7 +202,7 @@ impl AllowedPaths {
     }
 }
 
-/// A path without `.` and `..`, as `java.nio.file.Path.normalize` has it.
+/// Removes `.` and `..` from a path, like `java.nio.file.Path.normalize`.
 fn normalized(path: &str) -> PathBuf {
     let mut normalized = PathBuf::new();
     for part in Path::new(path).components() {
@@ -224,7 +224,7 @@ mod tests {
 
     use super::*;
 
-    /// Values with three providers, the files of which lie below a folder.
+    /// Resolves settings with all three providers, whose files are under `root`.
     fn resolved(
         root: &Path,
         more: &[(&str, &str)],
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_stand_for_what_is_elsewhere() {
+    fn providers_resolve_variables() {
         let root = std::env::temp_dir().join(format!("headwater-providers-{}", std::process::id()));
         fs::create_dir_all(root.join("mounted/below")).expect("a folder");
         fs::write(root.join("secrets"), "store=s3cret\nother=${env:PATH}\n").expect("a file");

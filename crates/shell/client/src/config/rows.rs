@@ -1,6 +1,6 @@
-//! The keys of `AdminClientConfig`, `ProducerConfig` and `ConsumerConfig` of Apache Kafka 4.3.1.
+//! The settings of `AdminClientConfig`, `ProducerConfig` and `ConsumerConfig` in Apache Kafka 4.3.1.
 //!
-//! Those of metrics, interceptors and Java's classes are known and have no effect here.
+//! Settings for metrics, interceptors and Java classes are accepted but have no effect.
 
 use headwater_base::config::Check::{GzipLevel, NotEmpty, OneOf, OneOfAnyCase};
 use headwater_base::config::Definition;
@@ -8,7 +8,7 @@ use headwater_base::config::definition::{NULL, REQUIRED, boolean, class, int, is
 
 use super::{Role, security_rows};
 
-/// All rows of a role.
+/// All setting definitions of a client type.
 pub(super) fn of(role: Role) -> impl Iterator<Item = &'static Definition> {
     let own = match role {
         Role::Admin => ADMIN,

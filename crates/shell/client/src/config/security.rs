@@ -1,6 +1,6 @@
-//! How connections are encrypted, and who logs in: what `security.protocol`, `ssl.*` and `sasl.*` say.
+//! Encryption and authentication settings: `security.protocol`, `ssl.*` and `sasl.*`.
 //!
-//! Certificates are read here, so that a client that could not connect is not made
+//! Certificates are loaded here, so that invalid ones fail the creation of the client
 //! (`org.apache.kafka.common.security.ssl.DefaultSslEngineFactory`).
 
 use std::path::Path;
@@ -18,7 +18,7 @@ use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protoco
 use super::{Loaded, Properties};
 use crate::error::{Error, ErrorKind, Result};
 
-/// What is asked of connections before requests are made.
+/// The TLS and SASL settings of connections.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Security {
     pub(crate) encryption: Option<ClientTerms>,
@@ -26,12 +26,12 @@ pub(crate) struct Security {
 }
 
 impl Security {
-    /// What a configuration says.
     pub(super) fn read(loaded: &Loaded) -> Result<Self> {
         Self::read_with(loaded, true)
     }
 
-    /// The part that clients with different credentials can share. It has a login only if the properties configure one.
+    /// Reads the settings that clients with different credentials can share. Includes credentials only if the properties configure
+    /// them.
     pub(super) fn read_shared(loaded: &Loaded, given: &Properties) -> Result<Self> {
         let has_login = given.keys().any(|key| key.starts_with("sasl.") && key != "sasl.mechanism");
         let mut without_credentials = loaded.clone();

@@ -1,4 +1,4 @@
-//! The keys of encryption and logins (`SslConfigs`, `SaslConfigs`).
+//! Definitions of the TLS and SASL settings (`SslConfigs`, `SaslConfigs`).
 
 use headwater_base::config::definition::{NULL, boolean, class, is, list, password, text};
 use headwater_base::config::{Definition, node, oauth};
@@ -32,12 +32,12 @@ const ROWS: &[Definition] = &[
     text("ssl.truststore.type", is("JKS")).used(),
 ];
 
-/// All of them. Those of OAUTHBEARER are the same as a node's.
+/// All security settings. The OAUTHBEARER definitions are shared with the node configuration.
 pub(super) fn all() -> impl Iterator<Item = &'static Definition> {
     ROWS.iter().chain(node::definitions().filter(|row| oauth::is_own_key(row.name)))
 }
 
-/// Whether a key has an effect with this `security.protocol` and `sasl.mechanism`.
+/// Whether a setting has an effect with this `security.protocol` and `sasl.mechanism`.
 pub(super) fn has_effect(key: &str, protocol: &str, mechanism: &str) -> bool {
     let protocol = protocol.to_ascii_uppercase();
     if key.starts_with("ssl.") {

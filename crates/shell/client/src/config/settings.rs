@@ -9,7 +9,7 @@ use crate::error::Result;
 
 const ROLES: [Role; 3] = [Role::Admin, Role::Producer, Role::Consumer];
 
-/// What a builder has collected.
+/// The properties and credentials collected by a builder.
 #[derive(Clone, Default)]
 pub(crate) struct Settings {
     properties: Properties,
@@ -66,9 +66,8 @@ impl Settings {
         Ok(loaded)
     }
 
-    /// Does the work that all clients with these settings can share: resolves the variables of `config.providers`, and reads
-    /// the trust store, the key store and the SASL login. Properties that no role knows are dropped; returns the warning
-    /// about them.
+    /// Does the work that all clients with these settings can share: resolves the variables of `config.providers`, and reads the trust
+    /// store, the key store and the SASL credentials. Drops unknown properties and returns the warning about them.
     pub(crate) fn prepare(&mut self) -> Result<Vec<String>> {
         if self.properties.contains_key(providers::KEY) {
             self.properties = providers::resolve_for_client(self.properties.clone())?;

@@ -1,4 +1,4 @@
-//! Offsets: which were read, and their way to the coordinator.
+//! Offset commits.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -18,9 +18,9 @@ use crate::error::{Error, Result, check};
 use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 
-/// The highest version of OffsetCommit that names topics.
+/// The highest OffsetCommit version that uses topic names.
 const COMMIT_BY_NAME: i16 = 9;
-/// `CommitFailedException`: this client knows that it was put out of the group, or hears it from the coordinator.
+/// The `CommitFailedException` messages for a lost membership: detected locally, or reported by the coordinator.
 const NO_MEMBER: &str = "Offset commit cannot be completed since the consumer is not part of an active group for auto partition \
                          assignment; it is likely that the consumer was kicked out of the group.";
 const REBALANCED: &str = "Commit cannot be completed since the group has already rebalanced and assigned the partitions to \
@@ -33,7 +33,7 @@ impl Consumer {
     /// The group's committed offsets of partitions; `None` where there is none.
     ///
     /// # Errors
-    /// Without a group, or when it cannot be asked.
+    /// `group.id` is not set, or the request to the coordinator fails.
     #[boxed]
     pub async fn committed(
         &self,
@@ -42,11 +42,11 @@ impl Consumer {
         self.core.committed(partitions).await
     }
 
-    /// Commits the positions of all assigned partitions: what polls have given counts as done.
+    /// Commits the positions of all assigned partitions, which marks all polled records as processed.
     ///
     /// # Errors
-    /// Without a group, when the consumer is no member of it any more, so that its partitions may be with others
-    /// (`CommitFailedException`; UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION), or when the coordinator refuses.
+    /// `group.id` is not set, the coordinator rejects the commit, or the consumer is no longer a member, so that its partitions may
+    /// have been reassigned (`CommitFailedException`; UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION).
     #[boxed]
     pub async fn commit(&self) -> Result<()> {
         let positions = self.core.positions();
@@ -70,7 +70,7 @@ impl Consumer {
     }
 }
 
-/// Who a consumer is to the coordinator of its group.
+/// A consumer's identity in its group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct GroupMetadata {
@@ -98,10 +98,10 @@ impl GroupMetadata {
 }
 
 impl Consumer {
-    /// What a transaction needs to commit offsets of this consumer's group.
+    /// The group metadata that a transaction needs to commit this consumer's offsets.
     ///
     /// # Errors
-    /// Without a group, or when the consumer has subscribed and is no member at the moment.
+    /// `group.id` is not set, or the consumer is subscribed but not currently a member.
     pub fn group_metadata(&self) -> Result<GroupMetadata> {
         let group = self.core.group()?.to_owned();
         let identity = self.core.identity();
@@ -114,7 +114,7 @@ impl Consumer {
 }
 
 impl Core {
-    /// Commits beside the caller what was handed out before, if it is time to.
+    /// Starts an auto-commit of the current positions in the background, if one is due.
     pub(super) fn commit_when_due(self: &Rc<Self>) {
         let Some(interval) = self.config.auto_commit_ms else { return };
         if self.cluster.now() < self.next_commit.get() {
@@ -131,7 +131,7 @@ impl Core {
         });
     }
 
-    /// When a poll that waits has to commit. With an interval of 0 each poll commits once.
+    /// The time at which a waiting poll must auto-commit. With an interval of 0, each poll commits once.
     pub(super) fn commit_due(&self) -> Tick {
         match self.config.auto_commit_ms {
             Some(1..) => self.next_commit.get(),
@@ -139,7 +139,7 @@ impl Core {
         }
     }
 
-    /// Positions of what is assigned, as they would be committed.
+    /// The positions of the assigned partitions, as offsets to commit.
     pub(super) fn positions(&self) -> Offsets {
         let state = self.state.borrow();
         state
@@ -149,7 +149,7 @@ impl Core {
             .collect()
     }
 
-    /// Commits what has to be committed when reading ends, and gives up what is read.
+    /// Revokes a subscription's partitions and makes the final commit, on close or unsubscribe.
     pub(super) async fn commit_at_the_end(&self, deadline: Tick) -> Result<()> {
         let subscribed = self.is_subscribed();
         let offsets = match self.config.auto_commit_ms {
@@ -165,15 +165,15 @@ impl Core {
         self.membership.borrow().subscription.is_some()
     }
 
-    /// Commits until the deadline, and for no longer than `default.api.timeout.ms`. What was read `by_member` is never committed as
-    /// if it were nobody's, however the membership ends meanwhile.
+    /// Commits with retries until the deadline, for at most `default.api.timeout.ms`. With `by_member` the commit is never sent as a
+    /// non-member's, even if the membership ends meanwhile.
     #[boxed]
     pub(super) async fn commit(&self, offsets: Offsets, by_member: bool, deadline: Tick) -> Result<()> {
         self.commits.set(self.commits.get() + 1);
         self.send_commit(offsets, by_member, deadline, None).await
     }
 
-    /// Commits; as a commit of this `number` not any more once another one was begun, which an older one must not follow.
+    /// Sends a commit with retries. A commit with a `number` is abandoned once a newer one starts, so that it cannot overwrite it.
     async fn send_commit(
         &self,
         offsets: Offsets,
@@ -196,7 +196,7 @@ impl Core {
                 if number.is_some_and(|number| self.commits.get() != number) {
                     return Ok(());
                 }
-                // The epoch of now, which may be another one than in the attempt before.
+                // The epoch may have changed since the previous attempt.
                 let identity = self.identity();
                 if by_member && identity.is_none() {
                     return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned())));
@@ -215,7 +215,7 @@ impl Core {
                         self.cluster.lost(&target);
                         Err(error)
                     }
-                    // The coordinator is an epoch ahead; the next heartbeat brings it.
+                    // The coordinator has a newer member epoch, which the next heartbeat returns.
                     Err(error) if error.is(ErrorCode::StaleMemberEpoch) && self.may_repeat(&request) => {
                         Err(Error::timeout(error.message()))
                     }
@@ -226,13 +226,13 @@ impl Core {
             .map_err(|error| self.note_refused_commit(error, sent))
     }
 
-    /// Whether a commit in an old epoch may be repeated in the new one: this is still a member of the consumer protocol
-    /// (the reference repeats only commits before a revocation, and fails those of the application).
+    /// Whether a commit with a stale epoch may be retried: the consumer is still a KIP-848 member. The Java client retries only commits
+    /// before a revocation, and fails the application's commits.
     fn may_repeat(&self, request: &OffsetCommitRequest) -> bool {
         self.is_modern() && self.identity().is_some() && !request.member_id.is_empty()
     }
 
-    /// A commit that the coordinator refused says something about a membership of the classic protocol.
+    /// Converts the error of a rejected commit. With the classic protocol, also updates the membership state.
     fn note_refused_commit(&self, error: Error, generation: i32) -> Error {
         if self.is_modern() {
             return match error.code() {
@@ -264,7 +264,7 @@ impl Core {
     }
 }
 
-/// Who commits offsets of partitions that were assigned by hand.
+/// The non-member identity, used to commit offsets of manually assigned partitions.
 fn nobody() -> (i32, String, Option<String>) {
     (-1, String::new(), None)
 }

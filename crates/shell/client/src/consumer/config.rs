@@ -7,29 +7,29 @@ use crate::config::{ClientConfig, Loaded, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignor::Assignor;
 
-/// Where to begin without a committed offset, or when the position is not there any more (`auto.offset.reset`).
+/// Where to start without a committed offset, or when the position is out of range (`auto.offset.reset`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetPolicy {
-    /// At the first record that is there.
+    /// At the log start offset.
     Earliest,
-    /// Behind the last record.
+    /// After the last record.
     Latest,
     /// At the first record that is not older than this, in milliseconds (KIP-1106).
     ByDuration(u64),
-    /// Nowhere: it is an error.
+    /// Fail with an error instead of resetting.
     None,
 }
 
-/// How members of a group agree (`group.protocol`).
+/// The rebalance protocol (`group.protocol`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupProtocol {
-    /// Members join together, and one of them assigns.
+    /// All members join, and the group leader assigns the partitions.
     Classic,
     /// The coordinator assigns (KIP-848).
     Consumer,
 }
 
-/// What only one of the protocols obeys, and what belongs to share groups.
+/// Settings that apply to only one group protocol, or only to share groups.
 const CLASSIC_ONLY: &[&str] =
     &["partition.assignment.strategy", "heartbeat.interval.ms", "session.timeout.ms"];
 const CONSUMER_ONLY: &[&str] = &["group.remote.assignor"];
@@ -38,7 +38,7 @@ const SHARE_ONLY: &[&str] = &["share.acknowledgement.mode", "share.acquire.mode"
 /// The consumer's configuration.
 #[derive(Clone, Debug)]
 pub struct ConsumerConfig {
-    /// What all clients share.
+    /// Settings common to all clients.
     pub client: ClientConfig,
     /// `group.id`.
     pub group: Option<String>,
@@ -64,11 +64,11 @@ pub struct ConsumerConfig {
     pub partition_max_bytes: i32,
     /// `max.poll.records`.
     pub max_poll_records: usize,
-    /// `partition.assignment.strategy`, best first.
+    /// `partition.assignment.strategy`, in order of preference.
     pub assignors: Vec<Assignor>,
     /// `group.protocol`.
     pub protocol: GroupProtocol,
-    /// `group.remote.assignor`; the coordinator's first one without it.
+    /// `group.remote.assignor`; `None` selects the coordinator's first assignor.
     pub remote_assignor: Option<String>,
     /// `group.instance.id`.
     pub instance_id: Option<String>,
@@ -83,10 +83,10 @@ pub struct ConsumerConfig {
 }
 
 impl ConsumerConfig {
-    /// Reads Kafka's keys; gives the warnings too.
+    /// Parses Kafka properties. Returns the configuration and any warnings.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_properties(given: &Properties) -> Result<(ConsumerConfig, Vec<String>)> {
         ConsumerConfig::read(&Settings::new(given.clone()))
     }
@@ -137,7 +137,7 @@ impl ConsumerConfig {
     }
 }
 
-/// The protocol; keys that do not fit it are refused (`ConsumerConfig.checkUnsupportedConfigsPostProcess`).
+/// Parses `group.protocol` and rejects settings of other protocols (`ConsumerConfig.checkUnsupportedConfigsPostProcess`).
 fn protocol(loaded: &Loaded, given: &Properties) -> Result<GroupProtocol> {
     let consumer = loaded.text("group.protocol").is_some_and(|text| text.eq_ignore_ascii_case("consumer"));
     let (protocol, name, others) = match consumer {
@@ -153,7 +153,7 @@ fn protocol(loaded: &Loaded, given: &Properties) -> Result<GroupProtocol> {
     Err(Error::new(ErrorKind::Config, message))
 }
 
-/// Java's classes, or the names of their protocols.
+/// Parses assignors from Java class names or protocol names.
 fn assignors(names: &[String]) -> Result<Vec<Assignor>> {
     let one = |name: &String| {
         let unknown = || Error::new(ErrorKind::Config, format!("{name} is no assignor that this client has"));
@@ -188,7 +188,7 @@ fn reset(text: &str) -> Result<ResetPolicy> {
     }
 }
 
-/// Without a group there is nothing to commit to (`ConsumerConfig.maybeOverrideEnableAutoCommit`).
+/// The auto-commit interval. Auto-commit is off without a group (`ConsumerConfig.maybeOverrideEnableAutoCommit`).
 fn auto_commit(loaded: &Loaded, given: &Properties, has_group: bool) -> Result<Option<u64>> {
     if !loaded.boolean("enable.auto.commit") {
         return Ok(None);
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn protocols_refuse_what_is_not_theirs() {
+    fn settings_of_another_group_protocol_are_rejected() {
         let message = |pairs: &[(&str, &str)]| of(pairs).unwrap_err().to_string();
         let both = [
             ("group.protocol", "Consumer"),

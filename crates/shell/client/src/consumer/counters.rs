@@ -1,4 +1,4 @@
-//! What a consumer has done, for a program's metrics.
+//! Consumer counters for application metrics.
 
 use super::Consumer;
 
@@ -10,7 +10,7 @@ pub struct ConsumerCounters {
     pub records: u64,
     /// Fetch requests that have ended, with or without a response.
     pub fetches: u64,
-    /// Those of them that got no response.
+    /// Fetch requests that got no response.
     pub failed_fetches: u64,
     /// Bytes of record batches in the responses, before decompression.
     pub fetched_bytes: u64,

@@ -1,4 +1,4 @@
-//! Rebalances as events between polls, for programs that have to wait for something when partitions come or go.
+//! Rebalances as events between polls, for programs that do asynchronous work when partitions are assigned or revoked.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The task that fetches: one request at a time to each broker, a little ahead of what is polled.
+//! The fetch task. It keeps at most one request in flight per broker and prefetches ahead of polls.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,12 +23,12 @@ use crate::net::cluster::Topics;
 use crate::net::routing::Target;
 use headwater_link::{Answer, Link};
 
-/// The highest version of Fetch that names topics.
+/// The highest Fetch version that uses topic names.
 const BY_NAME: i16 = 12;
-/// How often time alone is looked at: partitions that rest, metadata that grows old.
+/// The interval at which expired partition backoffs and stale metadata are checked.
 const TICK: Duration = Duration::from_millis(100);
 
-/// What goes on beside the task.
+/// The fetch sessions and the background requests in flight.
 #[derive(Default)]
 pub(super) struct Busy {
     sessions: BTreeMap<i32, FetchSession>,
@@ -51,7 +51,7 @@ pub(super) async fn run(core: Rc<Core>) {
     core.cluster.close();
 }
 
-/// Starts what can be started.
+/// Starts the position lookups, metadata refreshes and fetches that are due.
 fn look(core: &Rc<Core>, busy: &Shared) {
     if !busy.borrow().resolving {
         busy.borrow_mut().resolving = true;
@@ -110,8 +110,8 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     if !homeless.is_empty() {
         refresh(core, busy, homeless, old);
     }
-    // A request that leaves out a partition with enough in store may wait at the end of another one, and the store be empty long
-    // before it is answered.
+    // Skip brokers for which a partition's buffer is full. A request without that partition could wait at the end of another one, and
+    // the buffer would be empty long before the response arrives.
     by_node.retain(|node, _| !supplied.contains(node));
     for (node, wanted) in by_node {
         if busy.borrow_mut().fetching.insert(node) {
@@ -120,7 +120,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     }
 }
 
-/// Asks for metadata, once at a time; `all` says that these are all topics that are read.
+/// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers the whole assignment.
 fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) {
     if std::mem::replace(&mut busy.borrow_mut().refreshing, true) {
         return;
@@ -146,7 +146,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
     });
 }
 
-/// What was asked, to understand the answer: offset and version of each partition.
+/// The fetch offset and seek version of each requested partition, for processing the response.
 type Questions = BTreeMap<TopicPartition, (i64, u64)>;
 
 fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i32), Wanted>) {
@@ -187,7 +187,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
     });
 }
 
-/// A broker did not answer: others may lead by now.
+/// Handles a fetch without a response. The partitions' leaders may have changed.
 fn failed(core: &Core, node: i32, questions: &Questions, error: Error) {
     let mut state = core.state.borrow_mut();
     for key in questions.keys() {
@@ -283,7 +283,7 @@ fn take_response(
     if code.is_error() {
         tracing::debug!(%node, %code, "fetch refused");
         if code == ErrorCode::FetchSessionTopicIdError {
-            // The ids are of the past, or the broker's are: metadata is asked for before the next fetch.
+            // The client's or the broker's topic ids are stale. Refresh metadata before the next fetch.
             for key in questions.keys() {
                 core.cluster.lost(&Target::Leader(key.topic.clone(), key.partition.0));
             }
@@ -355,9 +355,9 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
     let Some(it) = state.partitions.get_mut(key) else { return };
     match code {
         ErrorCode::OffsetOutOfRange => match it.preferred.take() {
-            // A replica may be behind its leader, which has the last word.
+            // The preferred replica may lag, so retry at the leader.
             Some(_) => {}
-            // What was fetched before is handed out first, however long that takes.
+            // Return the buffered records before resetting, however long that takes.
             None if !it.fetched.is_empty() => it.rest_until = rest,
             None => {
                 drop(state);
@@ -385,7 +385,7 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
     }
 }
 
-/// Lets brokers forget the sessions; nobody waits long for it.
+/// Closes the fetch sessions on the brokers, with a short timeout.
 async fn close_sessions(core: &Core, busy: &Shared) {
     let sessions: Vec<(i32, Asked)> = {
         let busy = busy.borrow();
@@ -404,7 +404,7 @@ fn end_session(core: &Core, link: &Link, asked: Asked) {
     if let Some(version) = version {
         let mut request = request(core, version, asked);
         request.max_wait_ms = 0;
-        // Whoever gets the answer does not matter.
+        // The response is ignored.
         drop(link.send(version, &request, &[], core.cluster.after_ms(1_000)));
     }
 }

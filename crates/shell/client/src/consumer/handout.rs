@@ -1,4 +1,4 @@
-//! Handing out what was fetched: positions move here and nowhere else.
+//! Returns fetched records to the application. Positions advance only here.
 
 use headwater_records::Scratch;
 
@@ -35,7 +35,7 @@ impl Assigned {
 }
 
 impl Core {
-    /// Hands out what is there, beginning with another partition each time.
+    /// Collects buffered records for a poll, starting with a different partition each time.
     pub(super) fn collect(&self) -> Result<Batch> {
         let mut state = self.state.borrow_mut();
         if let Some(error) = state.next_error() {
@@ -82,14 +82,14 @@ impl Core {
         }
     }
 
-    /// Whether there is something to hand out or to tell.
+    /// Whether a poll has records or an error to return.
     pub(super) fn has_news(&self) -> bool {
         let state = self.state.borrow();
         let readable = |it: &Assigned| it.is_readable() && !it.fetched.is_empty();
         !state.errors.is_empty() || state.may_have_discontinuity || state.partitions.values().any(readable)
     }
 
-    /// Hands out one record. A partition is read for as long as its fetch lasts, then it is another one's turn.
+    /// Returns one record. Moves on to the next partition when the current fetch is exhausted.
     pub(super) fn next_record(&self) -> Result<Option<SharedRecord>> {
         let state = &mut *self.state.borrow_mut();
         if let Some(error) = state.next_error() {

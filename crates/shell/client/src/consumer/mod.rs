@@ -1,9 +1,9 @@
-//! The consumer: partitions in, records out.
+//! The consumer.
 //!
-//! [`Consumer::poll`] gives a [`Batch`] of records that borrow from what came over the network. A task fetches a little
-//! ahead; a poll that is dropped loses nothing, because positions move when records are handed out. With a `group.id`
-//! reading begins at the group's committed offsets, and positions are committed by hand or in intervals. Partitions are
-//! assigned by hand, or by the group (`group.protocol`) after a subscription.
+//! [`Consumer::poll`] returns a [`Batch`] of records that borrow from the fetch responses. A background task prefetches. Dropping a
+//! poll loses nothing, because positions advance only when records are returned. With a `group.id`, consumption starts at the committed
+//! offsets, and positions are committed manually or periodically. Partitions are assigned manually, or by the group (`group.protocol`)
+//! after a subscription.
 
 mod by_partition;
 mod commit;
@@ -61,22 +61,22 @@ struct Core {
     /// The member of the group, if there is one.
     member: Option<Group>,
     scratch: RefCell<Scratch>,
-    /// The task is to look.
+    /// Wakes the fetch task.
     wake: Notify,
-    /// A poll is to look.
+    /// Wakes waiting polls.
     arrived: Notify,
     closing: Cell<bool>,
-    /// Something was handed out since the tasks could last run.
+    /// Whether records were returned since the background tasks last had a chance to run.
     gave: Cell<bool>,
     next_commit: Cell<Tick>,
-    /// Polls that wait.
+    /// The number of waiting polls.
     polls: Cell<u32>,
-    /// Counts commits.
+    /// The number of commits started.
     commits: Cell<u64>,
     counters: RefCell<ConsumerCounters>,
 }
 
-/// A consumer. It belongs to the core on which it was made.
+/// A consumer, bound to the core on which it was created.
 pub struct Consumer {
     core: Rc<Core>,
 }
@@ -114,10 +114,10 @@ impl Consumer {
         Consumer { core }
     }
 
-    /// As [`Consumer::new`], from Kafka's keys. Warnings are logged.
+    /// As [`Consumer::new`], from Kafka properties. Warnings are logged.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_properties(runtime: &Runtime, properties: &Properties) -> Result<Consumer> {
         let (config, warnings) = ConsumerConfig::from_properties(properties)?;
         for warning in warnings {
@@ -126,23 +126,22 @@ impl Consumer {
         Ok(Consumer::new(runtime, config))
     }
 
-    // ---- what is read ----
+    // ---- assignment and positions ----
 
-    /// Reads these partitions and no others. Those that were read before keep their positions. A membership in the group
-    /// ends.
+    /// Replaces the assignment and ends any group membership. Partitions that stay assigned keep their positions.
     pub fn assign(&self, partitions: Vec<TopicPartition>) {
         self.leave_soon();
         self.core.state.borrow_mut().assign(partitions);
         self.core.wake.notify_one();
     }
 
-    /// The partitions that are read.
+    /// The assigned partitions.
     #[must_use]
     pub fn assignment(&self) -> Vec<TopicPartition> {
         self.core.state.borrow().partitions.keys().cloned().collect()
     }
 
-    /// Goes on at this offset.
+    /// Sets the next offset to read from a partition.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] for a partition that is not assigned, [`ErrorKind::Config`] for a negative offset.
@@ -155,7 +154,7 @@ impl Consumer {
         })
     }
 
-    /// Goes on at the first record; of all assigned partitions when none is named.
+    /// Seeks to the log start offset. An empty slice selects all assigned partitions.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -163,7 +162,7 @@ impl Consumer {
         self.change(partitions, |it| it.seek(None, Some(OffsetSpec::Earliest)))
     }
 
-    /// Goes on behind the last record; of all assigned partitions when none is named.
+    /// Seeks to the offset after the last record. An empty slice selects all assigned partitions.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -171,7 +170,7 @@ impl Consumer {
         self.change(partitions, |it| it.seek(None, Some(OffsetSpec::Latest)))
     }
 
-    /// Polls give nothing of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java
+    /// Polls return no records of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java
     /// it pauses none.
     ///
     /// # Errors
@@ -214,12 +213,10 @@ impl Consumer {
 
     // ---- reading ----
 
-    /// Waits for records, at most `timeout`; an empty batch when none came. At most `max.poll.records` come at once. Safe to
-    /// drop.
+    /// Returns up to `max.poll.records` records, or an empty batch after `timeout`. Cancel-safe.
     ///
     /// # Errors
-    /// What is wrong with a partition: no offset to begin with, a damaged batch, no right to read. Others go on with the
-    /// next poll.
+    /// A partition has no start offset, a batch is corrupt, or authorization fails. The other partitions continue with the next poll.
     pub async fn poll(&self, timeout: Duration) -> Result<Batch> {
         self.poll_until(self.core.cluster.now() + timeout, || false).await
     }
@@ -239,7 +236,7 @@ impl Consumer {
     ) -> Result<ConsumerEvent> {
         let _polling = Polling::begin(&self.core);
         if self.core.gave.take() {
-            // Who polls in a loop and always finds something lets the next fetch begin meanwhile.
+            // Yield, so that the next fetch can start even if the caller's poll loop never has to wait.
             yield_now().await;
         }
         loop {
@@ -274,7 +271,7 @@ impl Consumer {
         self.core.wake.notify_one();
     }
 
-    /// The offset of the next record that a poll will give. Waits until it is known.
+    /// The offset of the next record that a poll will return. Waits until it is known.
     ///
     /// # Errors
     /// When the partition is not assigned, or the offset is not found in `default.api.timeout.ms`.
@@ -320,7 +317,7 @@ impl Consumer {
         self.core.positions()
     }
 
-    /// How many records lie between the position and the end that this consumer may read; `None` before both are known.
+    /// The distance from the position to the end offset for this isolation level; `None` until both are known.
     #[must_use]
     pub fn lag(&self, partition: &TopicPartition) -> Option<i64> {
         let state = self.core.state.borrow();
@@ -345,7 +342,7 @@ impl Consumer {
     /// The partitions of a topic.
     ///
     /// # Errors
-    /// When it is not known, or no broker answers in time.
+    /// The topic is unknown, or no broker responds in time.
     #[boxed]
     pub async fn partitions_for(&self, topic: &str) -> Result<Topic> {
         let deadline = self.core.cluster.after_ms(self.core.config.client.api_timeout_ms);
@@ -366,7 +363,7 @@ impl Consumer {
     /// All topics.
     ///
     /// # Errors
-    /// When no broker answers in time.
+    /// No broker responds in time.
     #[boxed]
     pub async fn list_topics(&self) -> Result<Vec<TopicListing>> {
         let deadline = self.core.cluster.after_ms(self.core.config.client.api_timeout_ms);
@@ -383,16 +380,15 @@ impl Consumer {
         Ok(response.topics.into_iter().filter_map(listing).collect())
     }
 
-    /// Commits what polls have given, if that is done automatically, leaves the group and closes the connections, in 30
-    /// seconds at most.
+    /// Commits the positions if auto-commit is enabled, leaves the group and closes the connections. Takes at most 30 seconds.
     ///
     /// # Errors
-    /// When the commit fails; the consumer is closed all the same.
+    /// The commit fails. The consumer is closed regardless.
     pub async fn close(self) -> Result<()> {
         self.end().await
     }
 
-    /// As [`Consumer::close`], for whoever shares it.
+    /// As [`Consumer::close`], through a shared reference.
     #[boxed]
     pub(crate) async fn end(&self) -> Result<()> {
         let outcome = self.end_reading(self.core.cluster.after_ms(CLOSE_MS)).await;
@@ -401,7 +397,7 @@ impl Consumer {
     }
 }
 
-/// A poll that waits; while there is one nobody can say that the consumer is not polled.
+/// The guard of a waiting poll. While one exists, `max.poll.interval.ms` cannot expire.
 struct Polling<'a>(&'a Core);
 
 impl<'a> Polling<'a> {
@@ -419,7 +415,7 @@ impl Drop for Polling<'_> {
 }
 
 impl Core {
-    /// No more is done, as soon as the tasks see it.
+    /// Signals the background tasks to stop.
     fn close(&self) {
         self.closing.set(true);
         self.wake.notify_one();

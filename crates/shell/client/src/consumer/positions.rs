@@ -1,4 +1,4 @@
-//! Positions that are not known: committed offsets, resets, and checks after a change of leaders.
+//! Resolves fetch positions: committed offsets, offset resets, and validation after a leader change.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -19,10 +19,10 @@ use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 use crate::position::LogPosition;
 
-/// Partitions with the version at which they were looked at.
+/// Partitions with their seek version at the start of a lookup.
 type Versioned = BTreeMap<TopicPartition, u64>;
 
-/// Finds what is missing, once; true when something was missing.
+/// Makes one attempt to resolve missing or unvalidated positions. Returns whether there were any.
 pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     let (mut committed, mut resets, mut checks) = (Versioned::new(), Vec::new(), Vec::new());
     {
@@ -63,7 +63,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     core.check_suspects().await || any
 }
 
-/// Begins at the committed offsets, or where the policy says.
+/// Initializes positions from the committed offsets, or else from `auto.offset.reset`.
 async fn begin(core: &Rc<Core>, mut keys: Versioned) {
     let mut found: BTreeMap<TopicPartition, LogPosition> = BTreeMap::new();
     if core.config.group.is_some() {
@@ -76,7 +76,7 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                             found.insert(key, LogPosition::from(&it));
                         }
                         Ok(None) => {}
-                        // Not known is not the same as not there: it is asked for again, and the policy has no say.
+                        // A failed lookup does not mean that no offset is committed. Retry instead of applying the reset policy.
                         Err(error) => {
                             keys.remove(&key);
                             core.back_off(&key);
@@ -85,7 +85,7 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
                     }
                 }
             }
-            // A member that was put out hears of it by its heartbeat too.
+            // A fenced member also gets the error in its heartbeat response.
             Err(error)
                 if error.retriable()
                     || (core.is_modern()
@@ -121,7 +121,7 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
     }
 }
 
-/// The position is not there: what the policy says is looked for.
+/// Applies `auto.offset.reset` to a partition whose position is missing or out of range.
 pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i64>) {
     let spec = match core.config.reset {
         ResetPolicy::Earliest => Some(OffsetSpec::Earliest),
@@ -157,7 +157,7 @@ pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i
     }
 }
 
-/// Looks up where resets lead.
+/// Looks up the target offsets of pending resets.
 async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) {
     let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
     let questions = resets.iter().map(|(key, _, spec)| (key.clone(), *spec)).collect();
@@ -174,7 +174,7 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
                     it.high_watermark = Some(found.offset);
                 }
             }
-            // No record is so young: behind the last one.
+            // All records are older than the timestamp, so reset to the log end.
             Some(Ok(_)) => it.reset = Some(OffsetSpec::Latest),
             Some(Err(error)) if !error.retriable() => {
                 it.failed = true;
@@ -188,8 +188,7 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
     }
 }
 
-/// Asks new leaders whether their logs have what was read: a position behind the end of its epoch was truncated
-/// (KIP-320).
+/// Validates positions with new leaders. A position after the end offset of its epoch means that the log was truncated (KIP-320).
 async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i32)>) {
     let questions =
         checks.iter().map(|(key, _, position, epoch)| (key.clone(), (position.epoch, *epoch))).collect();
@@ -229,7 +228,7 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
             // Records after the position that came from an earlier leader may have been truncated.
             Some(Ok(_)) if it.fetch_epoch < epoch => it.drop_fetched(),
             Some(Ok(_)) => {}
-            // A broker without that API cannot be asked; others are asked again.
+            // Skip validation if the broker lacks OffsetForLeaderEpoch. Retriable errors are retried.
             Some(Err(error)) if !error.retriable() => {}
             _ => {
                 it.checked_epoch = -1;
@@ -308,7 +307,7 @@ impl Core {
                     self.cluster.lost(&target);
                 }
                 match answer {
-                    // The coordinator is an epoch ahead; the next heartbeat brings it.
+                    // The coordinator has a newer member epoch, which the next heartbeat returns.
                     Err(error) if error.is(ErrorCode::StaleMemberEpoch) && self.identity().is_some() => {
                         Err(Error::timeout(error.message()))
                     }
@@ -318,7 +317,7 @@ impl Core {
             .await
     }
 
-    /// Members of the consumer protocol say who they are.
+    /// The identity for OffsetFetch. Only KIP-848 members send their id and epoch.
     fn asker(&self) -> Asker {
         match self.identity().filter(|_| self.is_modern()) {
             Some((member_epoch, member_id, _)) => Asker { member_id: Some(member_id), member_epoch },
@@ -327,5 +326,5 @@ impl Core {
     }
 }
 
-/// How long the task rests when positions could not be found.
+/// The delay after a failed fetch, and between metadata refreshes.
 pub(super) const PAUSE: Duration = Duration::from_millis(50);

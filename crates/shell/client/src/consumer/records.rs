@@ -8,8 +8,8 @@ use headwater_base::{PartitionIndex, TopicPartition};
 use super::stream::SharedRecord;
 use crate::machine::decode::{BatchInfo, StoredRecord};
 
-/// The records that one poll gave, in order within each partition. They borrow from what came over the network; nothing
-/// is copied until [`ConsumedRecord::to_owned`]. A batch may move to another thread.
+/// The records of one poll, in order within each partition. They borrow from the fetch responses; nothing is copied until
+/// [`ConsumedRecord::to_owned`]. A batch may move to another thread.
 #[derive(Debug, Default)]
 pub struct Batch {
     pub(super) parts: VecDeque<Part>,
@@ -39,7 +39,7 @@ pub struct ConsumedRecord<'a> {
     pub(super) located: &'a StoredRecord,
 }
 
-/// A record that stands by itself.
+/// A record that owns its data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OwnedRecord {
     /// The topic.
@@ -58,7 +58,7 @@ pub struct OwnedRecord {
     pub key: Option<Vec<u8>>,
     /// The value; `None` is a tombstone in a compacted topic.
     pub value: Option<Vec<u8>>,
-    /// Headers in their order; names that are no UTF-8 with replacement characters.
+    /// The headers in order. Names that are not UTF-8 get replacement characters.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
 }
 
@@ -87,13 +87,13 @@ impl Batch {
             .map(|record| (record.place(), record.offset()))
     }
 
-    /// How many there are.
+    /// The number of records.
     #[must_use]
     pub fn len(&self) -> usize {
         self.parts.iter().map(|part| part.records.len()).sum()
     }
 
-    /// Whether the time was over before one came.
+    /// Whether the batch has no records, as after a poll timeout.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.parts.is_empty()
@@ -101,7 +101,7 @@ impl Batch {
 }
 
 impl<'a> ConsumedRecord<'a> {
-    /// Its topic and partition.
+    /// The record's topic and partition.
     #[must_use]
     pub fn place(&self) -> TopicPartition {
         TopicPartition { topic: self.topic.to_owned(), partition: PartitionIndex(self.partition) }
@@ -156,7 +156,7 @@ impl<'a> ConsumedRecord<'a> {
         located.headers.iter().map(move |(key, value)| (bytes(key), value.as_ref().map(bytes)))
     }
 
-    /// A copy that stands by itself.
+    /// An owned copy of the record.
     #[must_use]
     pub fn to_owned(&self) -> OwnedRecord {
         OwnedRecord {

@@ -1,4 +1,4 @@
-//! What a consumer knows of its partitions.
+//! The state of a consumer's assigned partitions.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -11,28 +11,28 @@ use crate::error::Error;
 use crate::machine::decode::BatchReader;
 use crate::position::Discontinuity;
 
-/// What a fetch brought for one partition.
+/// One partition's data from a fetch response.
 pub(super) type Fetched = BatchReader<Arc<Vec<u8>>>;
 
-/// How much is fetched ahead: answers of one partition that wait to be polled.
+/// The prefetch limit: buffered fetch responses per partition.
 pub(super) const AHEAD: usize = 2;
 
-/// Where a partition's reader is.
+/// The consumer's position in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Position {
     /// The next offset.
     pub(super) offset: i64,
-    /// Epoch of the record before it, −1 when it is not known.
+    /// The leader epoch of the preceding record; −1 if unknown.
     pub(super) epoch: i32,
 }
 
-/// What waits for the next poll, after the program was told of a new partition by an event.
+/// The work that is deferred until the next poll, after an event has reported a newly assigned partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Hold {
     Nothing,
-    /// The program has asked for the position.
+    /// Only fetches are deferred, because the program has requested the position.
     Fetches,
-    /// Also the lookup of the position, which fails without a committed offset or a reset policy.
+    /// The position lookup is deferred too, because it fails without a committed offset or a reset policy.
     Everything,
 }
 
@@ -51,31 +51,31 @@ pub(super) enum Continuity {
 pub(super) struct Assigned {
     pub(super) topic: Arc<str>,
     pub(super) partition: i32,
-    /// `None` until it is known.
+    /// `None` until the position is known.
     pub(super) position: Option<Position>,
     /// The topic that the position belongs to; zero if it is unknown.
     pub(super) topic_id: Uuid,
     pub(super) continuity: Continuity,
     /// The leader epoch of the last fetch request.
     pub(super) fetch_epoch: i32,
-    /// Asked for by a seek to an end, or because the position was not there any more.
+    /// A pending offset reset, after a seek to the beginning or end, or an out-of-range position.
     pub(super) reset: Option<OffsetSpec>,
     pub(super) paused: bool,
     pub(super) hold: Hold,
     pub(super) fetched: VecDeque<Fetched>,
-    /// A request for it is under way.
+    /// Whether a fetch for the partition is in flight.
     pub(super) in_flight: bool,
-    /// Changes with each seek: answers to what was asked before are of no use.
+    /// Incremented by each seek, so that responses to earlier requests are discarded.
     pub(super) version: u64,
     pub(super) high_watermark: Option<i64>,
     pub(super) last_stable_offset: Option<i64>,
-    /// The epoch of the leader at which the position was last found to be right.
+    /// The leader epoch in which the position was last validated.
     pub(super) checked_epoch: i32,
-    /// A replica to read from, and until when (KIP-392).
+    /// The preferred read replica and its expiry time (KIP-392).
     pub(super) preferred: Option<(i32, Tick)>,
-    /// Nothing is asked for it before this moment.
+    /// The end of the partition's retry backoff.
     pub(super) rest_until: Tick,
-    /// What poll still has to tell about it; nothing is fetched meanwhile.
+    /// Whether an error for poll has stopped the partition. Nothing is fetched while this is set.
     pub(super) failed: bool,
 }
 
@@ -103,7 +103,7 @@ impl Assigned {
         }
     }
 
-    /// Reading goes on elsewhere.
+    /// Sets a new position or a pending reset, and discards the buffered records.
     pub(super) fn seek(&mut self, position: Option<Position>, reset: Option<OffsetSpec>) {
         self.position = position;
         self.reset = reset;
@@ -132,12 +132,12 @@ impl Assigned {
         self.continuity = Continuity::Suspect;
     }
 
-    /// Whether what was fetched may be handed out.
+    /// Whether buffered records may be returned.
     pub(super) fn is_readable(&self) -> bool {
         !self.paused && self.reset.is_none()
     }
 
-    /// Whether as much is there to be handed out as is fetched ahead.
+    /// Whether the partition is readable and its prefetch buffer is full.
     pub(super) fn is_supplied(&self) -> bool {
         self.is_readable() && self.fetched.len() >= AHEAD
     }
@@ -170,11 +170,11 @@ impl Assigned {
     }
 }
 
-/// All of a consumer.
+/// The consumer's assignment and pending errors.
 #[derive(Default)]
 pub(super) struct State {
     pub(super) partitions: BTreeMap<TopicPartition, Assigned>,
-    /// What poll tells next.
+    /// Errors for the next polls to return.
     pub(super) errors: VecDeque<Error>,
     /// The partition with which the next poll begins.
     pub(super) turn: usize,
@@ -207,7 +207,7 @@ impl State {
         }
     }
 
-    /// Reads these partitions and no others; what stays keeps its position.
+    /// Replaces the assignment. Partitions that stay assigned keep their positions.
     pub(super) fn assign(&mut self, keys: Vec<TopicPartition>) {
         let mut old = std::mem::take(&mut self.partitions);
         for key in keys {

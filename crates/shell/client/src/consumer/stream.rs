@@ -16,11 +16,11 @@ use super::{Consumer, Core};
 use crate::error::Result;
 use crate::machine::decode::StoredRecord;
 
-/// How long it waits at most before it takes part in the group again.
+/// The longest wait for records before the stream runs the rebalance steps again.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// A record that stands by itself, like [`OwnedRecord`], but shares the bytes that came over the network with the other
-/// records of its fetch: nothing is copied, and all of them stay in memory for as long as one is kept.
+/// A record without a lifetime, like [`OwnedRecord`], that shares the response buffer with the other records of its fetch. Nothing is
+/// copied, and the whole buffer stays in memory while one record is kept.
 #[derive(Clone, Debug)]
 pub struct SharedRecord {
     pub(super) topic: Arc<str>,
@@ -54,7 +54,7 @@ impl SharedRecord {
         SharedRecord { topic: Arc::from(topic), partition, located }
     }
 
-    /// The record, to look at.
+    /// A borrowed view of the record.
     #[must_use]
     pub fn record(&self) -> ConsumedRecord<'_> {
         ConsumedRecord { topic: &self.topic, partition: self.partition, located: &self.located }
@@ -104,13 +104,12 @@ impl SharedRecord {
 
 /// The endless stream of [`Consumer::stream`] and [`Consumer::into_stream`]. It ends when the consumer is closed.
 ///
-/// The consumer's position moves with each record that is handed out, never ahead of it. So waiting for the next record
-/// may be given up at any time, and so may the stream; [`Consumer::commit`] covers what was handed out, and so do automatic
-/// commits, once the next record is asked for. An error does not end the stream: what is wrong with one partition is told
-/// once, and the others go on.
+/// The position advances with each returned record and never beyond it, so a pending read or the stream itself may be dropped at any
+/// time. [`Consumer::commit`] covers the returned records; auto-commit does once the next record is requested. An error does not end
+/// the stream: a partition's error is returned once, and the other partitions continue.
 pub struct RecordStream<C> {
     consumer: C,
-    /// There while nothing is to be had.
+    /// The pending wait, while no record is available.
     waiting: Option<Pin<Box<dyn Future<Output = ()>>>>,
 }
 
@@ -121,8 +120,8 @@ impl<C> fmt::Debug for RecordStream<C> {
 }
 
 impl Consumer {
-    /// The records, one after the other, as a [`Stream`]: beside it, the consumer can be paused, asked for positions and
-    /// told to commit. Polls and streams may be mixed; each record is given once.
+    /// The records as a [`Stream`]. The consumer remains usable, for example to pause, read positions or commit. Polls and streams may
+    /// be mixed; each record is returned once.
     ///
     /// ```no_run
     /// # async fn f(consumer: headwater_client::Consumer) -> headwater_client::Result<()> {
@@ -138,7 +137,7 @@ impl Consumer {
         RecordStream { consumer: self, waiting: None }
     }
 
-    /// As [`Consumer::stream`], but the stream has the consumer, and dropping it leaves the group.
+    /// As [`Consumer::stream`], but the stream owns the consumer, and dropping it leaves the group.
     #[must_use]
     pub fn into_stream(self) -> RecordStream<Consumer> {
         RecordStream { consumer: self, waiting: None }
@@ -146,7 +145,7 @@ impl Consumer {
 }
 
 impl<C: Borrow<Consumer>> RecordStream<C> {
-    /// The next record, for those who do without a crate of combinators. Safe to drop.
+    /// The next record, without the need for a `StreamExt` trait. Cancel-safe.
     pub async fn next(&mut self) -> Option<Result<SharedRecord>>
     where
         C: Unpin,
@@ -159,7 +158,7 @@ impl<C: Borrow<Consumer>> RecordStream<C> {
         self.consumer.borrow()
     }
 
-    /// The consumer again, to close it.
+    /// Returns the consumer, for example to close it.
     pub fn into_consumer(self) -> C {
         self.consumer
     }
@@ -182,7 +181,7 @@ impl<C: Borrow<Consumer> + Unpin> Stream for RecordStream<C> {
                 return Poll::Ready(None);
             }
             if core.gave.take() {
-                // A fetch was used up: the next one begins meanwhile, also if this task never waits.
+                // A fetch is exhausted. Yield, so that the next one starts even if this task never waits.
                 context.waker().wake_by_ref();
                 return Poll::Pending;
             }
@@ -198,14 +197,14 @@ impl<C: Borrow<Consumer> + Unpin> Stream for RecordStream<C> {
 }
 
 impl Core {
-    /// Waits until there may be a record, or it is time to look after the group.
+    /// Waits until a record may be available or the rebalance steps are due.
     async fn wait(self: Rc<Self>) {
         let until = self.cluster.now() + LOOK;
         let arrived = self.arrived.notified();
         if self.has_news() {
             return;
         }
-        // Whether it came or the time is over, the caller looks.
+        // The caller checks again after both a notification and a timeout.
         let _ = self.cluster.runtime().timeout_at(until, arrived).await;
     }
 }

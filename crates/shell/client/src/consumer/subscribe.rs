@@ -1,4 +1,4 @@
-//! Subscriptions: which topics the group reads together.
+//! Topic subscriptions of a group member.
 
 use std::rc::Rc;
 
@@ -10,22 +10,22 @@ use super::group::RebalanceListener;
 use super::{Consumer, Core};
 use crate::error::{Error, ErrorKind, Result};
 
-/// Which topics.
+/// The topics that a consumer subscribes to.
 #[derive(Clone)]
 pub(super) enum Subscription {
     Names(Vec<String>),
-    /// Of those that this client sees.
+    /// A predicate on topic names, evaluated by the client.
     Matching(Rc<dyn Fn(&str) -> bool>),
-    /// Of those that the coordinator sees.
+    /// A regular expression, evaluated by the coordinator.
     Pattern(String),
 }
 
-/// More memory is not given to a compiled pattern, in bytes.
+/// The size limit of a compiled pattern, in bytes.
 const MAX_PATTERN_BYTES: usize = 1 << 20;
 
 impl Consumer {
-    /// Joins the group of `group.id` to read these topics together with its other members. What is read changes inside of
-    /// polls only. Subscribing to nothing ends the membership.
+    /// Subscribes to these topics and joins the group `group.id`. The assignment changes only inside polls. An empty list ends the
+    /// membership.
     ///
     /// # Errors
     /// [`ErrorKind::IllegalState`] without a group, [`ErrorKind::Config`] for an empty name.
@@ -45,8 +45,8 @@ impl Consumer {
         self.core.subscribe(Subscription::Names(names))
     }
 
-    /// As [`Consumer::subscribe`], for the topics whose names match, also those that are made later
-    /// (`metadata.max.age.ms`). Kafka's own are left out unless `exclude.internal.topics` is false.
+    /// As [`Consumer::subscribe`], for topics whose names match, including those created later (`metadata.max.age.ms`). Internal topics
+    /// are excluded unless `exclude.internal.topics` is false.
     ///
     /// # Errors
     /// As [`Consumer::subscribe`].
@@ -54,12 +54,11 @@ impl Consumer {
         self.core.subscribe(Subscription::Matching(Rc::new(matches)))
     }
 
-    /// As [`Consumer::subscribe_matching`], for the topics whose whole names match a regular expression
-    /// (`Consumer.subscribe(Pattern)`). This client matches, in both protocols; Java's back references and looking around
-    /// do not exist here.
+    /// As [`Consumer::subscribe_matching`], for topics whose whole names match a regular expression (`Consumer.subscribe(Pattern)`).
+    /// The client does the matching, with either protocol. Java's backreferences and lookaround are not supported.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] for an expression that cannot be read; as [`Consumer::subscribe`].
+    /// [`ErrorKind::Config`] for an invalid expression; otherwise as [`Consumer::subscribe`].
     pub fn subscribe_pattern(&self, pattern: &str) -> Result<()> {
         if pattern.is_empty() {
             let message = "Topic pattern to subscribe to cannot be empty";
@@ -67,16 +66,16 @@ impl Consumer {
         }
         let whole =
             regex::RegexBuilder::new(&format!("^(?:{pattern})$")).size_limit(MAX_PATTERN_BYTES).build();
-        // Alone too: a bracket too many must not close ours.
+        // Also compile the pattern alone, so that an unbalanced parenthesis cannot close the enclosing group.
         let whole = Regex::new(pattern).and(whole).map_err(|error| {
             Error::new(ErrorKind::Config, format!("The pattern {pattern} cannot be read: {error}"))
         })?;
         self.subscribe_matching(move |name| whole.is_match(name))
     }
 
-    /// As [`Consumer::subscribe`], for the topics whose whole names match a regular expression of RE2 that the coordinator
-    /// resolves (`Consumer.subscribe(SubscriptionPattern)`), with `group.protocol=consumer`. An expression that it cannot
-    /// read fails the next poll with INVALID_REGULAR_EXPRESSION.
+    /// As [`Consumer::subscribe`], for topics whose whole names match an RE2 expression that the coordinator resolves
+    /// (`Consumer.subscribe(SubscriptionPattern)`). Requires `group.protocol=consumer`. An invalid expression fails the next poll with
+    /// INVALID_REGULAR_EXPRESSION.
     ///
     /// # Errors
     /// [`ErrorKind::UnsupportedVersion`] with the classic protocol; as [`Consumer::subscribe`].
@@ -94,21 +93,21 @@ impl Consumer {
         self.core.subscribe(Subscription::Pattern(pattern.to_owned()))
     }
 
-    /// Who is told when partitions come and go.
+    /// Sets the rebalance listener.
     pub fn set_listener(&self, listener: impl RebalanceListener + 'static) {
         self.core.membership.borrow_mut().listener = Some(Box::new(listener));
     }
 
-    /// Commits what polls have given, if that is done automatically, and leaves the group.
+    /// Commits the positions if auto-commit is enabled, and leaves the group.
     ///
     /// # Errors
-    /// When the commit fails; the group is left all the same.
+    /// The commit fails. The consumer leaves the group regardless.
     #[boxed]
     pub async fn unsubscribe(&self) -> Result<()> {
         self.end_reading(Tick::NEVER).await
     }
 
-    /// Commits, leaves and gives up what is read; for the first two there is time until the deadline.
+    /// Commits, clears the assignment and leaves the group. The deadline covers both requests.
     pub(super) async fn end_reading(&self, deadline: Tick) -> Result<()> {
         let outcome = self.core.commit_at_the_end(deadline).await;
         let leave_request = self.core.end_membership();
@@ -145,7 +144,7 @@ impl Core {
         self.group()?;
         let mut membership = self.membership.borrow_mut();
         if membership.subscription.is_none() {
-            // What was assigned by hand is of the past.
+            // A subscription replaces a manual assignment.
             self.state.borrow_mut().assign(Vec::new());
         }
         membership.subscription = Some(subscription.clone());

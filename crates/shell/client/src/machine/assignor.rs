@@ -1,4 +1,4 @@
-//! Who reads what: the assignors of the classic protocol, and the bytes in which members and leaders tell each other.
+//! The assignors of the classic protocol, and the encoding of subscriptions and assignments.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use headwater_protocol::data::consumer_protocol_assignment::{self, ConsumerProto
 use headwater_protocol::data::consumer_protocol_subscription::{self, ConsumerProtocolSubscription};
 use headwater_protocol::{Reader, Writer};
 
-/// How partitions are shared out.
+/// A partition assignment strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Assignor {
     /// Per topic in ranges (`RangeAssignor`, without racks).
@@ -16,22 +16,22 @@ pub enum Assignor {
     RoundRobin,
     /// Evenly, with as few moves as possible (`StickyAssignor`).
     Sticky,
-    /// The same, and what moves is given up first (`CooperativeStickyAssignor`).
+    /// As `Sticky`, but a partition is revoked before it is reassigned (`CooperativeStickyAssignor`).
     CooperativeSticky,
 }
 
 /// A member as the leader sees it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Member {
-    /// Its id.
+    /// The member id.
     pub id: String,
-    /// Its static id.
+    /// `group.instance.id`.
     pub instance_id: Option<String>,
-    /// What it is subscribed to.
+    /// The subscribed topics.
     pub topics: Vec<String>,
-    /// What it reads now.
+    /// The partitions that the member owns.
     pub owned: Vec<TopicPartition>,
-    /// The generation in which it got that, −1 when it does not say.
+    /// The generation in which `owned` was assigned; −1 if not reported.
     pub generation: i32,
 }
 
@@ -50,7 +50,7 @@ impl Assignor {
         }
     }
 
-    /// The assignor of a Java class or of a protocol's name.
+    /// Finds an assignor by Java class name or protocol name.
     #[must_use]
     pub fn from_name(name: &str) -> Option<Assignor> {
         let short = name.strip_prefix("org.apache.kafka.clients.consumer.").unwrap_or(name);
@@ -63,7 +63,7 @@ impl Assignor {
         })
     }
 
-    /// What a member says of itself in this protocol, of one that stands in no rack.
+    /// Encodes a member's subscription for this assignor, without a rack.
     #[must_use]
     pub fn subscription(self, topics: &[String], owned: &[TopicPartition], generation: i32) -> Vec<u8> {
         self.subscription_in(None, topics, owned, generation)
@@ -84,7 +84,7 @@ impl Assignor {
             Assignor::Sticky => Some(sticky_data(owned, generation)),
             Assignor::CooperativeSticky => Some(generation.to_be_bytes().to_vec()),
         };
-        // Only who keeps partitions over a rebalance owns some while it joins.
+        // Only cooperative members still own partitions while they join.
         let kept = if self == Assignor::CooperativeSticky { owned } else { &[] };
         let part = |(topic, partitions)| consumer_protocol_subscription::TopicPartition { topic, partitions };
         let message = ConsumerProtocolSubscription {
@@ -96,12 +96,12 @@ impl Assignor {
         };
         let mut writer = Writer::new();
         writer.i16(VERSION);
-        // Names of topics are short and there is nothing that the version does not carry.
+        // Encoding cannot fail: topic names are short, and this version has all fields.
         let _ = message.encode(&mut writer, VERSION);
         writer.into_bytes()
     }
 
-    /// Understands what a member says of itself; nothing when it cannot be read.
+    /// Decodes a member's subscription; `None` if it is malformed.
     #[must_use]
     pub fn member(self, id: &str, instance_id: Option<String>, bytes: &[u8]) -> Option<Member> {
         let mut reader = Reader::new(bytes);
@@ -126,7 +126,7 @@ impl Assignor {
         Some(Member { id: id.to_owned(), instance_id, topics: message.topics, owned, generation })
     }
 
-    /// Shares the partitions of topics (their numbers) out among members.
+    /// Assigns partitions to members. `topics` maps topic names to partition counts.
     #[must_use]
     pub fn assign(
         self,
@@ -154,7 +154,7 @@ fn at(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// Static members by their static id and before the others (`MemberInfo.compareTo`).
+/// The sort key of a member. Static members come first, by instance id (`MemberInfo.compareTo`).
 fn order(member: &Member) -> (bool, &str) {
     (member.instance_id.is_none(), member.instance_id.as_deref().unwrap_or(&member.id))
 }
@@ -188,7 +188,7 @@ fn read_sticky_data(bytes: &[u8]) -> Option<(Vec<TopicPartition>, i32)> {
         let topic = reader.string(false);
         for _ in 0..reader.i32() {
             owned.push(at(&topic, reader.i32()));
-            // Bytes that end early end both loops: numbers on the wire are only claims.
+            // The encoded counts are untrusted, so truncated input ends both loops.
             if reader.error().is_some() {
                 return None;
             }
@@ -201,7 +201,7 @@ fn read_sticky_data(bytes: &[u8]) -> Option<(Vec<TopicPartition>, i32)> {
     Some((owned, generation))
 }
 
-/// What a member is to read, as the leader writes it.
+/// Encodes a member's assignment.
 #[must_use]
 pub fn write_assignment(partitions: &[TopicPartition]) -> Vec<u8> {
     let part = |(topic, partitions)| consumer_protocol_assignment::TopicPartition { topic, partitions };
@@ -215,7 +215,7 @@ pub fn write_assignment(partitions: &[TopicPartition]) -> Vec<u8> {
     writer.into_bytes()
 }
 
-/// What the leader wrote; nothing when it cannot be read. No bytes are no partitions.
+/// Decodes an assignment; `None` if it is malformed. Empty input is an empty assignment.
 #[must_use]
 pub fn read_assignment(bytes: &[u8]) -> Option<Vec<TopicPartition>> {
     if bytes.is_empty() {
@@ -263,8 +263,8 @@ fn round_robin(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut
     }
 }
 
-/// Who claims each partition, in the highest generation in which somebody does: a claim of an older one is worth nothing, and of
-/// two in the same one neither.
+/// For each partition, the members that claim to own it in the highest claimed generation. Older claims are invalid, and so are
+/// conflicting claims of the same generation.
 fn claims<'a>(members: &[&'a Member]) -> BTreeMap<&'a TopicPartition, Vec<usize>> {
     let mut claims: BTreeMap<&TopicPartition, (i32, Vec<usize>)> = BTreeMap::new();
     for (index, member) in members.iter().enumerate() {
@@ -281,8 +281,8 @@ fn claims<'a>(members: &[&'a Member]) -> BTreeMap<&'a TopicPartition, Vec<usize>
     claims.into_iter().map(|(key, (_, owners))| (key, owners)).collect()
 }
 
-/// Members keep what they read, what is free goes to who has least, and then partitions move from who has more to who has
-/// less for as long as that makes them more equal.
+/// Members keep their partitions, and unowned ones go to the least loaded members. Then partitions move from more to less loaded
+/// members while that improves the balance.
 fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shares) {
     let mut free: BTreeSet<TopicPartition> =
         topics.iter().flat_map(|(topic, count)| (0..*count).map(|index| at(topic, index))).collect();
@@ -301,7 +301,7 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
     let by_name: BTreeMap<&String, Vec<usize>> = topics.keys().map(|topic| (topic, readers(topic))).collect();
     let kept = shares.clone();
     let mut free: Vec<TopicPartition> = free.into_iter().collect();
-    // What few can read first, to who can read little else.
+    // Assign the partitions with the fewest subscribers first, preferring members with few alternatives.
     free.sort_by_key(|key| by_name.get(&key.topic).map_or(0, Vec::len));
     let reach: Vec<i32> =
         members.iter().map(|it| it.topics.iter().filter_map(|topic| topics.get(topic)).sum()).collect();
@@ -323,8 +323,8 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
     }
 }
 
-/// Moves that make two members more equal: a partition of one that has much goes to one that has less, or to one in
-/// between that passes another one on. Empty hands of the shortest way are found first.
+/// Finds moves that improve the balance of two members. A partition goes to the less loaded member directly, or to an intermediate
+/// member that passes another one on. Shorter chains are found first.
 fn improvement(
     shares: &[BTreeSet<TopicPartition>],
     kept: &[BTreeSet<TopicPartition>],
@@ -338,7 +338,7 @@ fn improvement(
     by_size.into_iter().find_map(|from| way(from, shares, kept, readers, reach))
 }
 
-/// The shortest way on which a partition's worth of load leaves `from` for a member that has at least two less.
+/// The shortest chain of moves that shifts one partition of load from `from` to a member with at least two fewer.
 fn way(
     from: usize,
     shares: &[BTreeSet<TopicPartition>],
@@ -346,14 +346,14 @@ fn way(
     readers: &BTreeMap<&String, Vec<usize>>,
     reach: &[i32],
 ) -> Option<Vec<(TopicPartition, usize, usize)>> {
-    // Who was reached, from whom and with what.
+    // Maps each reached member to its predecessor in the chain and the partition that would move.
     let mut reached: BTreeMap<usize, (usize, TopicPartition)> = BTreeMap::new();
     let mut topics: BTreeSet<&str> = BTreeSet::new();
     let mut level = vec![from];
     while !level.is_empty() {
         let mut next = Vec::new();
         for giver in level {
-            // What it did not read before goes first, then what is last, so that a member keeps a beginning.
+            // Move newly assigned partitions first, then the highest ones, so that a member keeps its lowest partitions.
             let mut keys: Vec<&TopicPartition> = shares[giver].iter().rev().collect();
             keys.sort_by_key(|key| kept[giver].contains(*key));
             for key in keys {
@@ -383,8 +383,8 @@ fn way(
     None
 }
 
-/// What another member still reads is given to nobody until that one has given it up. The rightful owner keeps its own,
-/// whoever else claims it.
+/// Withholds partitions that another member still owns until it has revoked them. The valid owner keeps its partitions despite stale
+/// claims.
 fn give_up_first(members: &[&Member], result: &mut Shares) {
     let claims = claims(members);
     for (id, share) in result {
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_and_turns() {
+    fn range_and_round_robin_assignments() {
         let members = [member("b", &["t", "u"], &[], -1), member("a", &["t", "u"], &[], -1)];
         let topics = counts(&[("t", 3), ("u", 3)]);
         assert_eq!(show(&Assignor::Range.assign(&members, &topics)), "a: t-0 t-1 u-0 u-1; b: t-2 u-2");
@@ -438,7 +438,7 @@ mod tests {
         let members = [
             member("a", &["t"], &[("t", 0), ("t", 1), ("t", 2), ("t", 3)], 4),
             member("b", &["t"], &[], -1),
-            // A claim of an older generation is worth nothing.
+            // A claim from an older generation is ignored.
             member("c", &["t"], &[("t", 0)], 3),
         ];
         let topics = counts(&[("t", 6)]);
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn seeded_shares_are_complete_and_even() {
+    fn random_assignments_are_complete_and_balanced() {
         let mut random = headwater_runtime::Random::new(3);
         for seed in 0..400 {
             let topics = counts(&[("a", random.below(6) as i32), ("b", random.below(9) as i32)]);
@@ -480,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_come_back() {
+    fn subscriptions_and_assignments_round_trip() {
         let owned = vec![at("t", 1), at("t", 2), at("u", 0)];
         let topics = vec!["t".to_owned(), "u".to_owned()];
         for assignor in [Assignor::Sticky, Assignor::CooperativeSticky] {

@@ -1,4 +1,4 @@
-//! One connection's side of the protocol: [`headwater_link::machine`], with the errors of this crate.
+//! The connection state machine: [`headwater_link::machine`], with this crate's error type.
 
 use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::{ApiKey, Request};
@@ -7,16 +7,16 @@ pub use headwater_link::machine::{Incoming, MAX_IN_FLIGHT, Outgoing};
 
 use crate::error::Result;
 
-/// What a broker said about itself.
+/// The API versions that a broker supports.
 #[derive(Clone, Debug, Default)]
 pub struct Versions {
     offered: headwater_link::Versions,
-    /// The response as it came: also features.
+    /// The raw ApiVersions response, including features.
     pub response: ApiVersionsResponse,
 }
 
 impl Versions {
-    /// The range that the broker offers.
+    /// The broker's version range for an API.
     #[must_use]
     pub fn offered(&self, key: ApiKey) -> Option<(i16, i16)> {
         self.offered.offered(key)
@@ -25,13 +25,13 @@ impl Versions {
     /// The highest version that both sides know, within `lowest..=highest`.
     ///
     /// # Errors
-    /// When there is none.
+    /// There is no common version.
     pub fn pick(&self, key: ApiKey, lowest: i16, highest: i16) -> Result<i16> {
         Ok(self.offered.pick(key, lowest, highest)?)
     }
 }
 
-/// The machine of one connection.
+/// The state machine of one connection.
 #[derive(Debug)]
 pub struct ConnectionMachine {
     machine: headwater_link::machine::ConnectionMachine,
@@ -54,22 +54,22 @@ impl ConnectionMachine {
         Ok(self.machine.start(deadline_ms)?)
     }
 
-    /// What the broker offers, once it is known.
+    /// The broker's API versions, once they are known.
     #[must_use]
     pub fn versions(&self) -> Option<&Versions> {
         self.versions.as_ref()
     }
 
-    /// How many requests wait for their answer.
+    /// The number of requests that await a response.
     #[must_use]
     pub fn in_flight(&self) -> usize {
         self.machine.in_flight()
     }
 
-    /// A request in a version that was picked. Without a deadline there is no answer (`acks=0`).
+    /// Encodes a request in the given version. Without a deadline, no response is expected (`acks=0`).
     ///
     /// # Errors
-    /// When the version cannot carry what the request says, or too many requests are in flight.
+    /// The version cannot express the request, or too many requests are in flight.
     pub fn request<R: Request>(
         &mut self,
         token: u64,
@@ -80,10 +80,10 @@ impl ConnectionMachine {
         Ok(self.machine.request(token, version, request, deadline_ms)?)
     }
 
-    /// Takes a frame, with the four bytes of its length.
+    /// Processes a received frame, including its four-byte length prefix.
     ///
     /// # Errors
-    /// When it answers nothing that was asked, or cannot be read: the connection is of no use any more.
+    /// The frame is malformed or matches no request. The connection is then unusable.
     pub fn received(&mut self, frame: &[u8]) -> Result<Incoming> {
         let incoming = self.machine.received(frame)?;
         if matches!(incoming, Incoming::Ready) {
@@ -95,13 +95,13 @@ impl ConnectionMachine {
         Ok(incoming)
     }
 
-    /// The moment at which the first request in flight will have waited too long.
+    /// The time at which the first in-flight request times out.
     #[must_use]
     pub fn next_deadline_ms(&self) -> Option<u64> {
         self.machine.next_deadline_ms()
     }
 
-    /// The name of a request that has waited too long at `now_ms`.
+    /// The name of a request that has timed out at `now_ms`.
     #[must_use]
     pub fn expired(&self, now_ms: u64) -> Option<&'static str> {
         self.machine.expired(now_ms)

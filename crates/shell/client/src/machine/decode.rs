@@ -1,4 +1,4 @@
-//! Fetched bytes into records: checksums, decompression, aborted transactions, positions.
+//! Decodes fetched bytes into records: checksums, decompression, aborted transactions and positions.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt::Debug;
@@ -11,7 +11,7 @@ use headwater_records::{BatchError, BatchView, Codec, Record, Scratch, Timestamp
 
 use crate::error::{Error, ErrorKind, Result};
 
-/// The most bytes that one batch may have when it is decompressed.
+/// The maximum decompressed size of a batch, in bytes.
 const MAX_BATCH: usize = 1 << 30;
 
 /// The header of the record batch that a record was written in.
@@ -20,7 +20,7 @@ const MAX_BATCH: usize = 1 << 30;
 pub struct BatchInfo {
     /// The first offset of the batch as it was written; compaction may have removed that record.
     pub base_offset: i64,
-    /// The last offset, likewise.
+    /// The last offset of the batch as it was written.
     pub last_offset: i64,
     /// The id of an idempotent or transactional producer, otherwise -1.
     pub producer_id: i64,
@@ -32,20 +32,20 @@ pub struct BatchInfo {
     pub is_transactional: bool,
     /// How the batch is compressed in the log.
     pub codec: Codec,
-    /// Its size in the log.
+    /// The batch's size in the log.
     pub size_bytes: usize,
 }
 
-/// Bytes that the records read from them share.
+/// A buffer shared by the records decoded from it.
 pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
-    /// What each record keeps.
+    /// The reference to the buffer that each record holds.
     type Source: Clone + Debug;
 
     /// The source of the records of a batch whose uncompressed records are in this buffer.
     fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
 }
 
-/// The records of one batch, for any thread.
+/// The bytes and header of one batch, shareable between threads.
 #[derive(Debug)]
 pub struct StoredBatch {
     pub(crate) bytes: Arc<Vec<u8>>,
@@ -85,28 +85,28 @@ pub type Located = RecordSpan<Rc<Vec<u8>>>;
 /// The reader of the released interface, which stays on one thread.
 pub type Fetched = BatchReader<Rc<Vec<u8>>>;
 
-/// Where a record lies in its source.
+/// A record as byte ranges in its source buffer.
 #[derive(Clone, Debug)]
 pub struct RecordSpan<S> {
-    /// Its offset.
+    /// The record's offset.
     pub offset: i64,
     /// Epoch of the leader that wrote it, −1 when unknown.
     pub leader_epoch: i32,
-    /// Its timestamp in milliseconds.
+    /// The timestamp in milliseconds.
     pub timestamp: i64,
     /// Whether the timestamp is the broker's.
     pub log_append_time: bool,
-    /// The key in the source.
+    /// The key's byte range in `source`.
     pub key: Option<Range<usize>>,
-    /// The value in the source.
+    /// The value's byte range in `source`.
     pub value: Option<Range<usize>>,
-    /// Headers in the source.
+    /// The byte ranges of the header names and values in `source`.
     pub headers: Vec<(Range<usize>, Option<Range<usize>>)>,
-    /// The bytes.
+    /// The buffer that contains the record.
     pub source: S,
 }
 
-/// What a fetch brought for one partition, being read.
+/// A reader of one partition's data from a fetch response.
 #[derive(Debug)]
 pub struct BatchReader<B: Buffer> {
     source: B,
@@ -114,10 +114,9 @@ pub struct BatchReader<B: Buffer> {
     /// The next offset to hand out.
     position: i64,
     last_epoch: Option<i32>,
-    /// The offset behind all that is here.
+    /// The offset after the last complete batch.
     end: i64,
-    /// Ids of producers whose transactions are aborted, with the first offset of each, in order; `None` when
-    /// transactions are not looked at.
+    /// The producer id and first offset of each aborted transaction, by offset; `None` with `read_uncommitted`.
     aborted: Option<VecDeque<(i64, i64)>>,
     aborting: BTreeSet<i64>,
     records: VecDeque<RecordSpan<B::Source>>,
@@ -125,8 +124,8 @@ pub struct BatchReader<B: Buffer> {
 }
 
 impl<B: Buffer> BatchReader<B> {
-    /// Reads the batches that lie at `range` in `source` from `position` on. With `aborted` the records of aborted
-    /// transactions are left out (`read_committed`).
+    /// Reads the batches in `source[range]`, starting at offset `position`. With `aborted`, skips the records of aborted transactions
+    /// (`read_committed`).
     #[must_use]
     pub fn new(
         source: B,
@@ -160,7 +159,7 @@ impl<B: Buffer> BatchReader<B> {
         self.end
     }
 
-    /// The offset that the reader of all that was taken goes on with.
+    /// The consumer's position after the records taken so far.
     #[must_use]
     pub fn position(&self) -> i64 {
         self.records.front().map_or(self.position, |record| record.offset)
@@ -221,7 +220,7 @@ impl<B: Buffer> BatchReader<B> {
         }
         let batch = match BatchView::parse(bytes) {
             Ok(batch) => batch,
-            // The broker cut it at the size that was asked for.
+            // The broker truncated the last batch at the fetch size limit.
             Err(BatchError::Truncated { .. }) => {
                 self.rest.start = self.rest.end;
                 return Ok(false);
@@ -247,7 +246,7 @@ impl<B: Buffer> BatchReader<B> {
         Error::new(ErrorKind::CorruptRecord, message)
     }
 
-    /// Whether a batch has nothing for the reader: control records, aborted transactions.
+    /// Whether to skip a batch: a control batch, or one of an aborted transaction.
     fn skips(&mut self, batch: &BatchView<'_>, scratch: &mut Scratch) -> Result<bool> {
         let producer = batch.producer_id.0;
         if let Some(aborted) = &mut self.aborted {
@@ -296,7 +295,7 @@ impl<B: Buffer> BatchReader<B> {
     }
 }
 
-/// A record by the addresses of its parts, before its source may be shared.
+/// A record as memory address ranges, used until its buffer can be shared.
 struct Borrowed {
     offset: i64,
     timestamp: i64,
@@ -305,7 +304,7 @@ struct Borrowed {
     headers: Vec<(Range<usize>, Option<Range<usize>>)>,
 }
 
-/// Where a slice lies in memory.
+/// The address range of a slice.
 fn place(bytes: &[u8]) -> Range<usize> {
     let start = bytes.as_ptr() as usize;
     start..start + bytes.len()
@@ -322,7 +321,7 @@ impl Borrowed {
         }
     }
 
-    /// Addresses into positions; the source has not moved since.
+    /// Converts addresses to ranges in the buffer, which must not have moved.
     fn locate<S: Clone>(
         self,
         base: usize,
@@ -427,7 +426,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_stops_before_the_batch() {
+    fn reading_stops_before_a_corrupt_batch() {
         let mut bytes = [batch(0, 2, Codec::None, -1), batch(2, 2, Codec::None, -1)].concat();
         *bytes.last_mut().unwrap() ^= 1;
         let range = 0..bytes.len();
@@ -442,7 +441,7 @@ mod tests {
     }
 
     #[test]
-    fn aborted_transactions_are_left_out_for_those_who_ask() {
+    fn read_committed_skips_aborted_transactions() {
         let bytes = [
             batch(0, 2, Codec::None, 1),
             batch(2, 2, Codec::None, 2),

@@ -2,7 +2,7 @@
 
 use crate::error::Result;
 
-/// A stream that is being cut. Bytes are appended to [`Frames::buffer`]; frames come out of [`Frames::next_frame`].
+/// A frame decoder. Append bytes to [`Frames::buffer`] and take frames from [`Frames::next_frame`].
 #[derive(Debug)]
 pub struct Frames(headwater_link::frames::Frames);
 
@@ -13,7 +13,7 @@ impl Frames {
         Frames(headwater_link::frames::Frames::new(limit))
     }
 
-    /// Where bytes are to be appended, and how many at most.
+    /// The buffer to append to, and the maximum number of bytes to append.
     pub fn buffer(&mut self) -> (&mut Vec<u8>, usize) {
         self.0.buffer()
     }

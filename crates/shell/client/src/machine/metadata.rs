@@ -1,4 +1,4 @@
-//! What the client knows of the cluster: brokers, topics, leaders.
+//! The client's metadata cache: brokers, topics and leaders.
 
 use std::collections::BTreeMap;
 
@@ -8,13 +8,13 @@ use headwater_protocol::messages::metadata_response::{MetadataResponse, Metadata
 /// One broker's address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broker {
-    /// Its node id.
+    /// The node id.
     pub id: i32,
-    /// Name or address.
+    /// The host name or IP address.
     pub host: String,
     /// TCP port.
     pub port: u16,
-    /// Where it stands.
+    /// The broker's rack.
     pub rack: Option<String>,
 }
 
@@ -25,7 +25,7 @@ pub struct Partition {
     pub index: i32,
     /// Node id of the leader, if there is one.
     pub leader: Option<i32>,
-    /// The leader's epoch, −1 when the broker does not say.
+    /// The leader epoch; −1 if the broker does not report it.
     pub leader_epoch: i32,
     /// Node ids of all replicas, the preferred leader first.
     pub replicas: Vec<i32>,
@@ -38,13 +38,13 @@ pub struct Partition {
 /// One topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
-    /// Its name.
+    /// The topic name.
     pub name: String,
-    /// Its id, zero when the broker does not say.
+    /// The topic id; zero if the broker does not report it.
     pub id: Uuid,
-    /// Whether it is one of Kafka's own.
+    /// Whether the topic is internal.
     pub internal: bool,
-    /// In the order of indexes, from 0 without gaps as far as the broker told.
+    /// The partitions, sorted by index. Indexes run from 0 without gaps if the broker reported them all.
     pub partitions: Vec<Partition>,
 }
 
@@ -57,7 +57,7 @@ impl Topic {
     }
 }
 
-/// The client's picture of the cluster.
+/// The cached cluster metadata.
 #[derive(Clone, Debug, Default)]
 pub struct Metadata {
     /// The cluster's id, once known.
@@ -66,10 +66,9 @@ pub struct Metadata {
     pub controller: Option<i32>,
     brokers: BTreeMap<i32, Broker>,
     topics: BTreeMap<String, Topic>,
-    /// Grows with each answer that was taken in.
+    /// Incremented for each applied Metadata response.
     pub generation: u64,
-    /// When all topics that are followed were last asked for, in milliseconds. An answer about some of them says nothing about
-    /// the age of the others.
+    /// When all tracked topics were last refreshed, in milliseconds. A response for only some of them does not update it.
     pub updated_at_ms: Option<u64>,
 }
 
@@ -107,7 +106,7 @@ impl Metadata {
         self.topics.keys().map(String::as_str)
     }
 
-    /// Takes an answer in. `all` says that all topics were asked for, so that what is not named is gone.
+    /// Applies a Metadata response. `all` means that all topics were requested, so absent topics are removed.
     pub fn apply(&mut self, response: &MetadataResponse, all: bool, now_ms: u64) {
         self.generation += 1;
         if all || self.updated_at_ms.is_none() {
@@ -131,7 +130,7 @@ impl Metadata {
         }
     }
 
-    /// All topics that are followed were asked for by their names, and the answer was taken in.
+    /// Records that all tracked topics have been refreshed by name.
     pub fn renewed(&mut self, now_ms: u64) {
         self.updated_at_ms = Some(now_ms);
     }
@@ -144,7 +143,7 @@ impl Metadata {
                 self.topics.remove(&name);
                 return;
             }
-            // A topic that is being made, or that one may not see, says nothing of partitions.
+            // A topic that is being created, or that the client may not describe, has no partition data.
             _ => return,
         }
         let old =
@@ -152,7 +151,7 @@ impl Metadata {
         let partition =
             |partition: &headwater_protocol::messages::metadata_response::MetadataResponsePartition| {
                 let known = old.and_then(|old| old.partition(partition.partition_index));
-                // Brokers learn of elections at different times: what is older than what is known is not believed.
+                // Brokers learn of elections at different times, so ignore a leader epoch older than the cached one.
                 if let Some(known) = known.filter(|known| {
                     partition.leader_epoch >= 0 && known.leader_epoch > partition.leader_epoch
                 }) {
@@ -174,7 +173,7 @@ impl Metadata {
         self.topics.insert(name, topic);
     }
 
-    /// A broker's answer says who leads now (KIP-951). Believed when it is newer.
+    /// Applies a leader hint from a response (KIP-951), if its epoch is newer.
     pub fn leader_hint(&mut self, topic: &str, index: i32, leader: i32, leader_epoch: i32) -> bool {
         let known = self.brokers.contains_key(&leader);
         let partition = self
@@ -190,7 +189,7 @@ impl Metadata {
         }
     }
 
-    /// Who leads the partition is not who was thought to: nobody, until an answer says who.
+    /// Marks the partition's leader as unknown until a response reports it.
     pub fn forget_leader(&mut self, topic: &str, index: i32) {
         if let Some(topic) = self.topics.get_mut(topic)
             && let Some(partition) = topic.partitions.iter_mut().find(|partition| partition.index == index)
@@ -199,18 +198,18 @@ impl Metadata {
         }
     }
 
-    /// Forgets a topic, until an answer names it.
+    /// Removes a topic from the cache until a response includes it.
     pub fn forget_topic(&mut self, topic: &str) {
         self.topics.remove(topic);
     }
 
-    /// Forgets all brokers: the next answer comes from a bootstrap server.
+    /// Forgets all brokers, so that the next request goes to a bootstrap server.
     pub fn forget_brokers(&mut self) {
         self.brokers.clear();
         self.controller = None;
     }
 
-    /// Adds the address of a broker that an answer names.
+    /// Adds a broker address from a response.
     pub fn add_broker(&mut self, broker: Broker) {
         self.brokers.insert(broker.id, broker);
     }
@@ -243,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn an_older_epoch_is_not_believed_unless_the_topic_is_another() {
+    fn an_older_leader_epoch_is_ignored_unless_the_topic_was_recreated() {
         let mut metadata = Metadata::default();
         metadata.apply(&response(vec![topic("a", 1, 1, 5)]), false, 10);
         metadata.apply(&response(vec![topic("a", 1, 2, 4)]), false, 11);
@@ -260,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn only_an_answer_about_all_topics_renews_the_age() {
+    fn only_a_full_refresh_resets_the_metadata_age() {
         let mut metadata = Metadata::default();
         metadata.apply(&response(vec![topic("a", 1, 1, 5)]), false, 10);
         metadata.apply(&response(vec![topic("b", 2, 1, 5)]), false, 20);
@@ -272,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_gone_is_forgotten() {
+    fn deleted_topics_are_removed() {
         let mut metadata = Metadata::default();
         metadata.apply(&response(vec![topic("a", 1, 1, 5), topic("b", 2, 1, 5)]), true, 1);
         metadata.apply(&response(vec![topic("a", 1, 1, 5)]), true, 2);

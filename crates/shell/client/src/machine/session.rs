@@ -1,10 +1,10 @@
-//! Fetch sessions (KIP-227): what a broker remembers of a consumer's partitions, so that a request names only changes.
+//! Fetch sessions (KIP-227). The broker caches a consumer's partitions, so that a request lists only changes.
 //!
-//! | epoch | request | answer |
+//! | epoch | request | response |
 //! | --- | --- | --- |
-//! | 0 | all partitions, makes a session | session id: 1 next; none: 0 next |
-//! | n | changed and forgotten partitions | fine: n + 1 next, behind 2³¹−1 comes 1 |
-//! | any | | unknown session: begin again without id; wrong epoch, no answer: begin again, closing the old one |
+//! | 0 | all partitions; creates a session | with a session id: epoch 1 next; without: 0 again |
+//! | n | changed and forgotten partitions | success: n + 1 next, wrapping from 2³¹−1 to 1 |
+//! | any | | unknown session: restart without an id; wrong epoch or no response: restart and close the old session |
 
 use std::collections::BTreeMap;
 
@@ -15,9 +15,9 @@ use headwater_base::{ErrorCode, Uuid};
 pub struct Wanted {
     /// The topic's id, zero when it is not known.
     pub topic_id: Uuid,
-    /// From where on.
+    /// The fetch offset.
     pub offset: i64,
-    /// The leader's epoch as it is known, −1 if it is not.
+    /// The current leader epoch; −1 if unknown.
     pub leader_epoch: i32,
 }
 
@@ -32,16 +32,16 @@ pub struct FetchSession {
     partitions: BTreeMap<Key, Wanted>,
 }
 
-/// What a request says of its session.
+/// The session fields of a Fetch request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Asked {
-    /// The session, 0 for none.
+    /// The session id; 0 for none.
     pub id: i32,
-    /// Its epoch: 0 makes a new one.
+    /// The session epoch; 0 creates a new session.
     pub epoch: i32,
-    /// Partitions to name.
+    /// The partitions to list in the request.
     pub named: Vec<(Key, Wanted)>,
-    /// Partitions to take out.
+    /// The partitions to remove from the session.
     pub forgotten: Vec<(Key, Uuid)>,
 }
 
@@ -56,7 +56,7 @@ impl FetchSession {
         }
         if self.epoch != 0 {
             for (key, before) in &self.partitions {
-                // A topic that was made again is forgotten under its old id.
+                // A recreated topic is removed under its old id.
                 if wanted.get(key).is_none_or(|now| now.topic_id != before.topic_id) {
                     forgotten.push((key.clone(), before.topic_id));
                 }
@@ -66,7 +66,7 @@ impl FetchSession {
         Asked { id: self.id, epoch: self.epoch, named, forgotten }
     }
 
-    /// The answer came: its error code and session id.
+    /// Handles a response's error code and session id.
     pub fn answered(&mut self, code: ErrorCode, id: i32) {
         match code {
             ErrorCode::None if id == 0 => *self = FetchSession::default(),
@@ -79,7 +79,7 @@ impl FetchSession {
         }
     }
 
-    /// No answer came, or one that does not fit: a new session is made, which closes the old one.
+    /// Handles a missing or invalid response. The next request creates a new session and closes the old one.
     pub fn lost(&mut self) {
         self.epoch = 0;
         self.partitions.clear();
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn only_changes_are_named() {
+    fn incremental_requests_list_only_changes() {
         let mut session = FetchSession::default();
         let first = session.ask(wanted(&[("a", 0, 1, 5), ("b", 0, 2, 7)]));
         assert_eq!(names(&first), (0, vec![("a", 5), ("b", 7)], vec![]));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_begin_again() {
+    fn session_errors_start_a_new_session() {
         for (code, id) in [(ErrorCode::FetchSessionIdNotFound, 0), (ErrorCode::InvalidFetchSessionEpoch, 99)]
         {
             let mut session = FetchSession::default();

@@ -1,4 +1,4 @@
-//! One request and its answer; the loop of attempts.
+//! Sending a single request, and the retry loop.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use headwater_link::{Answer, Link, Versions};
 use headwater_protocol::Request;
 
 impl Cluster {
-    /// The moment by which a request made now must be answered, at the latest at `deadline`.
+    /// The response deadline for a request that is sent now, capped at `deadline`.
     pub(crate) fn request_deadline(&self, deadline: Tick) -> Tick {
         deadline.min(self.after_ms(self.config().request_timeout_ms))
     }
 
-    /// Sends a request on a connection and waits for the answer's bytes.
+    /// Sends a request on a connection and waits for the raw response.
     pub(crate) async fn exchange_raw<R: Request>(
         &self,
         link: &Link,
@@ -24,13 +24,13 @@ impl Cluster {
         request: &R,
         deadline: Tick,
     ) -> Result<Answer> {
-        // A little more than asked: a broker that keeps to the same limit has its say first.
+        // Wait slightly longer, so that a broker that applies the same timeout can respond first.
         let slack = Duration::from_millis(50);
         let receiver = link.send(version, request, &[], self.request_deadline(deadline) + slack)?;
         Ok(receiver.await.map_err(|_| Error::closed())??)
     }
 
-    /// Sends a request in this version and waits for the answer.
+    /// Sends a request in this version and waits for the response.
     pub(crate) async fn exchange<R: Request>(
         &self,
         link: &Link,
@@ -52,7 +52,7 @@ impl Cluster {
         self.exchange(link, version, request, deadline).await
     }
 
-    /// As [`Cluster::exchange`], with a request that depends on what the broker offers.
+    /// As [`Cluster::exchange`], with a request that depends on the broker's API versions.
     pub(crate) async fn ask_with<R: Request>(
         &self,
         link: &Link,
@@ -63,7 +63,7 @@ impl Cluster {
         self.exchange(link, version, &request, deadline).await
     }
 
-    /// Runs `attempt` until it succeeds, fails for good, or the deadline has passed; `name` is the call in messages.
+    /// Runs `attempt` until it succeeds, fails permanently, or the deadline passes. `name` identifies the call in error messages.
     pub(crate) async fn attempts<T>(
         &self,
         name: &str,
@@ -93,7 +93,7 @@ impl Cluster {
     }
 }
 
-/// The call's time is over; says what went wrong last.
+/// The timeout error of a call, including its last failure.
 fn timed_out(name: &str, attempts: u32, last: &Error) -> Error {
     let error = match last.kind() {
         ErrorKind::Timeout if last.message().starts_with("Timed out waiting for a node") => {

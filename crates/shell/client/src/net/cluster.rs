@@ -1,4 +1,4 @@
-//! The pool of connections and what is known of the cluster; every client stands on one.
+//! The connection pool and cluster metadata that every client uses.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -24,22 +24,21 @@ use crate::machine::metadata::Metadata;
 use headwater_link::{Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Versions};
 use headwater_tls::Connector;
 
-/// A broker by its id, a bootstrap server by −1 minus its place in the list, or a broker as coordinator by the largest
-/// number minus its id.
+/// A connection's key: the broker id, −1 minus the index of a bootstrap server, or `i32::MAX` minus the id of a coordinator.
 pub(crate) type NodeKey = i32;
 
-/// The key of a connection of its own to a coordinator.
+/// The key of a dedicated coordinator connection.
 fn as_coordinator(node: i32) -> NodeKey {
     i32::MAX - node
 }
 
-/// The version of Metadata that finds topics by their ids.
+/// The first Metadata version that looks up topics by id.
 const BY_ID: i16 = 12;
 
-/// How many coordinators are remembered.
+/// The capacity of the coordinator cache.
 const MAX_COORDINATORS: usize = 10_000;
 
-/// Which topics metadata is asked for.
+/// The topics of a Metadata request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Topics {
     All,
@@ -53,16 +52,16 @@ pub(crate) struct Inner {
     pub(crate) runtime: Runtime,
     pub(crate) config: Rc<ClientConfig>,
     pub(crate) metadata: RefCell<Metadata>,
-    /// What connections are made with.
+    /// The settings for new connections.
     links: Rc<LinkConfig>,
     destinations: RefCell<BTreeMap<NodeKey, Destination>>,
     pub(crate) coordinators: RefCell<BTreeMap<(i8, String), i32>>,
     closed: Cell<bool>,
-    /// Since when metadata is asked for in vain.
+    /// The start of the first metadata request since the last successful one.
     asking_since: Cell<Option<Tick>>,
-    /// Coordinators are asked over connections of their own.
+    /// Whether coordinators get dedicated connections.
     own_coordinator: Cell<bool>,
-    /// What the broker said that knew the newest features.
+    /// The ApiVersions response with the highest finalized features epoch.
     pub(super) features: RefCell<Option<Rc<Versions>>>,
 }
 
@@ -107,8 +106,8 @@ impl Cluster {
         Cluster { inner: Rc::new(inner) }
     }
 
-    /// For who fetches: a broker answers the requests of a connection in their order, and a commit or a heartbeat must not
-    /// wait behind a fetch that waits for records.
+    /// Enables dedicated coordinator connections, for consumers. A broker responds to a connection's requests in order, so a
+    /// long-polling fetch would delay commits and heartbeats.
     pub(crate) fn with_own_coordinator(self) -> Cluster {
         self.inner.own_coordinator.set(true);
         self
@@ -147,7 +146,7 @@ impl Cluster {
             return self.config().bootstrap.get((-1 - node) as usize).cloned();
         }
         let metadata = self.inner.metadata.borrow();
-        // No broker has an id so high that it could be both.
+        // Broker ids are never high enough to collide with coordinator keys.
         let broker = metadata.broker(node).or_else(|| metadata.broker(as_coordinator(node)))?;
         Some(HostPort { host: broker.host.clone(), port: broker.port })
     }
@@ -158,7 +157,7 @@ impl Cluster {
         self.connection(if own { as_coordinator(node) } else { node }, deadline).await
     }
 
-    /// A connection to the node that is open or being opened, or how long the node is left alone.
+    /// An open or opening connection to the node, or the end of its reconnect back-off.
     fn link(&self, node: NodeKey) -> Result<std::result::Result<Link, Tick>> {
         if self.is_closed() {
             return Err(Error::closed());
@@ -174,7 +173,7 @@ impl Cluster {
         Ok(destination.link(&self.inner.runtime, &self.inner.links, self.config().reconnect_backoff))
     }
 
-    /// Why the last connection to a node has ended, while there is no other.
+    /// The error that closed the last connection to a node, until there is a new one.
     fn last_error(&self, node: NodeKey) -> Option<Error> {
         let destinations = self.inner.destinations.borrow();
         destinations.get(&node).and_then(Destination::last_error).cloned().map(Error::from)
@@ -200,7 +199,7 @@ impl Cluster {
         }
     }
 
-    /// Nodes to try for a request that any broker answers, best first: connected ones with little to do, then others,
+    /// The nodes for a request that any broker can handle, in order of preference: the least loaded connected brokers, other brokers,
     /// then the bootstrap servers.
     fn candidates(&self) -> Vec<NodeKey> {
         let known: Vec<NodeKey> = self.inner.metadata.borrow().brokers().map(|broker| broker.id).collect();
@@ -260,8 +259,8 @@ impl Cluster {
 
     // ---- metadata ----
 
-    /// Asks for metadata and takes the answer in. When a broker says so, or all known ones fail for longer than
-    /// `metadata.recovery.rebootstrap.trigger.ms`, the bootstrap servers are asked next (KIP-1102).
+    /// Requests metadata and updates the cache. Falls back to the bootstrap servers after REBOOTSTRAP_REQUIRED, or when all known
+    /// brokers fail for longer than `metadata.recovery.rebootstrap.trigger.ms` (KIP-1102).
     #[boxed]
     pub(crate) async fn refresh(
         &self,
@@ -282,14 +281,14 @@ impl Cluster {
         {
             self.rebootstrap();
         }
-        // To be asked again, wherever that leads.
+        // Make REBOOTSTRAP_REQUIRED retriable, whichever node gets the retry.
         match error.is(ErrorCode::RebootstrapRequired) {
             true => Err(Error::new(ErrorKind::Disconnected, error.message())),
             false => outcome,
         }
     }
 
-    /// Forgets the brokers and how to reach them, if `metadata.recovery.strategy` allows it. What is under way comes to its end.
+    /// Discards the known brokers and connections, if `metadata.recovery.strategy` allows it. Requests in flight still complete.
     fn rebootstrap(&self) {
         if self.config().recovery != RecoveryStrategy::Rebootstrap {
             return;
@@ -333,12 +332,12 @@ impl Cluster {
         Ok(response)
     }
 
-    /// All topics that the client follows were asked for.
+    /// Records that the metadata of all tracked topics was refreshed.
     pub(crate) fn renewed(&self) {
         self.inner.metadata.borrow_mut().renewed(self.now().as_millis());
     }
 
-    /// Asks about the cluster: brokers about brokers, controllers about controllers.
+    /// Sends DescribeCluster for the endpoint type that the client connects to: brokers or controllers.
     pub(crate) async fn describe(
         &self,
         link: &Link,
@@ -349,7 +348,7 @@ impl Cluster {
         const CONTROLLERS: i8 = 2;
         let controllers = self.config().controllers;
         if !controllers {
-            // The reference asks for metadata first, by which it knows that this is no broker.
+            // The Java client sends Metadata first, which is how it detects a node that is not a broker.
             link.ready().await?.pick(ApiKey::Metadata, 0, i16::MAX)?;
         }
         let lowest = if request.include_fenced_brokers { 2 } else { i16::from(controllers) };
@@ -360,7 +359,7 @@ impl Cluster {
         check_with(response.error_code, response.error_message.as_deref()).map(|()| response)
     }
 
-    /// Controllers answer no request for metadata; what they know of each other stands in for it.
+    /// Controllers do not support Metadata requests, so this builds the response from DescribeCluster.
     async fn refresh_controllers(&self, link: &Link, deadline: Tick) -> Result<MetadataResponse> {
         let found = self.describe(link, DescribeClusterRequest::default(), deadline).await?;
         let node = |it: DescribeClusterBroker| MetadataResponseBroker {
@@ -401,7 +400,7 @@ fn is_final(kind: LinkErrorKind) -> bool {
     }
 }
 
-/// `last` is what went wrong last.
+/// The timeout error when no node is available, with the last failure as its cause.
 fn no_node(last: Option<&Error>) -> Error {
     let error = Error::timeout("Timed out waiting for a node assignment.");
     match last {

@@ -1,4 +1,4 @@
-//! What the brokers say of the cluster's finalized features.
+//! The cluster's finalized features, as reported by the brokers.
 
 use std::rc::Rc;
 
@@ -7,7 +7,7 @@ use headwater_link::Versions;
 use super::cluster::Cluster;
 
 impl Cluster {
-    /// A broker has said what it offers. It tells its features once for each connection, so the newest word counts.
+    /// Records the features of an ApiVersions response. They are reported once per connection, so the highest epoch is kept.
     pub(super) fn hear_features(&self, versions: &Rc<Versions>) {
         let mut newest = self.inner.features.borrow_mut();
         let epoch = |it: &Rc<Versions>| it.response.finalized_features_epoch;
@@ -16,7 +16,7 @@ impl Cluster {
         }
     }
 
-    /// The finalized level of a feature; 0 when it has none, or nobody has said.
+    /// The finalized level of a feature; 0 if it has none or no broker has reported it.
     pub(crate) fn finalized_level(&self, feature: &str) -> i16 {
         let newest = self.inner.features.borrow();
         let mut finalized = newest.iter().flat_map(|versions| &versions.response.finalized_features);

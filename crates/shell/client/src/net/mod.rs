@@ -1,4 +1,4 @@
-//! Sockets, tasks and moments around the machines.
+//! The sockets, tasks and timers that drive the state machines.
 
 pub(crate) mod call;
 pub(crate) mod cluster;

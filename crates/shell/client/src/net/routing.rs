@@ -12,10 +12,10 @@ use crate::error::{Error, Result, check, check_with};
 use crate::machine::metadata::Broker;
 use headwater_link::Link;
 
-/// Whom a request is for.
+/// The destination of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// Any broker; with `bootstrap.controllers` the active controller, since controllers pass nothing on.
+    /// Any broker. With `bootstrap.controllers` it is the active controller, because controllers do not forward requests.
     Any,
     /// The broker to which requests for the controller go.
     Controller,
@@ -64,7 +64,7 @@ impl Cluster {
         connection
     }
 
-    /// The target did not answer, or said that it is not the one: it is looked for again.
+    /// Invalidates the cached node of a target that did not respond or no longer has the role.
     pub(crate) fn lost(&self, target: &Target) {
         match target {
             Target::Any if !self.config().controllers => {}
@@ -133,7 +133,7 @@ impl Cluster {
     async fn find_coordinator(&self, kind: i8, key: &str, deadline: Tick) -> Result<i32> {
         let link = self.any(deadline).await?;
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
-            // Version 6 knows share groups, which are asked for elsewhere.
+            // Version 6 adds the share coordinator key type, which is not used here.
             let version = versions.pick(ApiKey::FindCoordinator, i16::from(kind != GROUP), i16::MAX)?;
             let mut request = FindCoordinatorRequest::default();
             if version >= 1 {

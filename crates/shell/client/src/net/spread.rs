@@ -1,4 +1,4 @@
-//! Operations over many partitions, each asked of its leader (`PartitionLeaderStrategy`).
+//! Operations on many partitions, each sent to its leader (`PartitionLeaderStrategy`).
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::together::together;
 use crate::error::{Error, Result};
 use headwater_link::Link;
 
-/// What a question about one partition gave.
+/// A result for each partition.
 pub(crate) type Answers<T> = Vec<(TopicPartition, Result<T>)>;
 
 /// Which broker gets the request for a partition.
@@ -26,8 +26,8 @@ pub(crate) enum Routing {
 }
 
 impl Cluster {
-    /// Asks the leaders of `questions` with `ask` until every one has an answer or the deadline has passed. Errors that
-    /// may pass are asked again.
+    /// Sends requests to the partitions' leaders with `ask`, and retries retriable errors until every partition has a result or the
+    /// deadline passes.
     pub(crate) async fn spread<Q: Clone, T>(
         &self,
         name: &str,
@@ -57,7 +57,7 @@ impl Cluster {
                 Routing::Broker(node) => BTreeMap::from([(node, keys)]),
                 _ => self.leaders(&keys, routing, deadline, &mut done, &mut last).await,
             };
-            // Side by side: a slow broker makes nobody wait for the others.
+            // Send concurrently, so that a slow broker does not delay the requests to the others.
             let open_now = &open;
             let asked = together(by_node.into_iter().map(async |(node, keys)| {
                 let batch: Vec<_> = keys
@@ -74,7 +74,7 @@ impl Cluster {
             for (keys, outcome) in asked {
                 match outcome {
                     Ok(answers) => answers.into_iter().for_each(|(key, answer)| match answer {
-                        // Nobody else is asked.
+                        // The caller chose this broker, so there is no other one to retry at.
                         Err(error)
                             if matches!(routing, Routing::Broker(_))
                                 && error.is(ErrorCode::NotLeaderOrFollower) =>
@@ -128,7 +128,7 @@ impl Cluster {
         }
     }
 
-    /// The leaders of partitions, as far as they are known after one look at the metadata.
+    /// Groups partitions by known leader, after at most one metadata refresh.
     async fn leaders<T>(
         &self,
         keys: &[TopicPartition],
@@ -175,7 +175,7 @@ impl Cluster {
     }
 }
 
-/// Why no leader of a partition is known, by the error of its topic.
+/// The error for a partition without a known leader, based on its topic's error code.
 fn no_leader(code: ErrorCode, partition: &TopicPartition) -> Error {
     let topic = &partition.topic;
     let why = match code {
@@ -187,7 +187,7 @@ fn no_leader(code: ErrorCode, partition: &TopicPartition) -> Error {
     Error::api(code, Some(format!("Failed to fetch metadata for partition {partition} due to {why}")))
 }
 
-/// Groups questions by topic, as requests have them.
+/// Groups per-partition entries by topic, as in a request.
 pub(crate) fn by_topic<Q>(questions: Vec<(TopicPartition, Q)>) -> BTreeMap<String, Vec<(i32, Q)>> {
     let mut topics: BTreeMap<String, Vec<(i32, Q)>> = BTreeMap::new();
     for (key, question) in questions {

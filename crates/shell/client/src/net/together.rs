@@ -1,13 +1,13 @@
-//! Waiting for several answers at once.
+//! Awaits several responses concurrently.
 
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
 use std::task::Poll;
 
-/// So many are under way at once, in order not to have a whole cluster's answers in memory.
+/// The concurrency limit, which avoids holding a whole cluster's responses in memory.
 const AT_ONCE: usize = 64;
 
-/// Runs futures side by side and gives what they give, in their order.
+/// Runs futures concurrently and returns their outputs in order.
 pub(crate) async fn together<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
     let mut futures = futures.into_iter();
     let mut outputs = Vec::new();
@@ -41,7 +41,7 @@ mod tests {
     use std::time::Duration;
 
     #[test]
-    fn order_stays_and_waits_overlap() {
+    fn futures_run_concurrently_and_keep_their_order() {
         let ground = RealGround::start(&RealConfig { data_cores: 1 }).unwrap();
         ground.block_on(|runtime| async move {
             let begun = runtime.now();

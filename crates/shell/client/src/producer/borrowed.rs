@@ -37,7 +37,7 @@ impl Record {
             .collect()
     }
 
-    /// `headers` are those of [`Record::header_refs`].
+    /// Borrows the record, with the `headers` from [`Record::header_refs`].
     pub(crate) fn borrow_with<'a>(&'a self, headers: &'a [Header<'a>]) -> RecordRef<'a> {
         let (key, value) = (self.key.as_deref(), self.value.as_deref());
         RecordRef {

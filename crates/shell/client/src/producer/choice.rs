@@ -1,9 +1,8 @@
 //! Which partition a record goes to (`BuiltInPartitioner`, `RoundRobinPartitioner`).
 //!
-//! Records without key stay with one partition for about a batch (KIP-794): until `batch.size` bytes went there and no batch
-//! is open there, at most until twice as many did. So batches that leave early because they lingered do not scatter the
-//! records. The next partition is chosen by chance, and rather one with few batches waiting
-//! (`partitioner.adaptive.partitioning.enable`).
+//! Records without a key stick to one partition for about one batch (KIP-794): until it has received `batch.size` bytes and has no open
+//! batch, or at most twice that size. Batches that `linger.ms` sends early therefore do not scatter the records. The next partition is
+//! random, weighted towards short queues (`partitioner.adaptive.partitioning.enable`).
 
 use std::collections::BTreeMap;
 
@@ -12,12 +11,12 @@ use headwater_records::partitioner::partition_for_key;
 use super::config::Partitioner;
 use crate::machine::metadata::Topic;
 
-/// What is remembered of a topic.
+/// The partitioner's state for one topic.
 #[derive(Debug, Default)]
 struct Memory {
-    /// The partition that records without key go to, and the bytes that went there.
+    /// The sticky partition for records without a key, and the bytes appended to it.
     sticky: Option<(i32, usize)>,
-    /// Partitions with the sums of their weights, when they are unlike.
+    /// Partitions with their cumulative weights; `None` if the weights are equal.
     loads: Option<Vec<(i32, u64)>>,
     turn: u32,
 }
@@ -35,7 +34,7 @@ pub(super) struct Choice {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Chosen {
     pub(super) partition: i32,
-    /// [`Choice::placed`] is to be told about the record.
+    /// Whether the caller must report the append to [`Choice::placed`].
     pub(super) sticky: bool,
 }
 
@@ -44,8 +43,8 @@ impl Choice {
         Choice { partitioner, ignore_keys, batch_size: batch_size.max(1), topics: BTreeMap::new() }
     }
 
-    /// The partition for a record; `random` is any number, `is_open` says whether a partition has a batch that takes
-    /// more. The topic has at least one partition.
+    /// Chooses the partition for a record. `is_open` returns whether a partition has a batch that accepts more records. The topic must
+    /// have at least one partition.
     pub(super) fn partition(
         &mut self,
         topic: &Topic,
@@ -80,8 +79,8 @@ impl Choice {
         Chosen { partition, sticky: true }
     }
 
-    /// A record took `bytes` in a batch of the partition that was chosen; is a batch there open now? True when it is time
-    /// for [`Choice::switch`].
+    /// Counts `bytes` appended to the sticky partition; `is_open` is whether its batch is still open. Returns whether to call
+    /// [`Choice::switch`].
     #[must_use]
     pub(super) fn placed(&mut self, topic: &str, bytes: usize, is_open: bool) -> bool {
         let memory = self.topics.get_mut(topic);
@@ -90,21 +89,20 @@ impl Choice {
         (*produced >= self.batch_size && !is_open) || *produced >= self.batch_size.saturating_mul(2)
     }
 
-    /// The next records without key go to another partition.
+    /// Chooses a new sticky partition.
     pub(super) fn switch(&mut self, topic: &Topic, random: u64) {
         if let Some(memory) = self.topics.get_mut(&topic.name) {
             memory.sticky = Some((memory.next(topic, random), 0));
         }
     }
 
-    /// Topics for which a partition is chosen by chance now and then.
+    /// The topics that use sticky partitioning.
     pub(super) fn topics(&self) -> impl Iterator<Item = &str> {
         let sticky = self.topics.iter().filter(|_| self.partitioner == Partitioner::Default);
         sticky.map(|(name, _)| name.as_str())
     }
 
-    /// How many batches wait for each partition that can be reached, `None` when not all have been written to yet; the topic
-    /// has `count` partitions.
+    /// Sets the queue length of each reachable partition; `None` until all have been written to. The topic has `count` partitions.
     pub(super) fn set_loads(&mut self, topic: &str, waiting: Option<&[(i32, usize)]>, count: usize) {
         if let Some(memory) = self.topics.get_mut(topic) {
             memory.loads = waiting.and_then(|waiting| weights(waiting, count));
@@ -112,7 +110,7 @@ impl Choice {
     }
 }
 
-/// The sums of weights, the heavier the fewer batches wait; `None` when all are alike.
+/// Cumulative weights, where a shorter queue has a higher weight; `None` if all are equal.
 fn weights(waiting: &[(i32, usize)], count: usize) -> Option<Vec<(i32, u64)>> {
     let most = waiting.iter().map(|it| it.1).max()?;
     let alike = waiting.iter().all(|it| it.1 == most);
@@ -136,7 +134,7 @@ impl Memory {
     }
 }
 
-/// The n-th, counted around, of those with a leader, or of all when none has one.
+/// Picks the n-th partition with a leader, wrapping around. If none has a leader, picks among all.
 fn pick(topic: &Topic, n: u64) -> i32 {
     let led: Vec<i32> =
         topic.partitions.iter().filter(|partition| partition.leader.is_some()).map(|it| it.index).collect();

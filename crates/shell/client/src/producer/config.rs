@@ -6,10 +6,10 @@ use crate::config::{ClientConfig, Loaded, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::producer::Limits;
 
-/// How partitions are chosen for records that name none.
+/// How to partition records without an explicit partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Partitioner {
-    /// By the key's hash, and without key one partition for as long as a batch (KIP-794).
+    /// By the key's hash. Records without a key stick to one partition per batch (KIP-794).
     Default,
     /// In turn, whatever the key (`RoundRobinPartitioner`).
     RoundRobin,
@@ -18,13 +18,13 @@ pub enum Partitioner {
 /// The producer's configuration.
 #[derive(Clone, Debug)]
 pub struct ProducerConfig {
-    /// What all clients share.
+    /// Settings common to all clients.
     pub client: ClientConfig,
-    /// −1 all replicas in sync, 1 the leader, 0 nobody.
+    /// `acks`: −1 for all in-sync replicas, 1 for the leader, 0 for no acknowledgement.
     pub acks: i16,
-    /// Rules of the machine.
+    /// Settings for batching, retries and idempotence.
     pub limits: Limits,
-    /// `buffer.memory`: bytes of records that wait for their end.
+    /// `buffer.memory`: the limit on bytes of unacknowledged records.
     pub buffer_memory: u64,
     /// `max.block.ms`: how long a send waits for metadata and memory.
     pub max_block_ms: u64,
@@ -32,28 +32,28 @@ pub struct ProducerConfig {
     pub partitioner: Partitioner,
     /// `partitioner.ignore.keys`.
     pub ignore_keys: bool,
-    /// `partitioner.adaptive.partitioning.enable`: records without key go less to partitions where many batches wait.
+    /// `partitioner.adaptive.partitioning.enable`: records without a key prefer partitions with short queues.
     pub adaptive: bool,
-    /// `partitioner.availability.timeout.ms`: and not to brokers that took nothing for so long; 0 for no limit.
+    /// `partitioner.availability.timeout.ms`: such records avoid brokers that have accepted nothing for this long; 0 disables it.
     pub availability_timeout_ms: u64,
 }
 
 const ROUND_ROBIN: &str = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
 
 impl ProducerConfig {
-    /// Reads Kafka's keys; gives the warnings too. Kafka refuses more than five requests in flight unless
-    /// `enable.idempotence=false`; here they turn idempotence off with a warning. [`ProducerConfig::strict`] refuses them.
+    /// Parses Kafka properties, and also returns warnings. Kafka rejects more than five requests in flight unless
+    /// `enable.idempotence=false`; here they turn idempotence off with a warning. [`ProducerConfig::strict`] rejects them.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_properties(given: &Properties) -> Result<(ProducerConfig, Vec<String>)> {
         ProducerConfig::read(&Settings::new(given.clone()), false)
     }
 
-    /// As [`ProducerConfig::from_properties`], and refuses all that Kafka refuses.
+    /// As [`ProducerConfig::from_properties`], but rejects every configuration that Kafka rejects.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn strict(given: &Properties) -> Result<(ProducerConfig, Vec<String>)> {
         ProducerConfig::read(&Settings::new(given.clone()), true)
     }
@@ -96,7 +96,7 @@ impl ProducerConfig {
     }
 }
 
-/// Brokers know the last five batches of an idempotent producer.
+/// Brokers deduplicate only the last five batches of an idempotent producer.
 const MAX_IDEMPOTENT_IN_FLIGHT: i64 = 5;
 
 fn refuse<T>(message: impl Into<String>) -> Result<T> {
@@ -134,7 +134,7 @@ fn delivery_timeout(loaded: &Loaded, given: &Properties) -> Result<u64> {
     Ok(least)
 }
 
-/// On unless something speaks against it; an error when it was asked for by name
+/// Whether idempotence is enabled. A conflicting setting disables it, or is an error if it was enabled explicitly
 /// (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`).
 fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool) -> Result<bool> {
     if !loaded.boolean("enable.idempotence") {

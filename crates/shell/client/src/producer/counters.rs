@@ -1,4 +1,4 @@
-//! What a producer has done, for a program's metrics.
+//! Producer counters for application metrics.
 
 use super::{Core, Producer};
 use crate::machine::producer::Sent;
@@ -13,9 +13,9 @@ pub struct ProducerCounters {
     pub failed_records: u64,
     /// Batches that were sent, retries included.
     pub batches: u64,
-    /// Those of them that were retries.
+    /// Batches that were sent as retries.
     pub retries: u64,
-    /// Their bytes, after compression.
+    /// Bytes of the sent batches, after compression.
     pub sent_bytes: u64,
     /// The part of `buffer.memory` that unacknowledged records use now.
     pub buffered_bytes: u64,

@@ -1,9 +1,9 @@
-//! The producer: records in, their offsets out.
+//! The producer.
 //!
-//! [`Producer::send`] waits for the acknowledgement, [`Producer::enqueue`] only until the record has its place in a batch
-//! and gives a [`Delivery`] to be awaited or dropped, [`Producer::send_with`] calls back. All wait while `buffer.memory` is
-//! used up, at most `max.block.ms`. Dropping a future before the record has its place sends nothing; afterwards it changes
-//! nothing. One task sends; it ends when the last handle is gone, and what is not settled then fails.
+//! [`Producer::send`] waits for the acknowledgement. [`Producer::enqueue`] waits only until the record is in a batch, and returns a
+//! [`Delivery`] to await or drop. [`Producer::send_with`] takes a callback. All wait up to `max.block.ms` while `buffer.memory` is
+//! exhausted. Dropping a future cancels the send only if the record is not in a batch yet. A single sender task runs until the last
+//! handle is dropped; records that are still pending then fail.
 
 mod borrowed;
 mod bulk;
@@ -96,16 +96,16 @@ impl Record {
     }
 }
 
-/// Where a record is.
+/// The partition, offset and timestamp of a written record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordMetadata {
     /// The topic.
     pub topic: String,
     /// The partition.
     pub partition: i32,
-    /// Its offset; −1 when it is not known (`acks=0`, or an earlier attempt had written it).
+    /// The offset; −1 if unknown (`acks=0`, or an earlier attempt had written the record).
     pub offset: i64,
-    /// Its timestamp in milliseconds, the broker's if the topic has those.
+    /// The timestamp in milliseconds; the broker's if the topic uses `LogAppendTime`.
     pub timestamp: i64,
 }
 
@@ -117,7 +117,7 @@ enum Completion {
     Bulk(Rc<BulkCompletion>),
 }
 
-/// What is remembered of a record until it is settled.
+/// The state kept for a record until it is acknowledged or fails.
 struct Ticket {
     completion: Completion,
     timestamp: i64,
@@ -125,7 +125,7 @@ struct Ticket {
     _memory: Option<Permit>,
 }
 
-/// The acknowledgement of a record that is on its way. Dropping it does not take the record back.
+/// A future for a record's acknowledgement. Dropping it does not cancel the send.
 #[derive(Debug)]
 #[must_use = "the record's fate is told here"]
 pub struct Delivery(oneshot::Receiver<Result<RecordMetadata>>);
@@ -139,35 +139,35 @@ impl Future for Delivery {
     }
 }
 
-/// What the handles and the sending task share.
+/// The state shared by the handles and the sender task.
 struct Core {
     cluster: Cluster,
     config: ProducerConfig,
     machine: RefCell<ProducerMachine<Ticket>>,
     choice: RefCell<Choice>,
     memory: Permits,
-    /// Something is to be looked at by the sending task.
+    /// Wakes the sender task.
     wake: Notify,
-    /// Something was settled.
+    /// Notified when a batch completes.
     settled: Notify,
     closing: Cell<bool>,
-    /// No more records are taken; those that were are still sent.
+    /// Whether new records are rejected. Accepted records are still sent.
     refusing: Cell<bool>,
     /// See [`Producer::send_only_while`].
     may_send: RefCell<Option<Box<dyn Fn() -> bool>>>,
-    /// A batch became full: the next record lets the sending task go first, so that who sends in a loop without ever waiting
-    /// does not fill all of the memory before the first batch leaves.
+    /// Set when a batch becomes full. The next send then yields to the sender task, so that a loop that never waits does not fill
+    /// `buffer.memory` before the first batch is sent.
     full: Cell<bool>,
-    /// Why nothing can be sent any more.
+    /// The fatal error that prevents all further sends.
     fatal: RefCell<Option<Error>>,
-    /// Why nothing can be sent at the moment.
+    /// The transient errors that currently delay sends.
     troubles: RefCell<Troubles>,
-    /// With a `transactional.id`.
+    /// Set if the producer has a `transactional.id`.
     transaction: Option<TransactionState>,
     counters: RefCell<ProducerCounters>,
 }
 
-/// A producer. Cheap to clone; belongs to the core on which it was made.
+/// A producer. Cheap to clone; bound to the core on which it was created.
 #[derive(Clone)]
 pub struct Producer {
     core: Rc<Core>,
@@ -219,10 +219,10 @@ impl Producer {
         Producer { _guard: Rc::new(Guard(core.clone())), core }
     }
 
-    /// As [`Producer::new`], from Kafka's keys. Warnings are logged.
+    /// As [`Producer::new`], from Kafka properties. Warnings are logged.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`] with the reference's sentence.
+    /// [`ErrorKind::Config`] with Apache Kafka's message.
     pub fn from_properties(runtime: &Runtime, properties: &Properties) -> Result<Producer> {
         let (config, warnings) = ProducerConfig::from_properties(properties)?;
         for warning in warnings {
@@ -234,15 +234,15 @@ impl Producer {
     /// Sends a record and waits for its acknowledgement.
     ///
     /// # Errors
-    /// Why it was not written; [`Error::may_have_been_written`] says whether it may be there all the same.
+    /// The send fails. [`Error::may_have_been_written`] reports whether the record may be in the log regardless.
     pub async fn send(&self, record: Record) -> Result<RecordMetadata> {
         self.enqueue(record).await?.await
     }
 
-    /// Gives a record its place in a batch; the acknowledgement comes with the [`Delivery`].
+    /// Appends a record to a batch. The [`Delivery`] completes with the acknowledgement.
     ///
     /// # Errors
-    /// When it found no place: nothing was or will be sent of it.
+    /// The record could not be appended to a batch, and will not be sent.
     pub async fn enqueue(&self, record: Record) -> Result<Delivery> {
         self.enqueue_ref(record.borrow_with(&record.header_refs())).await
     }
@@ -250,15 +250,14 @@ impl Producer {
     /// As [`Producer::enqueue`], for a record that borrows its bytes.
     ///
     /// # Errors
-    /// As there.
+    /// As [`Producer::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<Delivery> {
         let (sender, receiver) = oneshot::channel();
         self.place(record, Completion::Future(sender)).await?;
         Ok(Delivery(receiver))
     }
 
-    /// Gives a record its place in a batch; `callback` is called with the acknowledgement. Callbacks of a partition are
-    /// called in the order of the records.
+    /// Appends a record to a batch and calls `callback` with the result. A partition's callbacks run in record order.
     ///
     /// # Errors
     /// As [`Producer::enqueue`]; the callback is then not called.
@@ -278,10 +277,10 @@ impl Producer {
         self.place(record, Completion::Callback(Box::new(callback))).await
     }
 
-    /// The partitions of a topic, which is made if the broker makes topics that are asked for.
+    /// The partitions of a topic. The topic is created if the broker auto-creates topics.
     ///
     /// # Errors
-    /// When it is not known in time.
+    /// The topic's metadata is not available within `max.block.ms`.
     #[boxed]
     pub async fn partitions_for(&self, topic: &str) -> Result<Topic> {
         let deadline = self.core.cluster.after_ms(self.core.config.max_block_ms);
@@ -297,7 +296,7 @@ impl Producer {
         self.core.troubles.borrow().refusal.clone()
     }
 
-    /// Lets everything leave that was given before, without lingering, and waits until it is settled.
+    /// Sends all enqueued records without lingering, and waits until each is acknowledged or has failed.
     pub async fn flush(&self) {
         let before = self.core.machine.borrow_mut().flush();
         self.core.wake.notify_one();
@@ -310,9 +309,8 @@ impl Producer {
         }
     }
 
-    /// Takes no more records, waits until all that were taken are settled, and closes the connections. With a broker that does not
-    /// answer that is `delivery.timeout.ms`; whoever has less time puts a timeout around it and drops the producer, and what
-    /// is not settled then fails.
+    /// Rejects new records, waits for the pending ones to complete, and closes the connections. With an unresponsive broker this takes
+    /// `delivery.timeout.ms`. To stop sooner, wrap the call in a timeout and drop the producer, which fails the pending records.
     #[boxed]
     pub async fn close(&self) {
         self.core.refusing.set(true);
@@ -414,7 +412,7 @@ impl Core {
         metadata.topic(topic).is_some_and(|topic| topic.partition(partition).is_some())
     }
 
-    /// Asks for metadata until the topic, with this partition, is known.
+    /// Requests metadata until it contains the topic and the given partition.
     #[boxed]
     async fn learn(&self, topic: &str, partition: Option<i32>, deadline: Tick) -> Result<()> {
         let name = topic.to_owned();
@@ -466,7 +464,7 @@ impl Core {
             return Ok(permit);
         }
         let deadline = deadline.unwrap_or_else(|| self.cluster.after_ms(self.config.max_block_ms));
-        // Nothing lingers while somebody waits for room.
+        // Wake the sender: batches do not linger while a send waits for memory.
         let acquire = self.memory.acquire(size);
         self.wake.notify_one();
         self.cluster.runtime().timeout_at(deadline, acquire).await.map_err(|_| {
@@ -481,7 +479,7 @@ impl Core {
         })
     }
 
-    /// Says of what has expired why it could not leave.
+    /// Adds the reason why an expired batch could not be sent to its error.
     fn explain(&self, settled: &mut Settled<Ticket>) {
         let leader = self.cluster.known_leader(&settled.topic, settled.partition);
         if let (Verdict::Failed { error, .. }, Some(cause)) =
@@ -491,7 +489,7 @@ impl Core {
         }
     }
 
-    /// Tells whoever waits for the records of a batch.
+    /// Completes the futures and callbacks of a batch's records.
     fn tell(&self, settled: Settled<Ticket>) {
         let Settled { topic, partition, tickets, verdict } = settled;
         if let (Verdict::Failed { error, .. }, Some(transaction)) = (&verdict, &self.transaction) {
@@ -525,7 +523,7 @@ impl Core {
     }
 }
 
-/// Of a batch in which single records are bad, those say what is wrong, and the others that they were beside them.
+/// The error for one record of a rejected batch. Invalid records get their own message, and the others a generic one.
 fn of_record(error: &Error, records: &[(i32, Option<String>)], index: usize) -> Error {
     let Some(code) = error.code().filter(|_| !records.is_empty()) else { return error.clone() };
     let own = records.iter().find(|(bad, _)| usize::try_from(*bad) == Ok(index));

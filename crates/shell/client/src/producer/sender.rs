@@ -1,4 +1,4 @@
-//! The task that sends: it asks the machine what may leave, groups it by broker, and brings the answers back.
+//! The sender task. It drains ready batches from the state machine, groups them by broker, and handles the responses.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,25 +21,25 @@ use crate::net::cluster::Topics;
 use crate::net::routing::Target;
 use headwater_link::{Answer, Link};
 
-/// The highest version of Produce that names topics.
+/// The highest Produce version that uses topic names.
 const BY_NAME: i16 = 12;
-/// A pause after metadata was asked for in vain.
+/// The delay between metadata refreshes, and after a failed connection attempt.
 const METADATA_PAUSE_MS: u64 = 50;
-/// The longest pause before a batch goes to the leader that the old one has named. That one may hear of it a moment later.
+/// The maximum delay before a retry at a hinted new leader, which may learn of its election slightly after the old one.
 const NEW_LEADER_PAUSE_MS: u64 = 20;
 
-/// What goes on beside the task.
+/// The sender's connections and background requests in flight.
 #[derive(Default)]
 struct Busy {
-    /// Requests under way to each broker.
+    /// The number of in-flight requests per broker.
     requests: BTreeMap<i32, usize>,
     /// Brokers to which a connection is being made.
     connecting: BTreeSet<i32>,
     links: BTreeMap<i32, Link>,
     refreshing: bool,
-    /// When each broker last had something to take and when it took it, in milliseconds.
+    /// For each broker, when batches were last ready and when they were last drained, in milliseconds.
     latency: BTreeMap<i32, Latency>,
-    /// A producer id is being asked for.
+    /// Whether an InitProducerId request is in progress.
     identifying: bool,
 }
 
@@ -88,7 +88,7 @@ pub(super) async fn run(core: Rc<Core>) {
     core.cluster.close();
 }
 
-/// Sends all that may leave, as far as brokers are connected and have room.
+/// Sends all ready batches to the brokers that are connected and below their in-flight limit.
 fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
     let hurry = core.memory.waiting() > 0;
     loop {
@@ -135,7 +135,7 @@ fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
     }
 }
 
-/// Tells the partitioner where batches pile up, and which brokers take none.
+/// Updates the adaptive partitioner with queue lengths and broker availability.
 fn note_loads(core: &Core, busy: &Shared) {
     if !core.config.adaptive {
         return;
@@ -159,7 +159,7 @@ fn note_loads(core: &Core, busy: &Shared) {
     }
 }
 
-/// The open connection to a broker; otherwise one is being made.
+/// Returns the open connection to a broker, or starts connecting.
 fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
     let known = busy.borrow().links.get(&node).cloned();
     if let Some(link) = known.filter(|link| link.is_ready()) {
@@ -190,7 +190,7 @@ fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
     None
 }
 
-/// A broker cannot be reached: others may lead by now.
+/// Invalidates the cached leader of every partition that an unreachable broker led.
 fn forget_leaders(core: &Core, node: i32) {
     let mut metadata = core.cluster.inner.metadata.borrow_mut();
     let led: Vec<(String, i32)> = metadata
@@ -206,7 +206,7 @@ fn forget_leaders(core: &Core, node: i32) {
     }
 }
 
-/// Looks at the metadata again when it is as old as `metadata.max.age.ms`; gives when that will be.
+/// Refreshes the metadata if it has reached `metadata.max.age.ms`. Otherwise returns when it will.
 fn refresh_if_old(core: &Rc<Core>, busy: &Shared, now_ms: u64) -> Option<u64> {
     let metadata = core.cluster.inner.metadata.borrow();
     let old_at = metadata.updated_at_ms?.saturating_add(core.config.client.metadata_max_age_ms);
@@ -219,7 +219,7 @@ fn refresh_if_old(core: &Rc<Core>, busy: &Shared, now_ms: u64) -> Option<u64> {
     None
 }
 
-/// Asks for metadata, once at a time; `all` says that these are all topics that were written to.
+/// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers every topic written to.
 fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) {
     if std::mem::replace(&mut busy.borrow_mut().refreshing, true) {
         return;
@@ -244,7 +244,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
 }
 
 impl Core {
-    /// Asks for a producer id, once.
+    /// Sends one InitProducerId request.
     async fn ask_identity(&self, request: &InitProducerIdRequest, deadline: Tick) -> Result<Identity> {
         let link = self.cluster.route(&Target::Any, deadline).await?;
         let response = self.cluster.ask(&link, request, deadline).await?;
@@ -253,7 +253,7 @@ impl Core {
     }
 }
 
-/// Asks for a producer id until there is one.
+/// Requests a producer id, with retries.
 async fn identify(core: Rc<Core>, busy: Shared) {
     let deadline = core.cluster.after_ms(core.config.limits.delivery_timeout_ms);
     let request = InitProducerIdRequest {
@@ -284,7 +284,7 @@ async fn identify(core: Rc<Core>, busy: Shared) {
     core.wake.notify_one();
 }
 
-/// Sends one request and has its answer brought back.
+/// Sends one Produce request and spawns a task that handles its response.
 fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<Sent>) {
     let receiver = match begin(core, link, &batches) {
         Ok(receiver) => receiver,
@@ -332,7 +332,7 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
 
 enum Begun {
     Answered(oneshot::Receiver<headwater_link::Result<Answer>>),
-    /// With `acks=0`: settled when the system has taken it, so that memory and requests in flight have their bounds too.
+    /// With `acks=0`, a request completes once it is written to the socket, so the limits on memory and in-flight requests still apply.
     Unanswered(oneshot::Receiver<headwater_link::Result<()>>),
 }
 
@@ -399,7 +399,7 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
         let outcome = match answers.remove(&(sent.topic.clone(), sent.partition)) {
             Some(answer) => outcome_of(core, sent, answer),
             None => {
-                // A topic that was made again under its name in the meantime is answered under an id that is forgotten.
+                // If the topic was recreated meanwhile, the response has a topic id that is no longer cached.
                 core.cluster.lost(&Target::Leader(sent.topic.clone(), sent.partition));
                 Outcome::Lost(Error::new(ErrorKind::Disconnected, "the response does not name the partition"))
             }
@@ -453,7 +453,7 @@ fn settle(core: &Core, sent: &Sent, outcome: Outcome) {
     let place = (sent.topic.as_str(), sent.partition);
     let attempts = core.machine.borrow().attempts(place, sent.id).max(1);
     let mut wait = core.config.client.retry_backoff.after(attempts, random);
-    // Such a refusal leaves a leader known only if it names a newer one (KIP-951).
+    // After NOT_LEADER_OR_FOLLOWER, a leader is known only if the response named a newer one (KIP-951).
     if matches!(&outcome, Outcome::Refused { error, .. } if error.is(ErrorCode::NotLeaderOrFollower))
         && core.cluster.known_leader(&sent.topic, sent.partition).is_some()
     {

@@ -1,20 +1,20 @@
-//! The two protocols of transactions.
+//! The two versions of the transaction protocol.
 //!
 //! | | first | second (KIP-890) |
 //! | --- | --- | --- |
-//! | spoken when | `transaction.version` is 0 or 1, or not known | it is 2 |
-//! | a partition is added by | AddPartitionsToTxn, before its first batch leaves | Produce |
+//! | used when | `transaction.version` is 0, 1 or unknown | it is 2 |
+//! | a partition is added by | AddPartitionsToTxn, before its first batch is sent | Produce |
 //! | a group's offsets are added by | AddOffsetsToTxn | TxnOffsetCommit |
-//! | the epoch grows | when something went wrong | with every EndTxn |
+//! | the epoch is bumped | after a failure | with every EndTxn |
 //!
-//! A transaction keeps the protocol with which it began. When `transaction.version` is raised while the producer lives, an epoch of
-//! its own separates the first transaction of the second protocol from those before it.
+//! A transaction keeps the protocol with which it began. If `transaction.version` is raised while the producer runs, the producer bumps
+//! its epoch before its first transaction with the second protocol.
 
 use std::ops::RangeInclusive;
 
 use crate::net::cluster::Cluster;
 
-/// See the module.
+/// The version of the transaction protocol.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum TransactionProtocol {
     #[default]
@@ -23,7 +23,7 @@ pub(super) enum TransactionProtocol {
 }
 
 impl TransactionProtocol {
-    /// What the cluster has finalized, as far as its brokers have said.
+    /// The protocol for the finalized `transaction.version` that the brokers have reported.
     pub(super) fn of(cluster: &Cluster) -> TransactionProtocol {
         match cluster.finalized_level("transaction.version") {
             ..=1 => TransactionProtocol::First,
@@ -38,17 +38,17 @@ impl TransactionProtocol {
         }
     }
 
-    /// Versions of Produce.
+    /// The Produce versions of this protocol.
     pub(super) fn produce(self) -> RangeInclusive<i16> {
         self.since(12)
     }
 
-    /// Versions of EndTxn.
+    /// The EndTxn versions of this protocol.
     pub(super) fn end(self) -> RangeInclusive<i16> {
         self.since(5)
     }
 
-    /// Versions of TxnOffsetCommit.
+    /// The TxnOffsetCommit versions of this protocol.
     pub(super) fn commit_offsets(self) -> RangeInclusive<i16> {
         self.since(5)
     }

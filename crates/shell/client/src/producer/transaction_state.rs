@@ -1,4 +1,4 @@
-//! What a transactional producer knows of its transaction, and what it asks the coordinator.
+//! A producer's transaction state and its requests to the transaction coordinator.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,30 +24,30 @@ use crate::error::{Error, ErrorKind, Result, check};
 use crate::machine::producer::{Identity, Ready};
 use crate::net::routing::Target;
 
-/// The highest version of AddPartitionsToTxn for producers; brokers speak the later ones among themselves.
+/// The highest AddPartitionsToTxn version for clients. Later versions are for brokers only.
 const ADD_PARTITIONS: i16 = 3;
 
-/// How soon the coordinator is asked again whose last transaction is not quite over.
+/// The retry delay after CONCURRENT_TRANSACTIONS, while the previous transaction is still completing.
 const CONCURRENT_PAUSE: Duration = Duration::from_millis(10);
 
-/// See the module.
+/// The state of a transactional producer and its current transaction.
 pub(super) struct TransactionState {
     pub(super) id: String,
     timeout_ms: i32,
     protocol: Cell<TransactionProtocol>,
     identity: Cell<Identity>,
-    /// Partitions that the coordinator knows of.
+    /// The partitions that have been added to the transaction.
     added: RefCell<BTreeSet<(String, i32)>>,
     is_adding: Cell<bool>,
-    /// The coordinator may have heard of the transaction.
+    /// Whether the transaction may have started at the coordinator.
     pub(super) has_begun: Cell<bool>,
-    /// Why it can only be aborted.
+    /// The error after which the transaction can only be aborted.
     failure: RefCell<Option<Error>>,
-    /// How the last transaction ended, or what was written of it, is not sure: the next one needs an epoch of its own.
+    /// Whether the next transaction needs a new epoch, because the outcome of the last one or of its writes is unknown.
     needs_epoch: Cell<bool>,
     /// A transaction that was dropped is being aborted.
     pub(super) is_ending: Cell<bool>,
-    /// One of these has changed.
+    /// Notified when `is_adding` or `is_ending` is cleared.
     pub(super) changed: Notify,
 }
 
@@ -76,8 +76,8 @@ impl TransactionState {
         self.protocol.get()
     }
 
-    /// Why a leader does not take a batch, or a group its offsets. In the second protocol an epoch that is over ends the transaction, and
-    /// only the transaction's coordinator knows whether the producer is fenced too.
+    /// Converts the error of a rejected batch or offset commit. With KIP-890 a stale epoch only ends the transaction, because only the
+    /// transaction coordinator knows whether the producer is also fenced.
     pub(super) fn refused(&self, error: Error) -> Error {
         if self.protocol() == TransactionProtocol::Second { abortable(error) } else { error }
     }
@@ -87,7 +87,7 @@ impl TransactionState {
         self.failure.borrow().clone().map_or(Ok(()), Err)
     }
 
-    /// The first failure counts.
+    /// Marks the transaction as failed. The first error is kept.
     pub(super) fn fail(&self, error: &Error) {
         self.failure.borrow_mut().get_or_insert_with(|| error.clone());
     }
@@ -100,7 +100,7 @@ impl TransactionState {
     }
 }
 
-/// The error that says what it means for the transaction: this one is over, and the producer goes on with the next one.
+/// Converts fencing errors and INVALID_TXN_STATE to TRANSACTION_ABORTABLE: the transaction has failed, but the producer may continue.
 pub(super) fn abortable(error: Error) -> Error {
     if !error.is_fenced() && !error.is(ErrorCode::InvalidTxnState) {
         return error;
@@ -116,7 +116,7 @@ impl Core {
             .ok_or_else(|| Error::new(ErrorKind::IllegalState, "the producer has no transactional.id"))
     }
 
-    /// Asks a coordinator until it agrees, refuses for good, or the deadline has passed.
+    /// Sends a request to a coordinator, with retries until it succeeds, fails permanently or the deadline passes.
     pub(super) async fn ask_coordinator<R: Request>(
         &self,
         target: &Target,
@@ -152,7 +152,7 @@ impl Core {
         self.cluster.attempts(R::API.row().name, deadline, attempt).await
     }
 
-    /// Gets the next epoch of the transactional id. With the identity of before it fails if that is not the newest one.
+    /// Gets a new epoch with InitProducerId. Fails if `before` is given and is not the current producer id and epoch.
     #[boxed]
     pub(super) async fn initialize(&self, before: Option<Identity>) -> Result<()> {
         let state = self.transaction()?;
@@ -181,7 +181,7 @@ impl Core {
         self.machine.borrow_mut().set_identity(identity);
     }
 
-    /// Whether the next transaction may begin.
+    /// Prepares the next transaction: finishes a pending abort and selects the protocol.
     #[boxed]
     pub(super) async fn prepare(&self) -> Result<()> {
         let state = self.transaction()?;
@@ -263,7 +263,7 @@ impl Core {
         let state = self.transaction()?;
         let error = Error::new(ErrorKind::Closed, "Failing batch since transaction was aborted");
         let given_up = self.machine.borrow_mut().fail_all(&error);
-        // Their sequence numbers are not sure any more.
+        // The sequence numbers are uncertain after failed batches.
         if !given_up.is_empty() || state.check().is_err() {
             state.needs_epoch.set(true);
         }
@@ -307,14 +307,14 @@ impl Core {
             Ok(_) => {}
             // The transactional id has expired.
             Err(error) if error.is(ErrorCode::InvalidProducerIdMapping) => {}
-            // No transaction is open in this epoch. InitProducerId tells whether the producer is fenced.
+            // No transaction is open in this epoch. InitProducerId shows whether the producer is fenced.
             Err(error) if is_first && (error.is(ErrorCode::InvalidTxnState) || error.is_fenced()) => {}
             Err(error) => return Err(error),
         }
         self.initialize(Some(state.identity())).await
     }
 
-    /// Which of these partitions may be written to in the transaction. The others are being added.
+    /// Returns the ready partitions that the transaction may write to, and starts adding the others.
     pub(super) fn added(self: &Rc<Self>, ready: Vec<Ready>) -> Vec<Ready> {
         let Some(state) = &self.transaction else { return ready };
         if state.protocol() == TransactionProtocol::Second {
@@ -366,7 +366,7 @@ impl Core {
         let deadline = self.cluster.after_ms(self.config.limits.delivery_timeout_ms);
         self.ask_coordinator(&target, &request, 0..=ADD_PARTITIONS, deadline, |answer| {
             let results = answer.results_by_topic_v3_and_below.iter().flat_map(|it| &it.results_by_partition);
-            // The others were not added because of the one that could not be.
+            // OPERATION_NOT_ATTEMPTED only means that another partition failed.
             let codes = results.map(|it| it.partition_error_code);
             codes.filter(|code| *code != ErrorCode::OperationNotAttempted.code()).try_for_each(check)
         })
@@ -374,7 +374,7 @@ impl Core {
         .map(drop)
     }
 
-    /// Of a transaction that can only be aborted nothing more leaves.
+    /// Fails all pending batches if the transaction can only be aborted.
     pub(super) fn give_up_failed(&self) {
         let Some(Err(error)) = self.transaction.as_ref().map(TransactionState::check) else { return };
         let given_up = self.machine.borrow_mut().fail_all(&error);

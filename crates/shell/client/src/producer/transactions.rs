@@ -1,7 +1,7 @@
-//! Transactions: records of several partitions, and the offsets of a group, that count all at once or never.
+//! Transactions: atomic writes of records to several partitions, together with a group's offsets.
 //!
-//! One at a time: a [`Transaction`] borrows its producer. One that is dropped before its end is aborted, and so is one in which a record
-//! could not be written; `commit` then says why. So it does of one that took longer than `transaction.timeout.ms`.
+//! A [`Transaction`] borrows its producer, so only one is open at a time. It is aborted if it is dropped, if a record cannot be
+//! written, or if it exceeds `transaction.timeout.ms`. In the last two cases `commit` returns the reason.
 //!
 //! ```no_run
 //! # use headwater_client::{Record, Result, producer::TransactionalProducer};
@@ -31,17 +31,17 @@ use crate::error::{Error, ErrorKind, Result, check};
 use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 
-/// A producer with a `transactional.id`, of which there is one at a time: the next one with this id fences it.
+/// A producer with a `transactional.id`. A newer producer with the same id fences it.
 pub struct TransactionalProducer {
     producer: Producer,
 }
 
 impl TransactionalProducer {
-    /// Reads Kafka's keys, with `transactional.id` and `transaction.timeout.ms`. Waits until the id is this producer's: what
-    /// another one with this id has left open is aborted.
+    /// Creates a producer from Kafka properties, including `transactional.id` and `transaction.timeout.ms`. Waits until it is
+    /// initialized, which aborts any open transaction of a previous producer with this id.
     ///
     /// # Errors
-    /// [`ErrorKind::Config`], or why the coordinator did not give an epoch.
+    /// [`ErrorKind::Config`], or the error of InitProducerId.
     pub async fn from_properties(runtime: &Runtime, properties: &Properties) -> Result<Self> {
         Self::from_settings(runtime, Settings::new(properties.clone())).await
     }
@@ -74,7 +74,7 @@ impl TransactionalProducer {
     /// Begins a transaction. Waits for the end of one that was dropped.
     ///
     /// # Errors
-    /// When the producer is fenced ([`Error::is_fenced`]): it can do nothing more. Otherwise it may be tried again.
+    /// A fenced producer ([`Error::is_fenced`]) is no longer usable. After other errors the call may be retried.
     pub async fn begin(&mut self) -> Result<Transaction<'_>> {
         self.producer.core.prepare().await?;
         Ok(Transaction { producer: &mut self.producer, is_over: false })
@@ -100,10 +100,10 @@ pub struct Transaction<'p> {
 }
 
 impl Transaction<'_> {
-    /// As [`Producer::send`]; the record counts once the transaction is committed.
+    /// As [`Producer::send`]. The record is visible to `read_committed` consumers after the commit.
     ///
     /// # Errors
-    /// As there. The transaction can then only be aborted.
+    /// As [`Producer::send`]. The transaction can then only be aborted.
     pub async fn send(&self, record: Record) -> Result<RecordMetadata> {
         self.enqueue(record).await?.await
     }
@@ -111,7 +111,7 @@ impl Transaction<'_> {
     /// As [`Producer::enqueue`]. The [`Delivery`] may be dropped: `commit` waits for all records.
     ///
     /// # Errors
-    /// As there, and why an earlier record could not be written.
+    /// As [`Producer::enqueue`], or the error of an earlier record.
     pub async fn enqueue(&self, record: Record) -> Result<Delivery> {
         self.place(self.producer.enqueue(record)).await
     }
@@ -119,7 +119,7 @@ impl Transaction<'_> {
     /// As [`Transaction::enqueue`], for a record that borrows its bytes.
     ///
     /// # Errors
-    /// As there.
+    /// As [`Transaction::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<Delivery> {
         self.place(self.producer.enqueue_ref(record)).await
     }
@@ -127,7 +127,7 @@ impl Transaction<'_> {
     /// As [`Producer::enqueue_all`].
     ///
     /// # Errors
-    /// As there, and why an earlier record could not be written.
+    /// As [`Producer::enqueue_all`], or the error of an earlier record.
     pub async fn enqueue_all(&self, records: &[RecordRef<'_>]) -> Result<Delivery> {
         self.place(self.producer.enqueue_all(records)).await
     }
@@ -135,7 +135,7 @@ impl Transaction<'_> {
     /// As [`Producer::partitions_for`].
     ///
     /// # Errors
-    /// As there.
+    /// As [`Producer::partitions_for`].
     pub async fn partitions_for(&self, topic: &str) -> Result<TopicMetadata> {
         self.producer.partitions_for(topic).await
     }
@@ -178,7 +178,7 @@ impl Transaction<'_> {
     /// ```
     ///
     /// # Errors
-    /// When the consumer is no member of its group any more, or the coordinator refuses. The transaction can then only be aborted.
+    /// The consumer is no longer a group member, or the coordinator rejects the offsets. The transaction can then only be aborted.
     pub async fn send_offsets(&self, group: &GroupMetadata, offsets: Offsets) -> Result<()> {
         let state = self.producer.core.transaction()?;
         state.check()?;
@@ -239,11 +239,11 @@ impl Transaction<'_> {
         .map(drop)
     }
 
-    /// Waits until everything is written, and makes it count.
+    /// Waits until all records are written, then commits the transaction.
     ///
     /// # Errors
-    /// Why a record could not be written, or the transaction not be committed: it is aborted then. Only where
-    /// [`Error::may_have_been_written`] says so the answer was lost, and it may have been committed.
+    /// A record or the commit failed, and the transaction is aborted. The exception is an error with [`Error::may_have_been_written`]:
+    /// a response was lost, and the transaction may have been committed.
     pub async fn commit(mut self) -> Result<()> {
         self.producer.flush().await;
         let core = self.producer.core.clone();
@@ -255,11 +255,11 @@ impl Transaction<'_> {
         core.commit_transaction().await
     }
 
-    /// Makes nothing of it count.
+    /// Aborts the transaction.
     ///
     /// # Errors
-    /// When the coordinator could not be asked: it aborts the transaction after `transaction.timeout.ms`, or when the
-    /// next one begins.
+    /// The request to the coordinator fails. The transaction is then aborted after `transaction.timeout.ms`, or when the next one
+    /// begins.
     pub async fn abort(mut self) -> Result<()> {
         self.is_over = true;
         self.producer.core.clone().abort_transaction().await
@@ -271,7 +271,7 @@ impl Drop for Transaction<'_> {
         if self.is_over {
             return;
         }
-        // The handle keeps the connections open for as long as it takes.
+        // The cloned handle keeps the connections open until the abort has finished.
         let producer = self.producer.clone();
         let Ok(state) = producer.core.transaction() else { return };
         state.is_ending.set(true);

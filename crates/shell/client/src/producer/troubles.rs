@@ -1,4 +1,4 @@
-//! What keeps batches from leaving: a record that expires, or finds no room, says so.
+//! The errors that currently prevent sending. They are reported as the cause when a record expires or gets no buffer memory.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use headwater_base::{PartitionIndex, TopicPartition};
 
 use crate::error::{Error, Result};
 
-/// The last failure of each thing that a batch needs. It is forgotten when the thing succeeds.
+/// The last error of each prerequisite for sending: producer id, metadata and connections. A success clears it.
 #[derive(Debug, Default)]
 pub(super) struct Troubles {
     identity: Option<Error>,
@@ -17,17 +17,17 @@ pub(super) struct Troubles {
 }
 
 impl Troubles {
-    /// A producer id was asked for.
+    /// Records the result of an InitProducerId request.
     pub(super) fn identified<T>(&mut self, outcome: &Result<T>) {
         self.identity = outcome.as_ref().err().cloned();
     }
 
-    /// Metadata was asked for.
+    /// Records the result of a Metadata request.
     pub(super) fn learned<T>(&mut self, outcome: &Result<T>) {
         self.metadata = outcome.as_ref().err().cloned();
     }
 
-    /// A connection to a broker was asked for.
+    /// Records the result of a connection attempt.
     pub(super) fn connected<T>(&mut self, node: i32, outcome: &Result<T>) {
         match outcome {
             Ok(_) => self.nodes.remove(&node),
@@ -35,7 +35,7 @@ impl Troubles {
         };
     }
 
-    /// A leader has responded for a batch of this partition, with an error or without.
+    /// Records a partition's result in a Produce response.
     pub(super) fn responded(&mut self, (topic, index): (&str, i32), error: Option<&Error>) {
         match error.filter(|error| error.retriable()) {
             Some(error) => {
@@ -46,7 +46,7 @@ impl Troubles {
         }
     }
 
-    /// Why nothing leaves for this leader; for one that is not known, why it is not.
+    /// The error that prevents sending to this leader, or with `None`, finding the leader.
     pub(super) fn of(&self, leader: Option<i32>) -> Option<&Error> {
         let leader = match leader {
             Some(leader) => self.nodes.get(&leader),

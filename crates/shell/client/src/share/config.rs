@@ -39,7 +39,7 @@ pub enum AcquireMode {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ShareConsumerConfig {
-    /// What all clients share.
+    /// Settings common to all clients.
     pub client: ClientConfig,
     /// `group.id`.
     pub group: String,

@@ -17,7 +17,7 @@ const DISABLED: &str = "The cluster does not support the share group protocol. T
                         the share group protocol enabled: kafka-features --bootstrap-server HOST:PORT upgrade --feature \
                         share.version=1";
 
-/// The delay after an error that the application is told of.
+/// The retry delay after an error that is reported to the application.
 const FATAL_RETRY_MS: u64 = 1_000;
 /// How long closing waits for the coordinator. After that the member's session times out there.
 const LEAVE_TIMEOUT_MS: u64 = 5_000;

@@ -71,18 +71,18 @@ struct Core {
     last_poll: Cell<Tick>,
     /// A response, an assignment or an error has arrived.
     changed: Notify,
-    /// The membership task has something to do.
+    /// Wakes the membership task.
     wake_membership: Notify,
 }
 
 #[derive(Default)]
 struct State {
     nodes: BTreeMap<i32, Node>,
-    /// Acquired, and not yet returned by a poll: at most one response of each broker.
+    /// Acquired records that no poll has returned yet: at most one response per broker.
     fetched: VecDeque<Arc<Acquired>>,
     /// The records of the last poll.
     current: Option<Arc<Acquired>>,
-    /// For the next poll.
+    /// The error that the next poll returns.
     error: Option<Error>,
     is_refreshing: bool,
     is_closing: bool,
@@ -321,7 +321,7 @@ impl Core {
         }
     }
 
-    /// Ends within `request.timeout.ms` for each request: acknowledgements are not retried.
+    /// Sends the queued acknowledgements and waits for the results. They are not retried, so `request.timeout.ms` bounds each request.
     async fn flush(self: &Rc<Self>) {
         self.send_requests(false);
         self.wait_until(|state| state.nodes.values().all(|node| !node.session.has_receivers())).await;

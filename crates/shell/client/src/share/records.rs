@@ -12,7 +12,7 @@ use crate::consumer::SharedRecord;
 use crate::error::{Result, check};
 use crate::machine::share::kind;
 
-/// Values of [`Slot::mark`] beside the acknowledge types.
+/// Values of [`Slot::mark`] other than the acknowledge types.
 const UNMARKED: i8 = -1;
 const SENT: i8 = -2;
 
@@ -56,7 +56,7 @@ pub(super) struct Acquired {
     pub slots: Vec<Slot>,
     /// Each partition with its part of `slots`.
     pub partitions: Vec<(TopicIdPartition, Range<usize>)>,
-    /// The application has them. Until then they are never accepted implicitly.
+    /// Whether the application has received the records. Until then they are never accepted implicitly.
     pub is_received: AtomicBool,
 }
 
@@ -72,7 +72,7 @@ impl ShareRecords {
         self.clone().into_iter()
     }
 
-    /// How many there are.
+    /// The number of records.
     #[must_use]
     pub fn len(&self) -> usize {
         self.acquired.slots.len()

@@ -31,9 +31,9 @@ const WITH_RENEWAL: i16 = 2;
 
 /// Gets the result of acknowledgements.
 pub(super) enum Receiver {
-    /// These slots of a poll's records.
+    /// Stores the result in these slots of a poll's records.
     Records(Arc<Acquired>, Vec<usize>),
-    /// Keeps a failure.
+    /// Stores the error code of a failed renewal.
     Renewal(Rc<Cell<ErrorCode>>),
 }
 
@@ -55,7 +55,7 @@ impl Receiver {
     }
 }
 
-/// What the consumer keeps for one broker.
+/// The consumer's state for one broker.
 #[derive(Default)]
 pub(super) struct Node {
     pub session: ShareSession<Receiver>,
@@ -64,7 +64,7 @@ pub(super) struct Node {
     failures: u32,
 }
 
-/// What a response without a top-level error brought.
+/// The contents of a response without a top-level error.
 #[derive(Default)]
 struct Outcome {
     acknowledge_results: BTreeMap<TopicIdPartition, ErrorCode>,

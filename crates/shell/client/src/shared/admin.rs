@@ -19,7 +19,7 @@ use crate::admin::{
 use crate::config::{ClientConfig, Role};
 use crate::error::Result;
 
-/// Settings of a [`SharedAdmin`]; what is not set is as Kafka's defaults have it.
+/// Settings of a [`SharedAdmin`]. Unset ones have Kafka's defaults.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the client"]
 pub struct AdminBuilder {
@@ -48,7 +48,7 @@ impl AdminBuilder {
     /// The client. It connects when it is first needed.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with the reference's sentence, [`crate::ErrorKind::IllegalState`] when the system gives no thread.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
     pub fn build(self) -> Result<SharedAdmin> {
         let config = self.config()?;
         let thread = self.options.thread_or_common()?;
@@ -57,7 +57,7 @@ impl AdminBuilder {
     }
 }
 
-/// The administrator of a cluster, on a [`ClientThread`](super::ClientThread); cheap to clone. All calls end after `default.api.timeout.ms`.
+/// An admin client on a [`ClientThread`](super::ClientThread); cheap to clone. All calls time out after `default.api.timeout.ms`.
 #[derive(Clone)]
 pub struct SharedAdmin {
     admin: Remote<Admin>,
@@ -70,12 +70,12 @@ impl fmt::Debug for SharedAdmin {
 }
 
 impl SharedAdmin {
-    /// Settings for an administrator of the cluster that these brokers belong to (`host:port`, several with commas).
+    /// A builder for an admin client with these bootstrap servers (comma-separated `host:port`).
     pub fn builder(bootstrap_servers: &str) -> AdminBuilder {
         AdminBuilder { options: Options::new(bootstrap_servers) }
     }
 
-    /// Runs code on the client's thread with the whole [`Admin`], for what has no method here.
+    /// Runs code with the underlying [`Admin`] on the client's thread, for operations that have no method here.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -89,7 +89,7 @@ impl SharedAdmin {
     /// The cluster's id, its brokers and its controller.
     ///
     /// # Errors
-    /// When no broker answers in time.
+    /// No broker responds in time.
     #[boxed(Send)]
     pub async fn describe_cluster(&self) -> Result<ClusterDescription> {
         self.run(async |admin| admin.describe_cluster(false).await.map(of_cluster)).await?
@@ -100,7 +100,7 @@ impl SharedAdmin {
     /// Creates a topic.
     ///
     /// # Errors
-    /// TOPIC_ALREADY_EXISTS, what else is wrong with it, or that no broker answers in time.
+    /// TOPIC_ALREADY_EXISTS, another error for the topic, or a timeout.
     #[boxed(Send)]
     pub async fn create_topic(&self, topic: NewTopic) -> Result<()> {
         self.run(async move |admin| only(admin.create_topics(vec![topic], false).await?).map(drop)).await?
@@ -109,17 +109,17 @@ impl SharedAdmin {
     /// Deletes a topic.
     ///
     /// # Errors
-    /// UNKNOWN_TOPIC_OR_PARTITION, or that no broker answers in time.
+    /// UNKNOWN_TOPIC_OR_PARTITION, or a timeout.
     #[boxed(Send)]
     pub async fn delete_topic(&self, name: &str) -> Result<()> {
         let names = vec![name.to_owned()];
         self.run(async move |admin| only(admin.delete_topics(&names).await?)).await?
     }
 
-    /// All topics but Kafka's own.
+    /// All topics except internal ones.
     ///
     /// # Errors
-    /// When no broker answers in time.
+    /// No broker responds in time.
     #[boxed(Send)]
     pub async fn list_topics(&self) -> Result<Vec<TopicListing>> {
         self.run(async |admin| admin.list_topics(false).await).await?
@@ -128,18 +128,17 @@ impl SharedAdmin {
     /// A topic's partitions with their leaders and replicas.
     ///
     /// # Errors
-    /// UNKNOWN_TOPIC_OR_PARTITION, or that no broker answers in time.
+    /// UNKNOWN_TOPIC_OR_PARTITION, or a timeout.
     #[boxed(Send)]
     pub async fn describe_topic(&self, name: &str) -> Result<TopicDescription> {
         let names = vec![name.to_owned()];
         self.run(async move |admin| only(admin.describe_topics(&names).await?)).await?
     }
 
-    /// Gives a topic more partitions, `total` with those that it has. Records with a key may go to other partitions from then
-    /// on.
+    /// Increases a topic's partition count to `total`. Keys may map to different partitions afterwards.
     ///
     /// # Errors
-    /// INVALID_PARTITIONS when it has as many or more, or that no broker answers in time.
+    /// INVALID_PARTITIONS if the topic already has at least `total` partitions, or a timeout.
     #[boxed(Send)]
     pub async fn create_partitions(&self, topic: &str, total: i32) -> Result<()> {
         let wanted = vec![NewPartitions { topic: topic.to_owned(), total, assignments: None }];
@@ -149,7 +148,7 @@ impl SharedAdmin {
     /// A topic's configuration, defaults included.
     ///
     /// # Errors
-    /// UNKNOWN_TOPIC_OR_PARTITION, or that no broker answers in time.
+    /// UNKNOWN_TOPIC_OR_PARTITION, or a timeout.
     #[boxed(Send)]
     pub async fn topic_config(&self, topic: &str) -> Result<Vec<ConfigEntry>> {
         let asked = vec![(ConfigResource::new(ResourceType::Topic, topic), None)];
@@ -160,10 +159,10 @@ impl SharedAdmin {
         .await?
     }
 
-    /// Sets keys of a topic's configuration; `None` takes one back to its default. Other keys stay.
+    /// Changes settings of a topic; `None` reverts a setting to its default. Other settings are unchanged.
     ///
     /// # Errors
-    /// INVALID_CONFIG with what is wrong, or that no broker answers in time. Then nothing has changed.
+    /// INVALID_CONFIG with the reason, in which case nothing has changed, or a timeout.
     #[boxed(Send)]
     pub async fn set_topic_config(&self, topic: &str, entries: &[(&str, Option<&str>)]) -> Result<()> {
         let change = |(name, value): &(&str, Option<&str>)| AlterConfig {
@@ -179,7 +178,7 @@ impl SharedAdmin {
     /// Offsets of partitions: the first, the last, or by time.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Closed`] when the client's thread has ended; what is wrong with a partition is in its place.
+    /// [`crate::ErrorKind::Closed`] when the client's thread has ended. Each partition has its own result.
     #[boxed(Send)]
     pub async fn list_offsets(
         &self,
@@ -194,7 +193,7 @@ impl SharedAdmin {
     /// The groups of all brokers.
     ///
     /// # Errors
-    /// When a broker does not answer in time.
+    /// A broker does not respond in time.
     #[boxed(Send)]
     pub async fn list_groups(&self) -> Result<Vec<GroupListing>> {
         self.run(async |admin| {
@@ -204,10 +203,10 @@ impl SharedAdmin {
         .await?
     }
 
-    /// A consumer group of either protocol: its state and its members with what they read.
+    /// Describes a consumer group of either protocol: its state, members and assignments.
     ///
     /// # Errors
-    /// GROUP_ID_NOT_FOUND, or that its coordinator does not answer in time.
+    /// GROUP_ID_NOT_FOUND, or a timeout.
     #[boxed(Send)]
     pub async fn describe_group(&self, group: &str) -> Result<ConsumerGroupDescription> {
         let groups = vec![group.to_owned()];
@@ -254,7 +253,7 @@ impl SharedAdmin {
     /// Sets committed offsets of a group that has no members.
     ///
     /// # Errors
-    /// The first that is refused, such as UNKNOWN_MEMBER_ID for a group with members.
+    /// The error of the first rejected offset, such as UNKNOWN_MEMBER_ID for a group with members.
     #[boxed(Send)]
     pub async fn alter_group_offsets(
         &self,
@@ -272,7 +271,7 @@ impl SharedAdmin {
     /// Deletes a group that has no members, with its offsets.
     ///
     /// # Errors
-    /// NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, or that its coordinator does not answer in time.
+    /// NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, or a timeout.
     #[boxed(Send)]
     pub async fn delete_group(&self, group: &str) -> Result<()> {
         let groups = vec![group.to_owned()];

@@ -10,8 +10,8 @@ use crate::error::Result;
 use crate::producer::{ProducerConfig, TransactionalProducer};
 use crate::{Admin, Consumer, Producer, Runtime};
 
-/// The settings that the clients of one cluster have in common. Files (trust store, key store, those of `config.providers`)
-/// are read once, so a builder made from it does no IO. Clients that use the login of the properties share its OAuth tokens.
+/// The settings that the clients of one cluster have in common. Files (trust store, key store, those of `config.providers`) are read
+/// once, so a builder made from it does no IO. Clients that authenticate with the properties' credentials share OAuth tokens.
 ///
 /// ```no_run
 /// use headwater_client::config::{Credentials, Properties};
@@ -29,8 +29,8 @@ pub struct BaseConfig {
 }
 
 impl BaseConfig {
-    /// Parses the properties of admin clients, producers and consumers; each kind of client gets those that it knows. With a
-    /// SASL protocol the login may be left out, and each client then needs [`Credentials`].
+    /// Parses the properties of admin clients, producers and consumers; each kind of client gets those that it knows. With a SASL
+    /// protocol the properties may omit credentials, and each client then needs [`Credentials`].
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid common setting or a file that cannot be read.
@@ -40,7 +40,7 @@ impl BaseConfig {
         Ok(BaseConfig { options: Options { settings, thread: None } })
     }
 
-    /// The same configuration with these credentials in place of the login of the properties.
+    /// The same configuration with these credentials instead of those in the properties.
     #[must_use]
     pub fn login(mut self, credentials: Credentials) -> BaseConfig {
         self.options.settings.set_credentials(credentials);

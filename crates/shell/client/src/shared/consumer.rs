@@ -24,10 +24,10 @@ use crate::consumer::{
 use crate::error::Result;
 use crate::machine::metadata::Topic;
 
-/// How long a wait for the next record lasts before the consumer takes part in its group again.
+/// The timeout of each internal poll while waiting for the next record.
 const POLL: Duration = Duration::from_secs(1);
 
-/// Settings of a [`SharedConsumer`]; what is not set is as Kafka's defaults have it.
+/// Settings of a [`SharedConsumer`]. Unset ones have Kafka's defaults.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the consumer"]
 pub struct ConsumerBuilder {
@@ -37,17 +37,17 @@ pub struct ConsumerBuilder {
 common_settings!(ConsumerBuilder);
 
 impl ConsumerBuilder {
-    /// The group whose members share the partitions, and whose committed offsets say where to go on (`group.id`).
+    /// The consumer group, for partition assignment and committed offsets (`group.id`).
     pub fn group(self, id: &str) -> ConsumerBuilder {
         self.set("group.id", id)
     }
 
-    /// A name of its own for this member: after a restart it gets the same partitions back (`group.instance.id`).
+    /// A static member id, with which the consumer gets the same partitions after a restart (`group.instance.id`).
     pub fn instance_id(self, id: &str) -> ConsumerBuilder {
         self.set("group.instance.id", id)
     }
 
-    /// How the group agrees on who reads what (`group.protocol`).
+    /// The rebalance protocol (`group.protocol`).
     pub fn group_protocol(self, protocol: GroupProtocol) -> ConsumerBuilder {
         let name = match protocol {
             GroupProtocol::Classic => "classic",
@@ -84,7 +84,7 @@ impl ConsumerBuilder {
         self.set("isolation.level", name)
     }
 
-    /// The most records that one poll gives (`max.poll.records`).
+    /// The maximum number of records that one poll returns (`max.poll.records`).
     pub fn max_poll_records(self, records: usize) -> ConsumerBuilder {
         self.set("max.poll.records", records)
     }
@@ -107,8 +107,7 @@ impl ConsumerBuilder {
     /// The consumer. It connects when it is first needed.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with the reference's sentence, [`crate::ErrorKind::IllegalState`] when the system gives
-    /// no thread.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
     pub fn build(self) -> Result<SharedConsumer> {
         let config = self.config()?;
         let thread = self.options.thread_or_common()?;
@@ -133,7 +132,7 @@ impl fmt::Debug for SharedConsumer {
 }
 
 impl SharedConsumer {
-    /// Settings for a consumer of the cluster that these brokers belong to (`host:port`, several with commas).
+    /// A builder for a consumer with these bootstrap servers (comma-separated `host:port`).
     pub fn builder(bootstrap_servers: &str) -> ConsumerBuilder {
         ConsumerBuilder { options: Options::new(bootstrap_servers) }
     }
@@ -151,15 +150,15 @@ impl SharedConsumer {
     /// made later.
     ///
     /// # Errors
-    /// As [`SharedConsumer::subscribe`], and [`crate::ErrorKind::Config`] for an expression that cannot be read.
+    /// As [`SharedConsumer::subscribe`], and [`crate::ErrorKind::Config`] for an invalid expression.
     #[boxed(Send)]
     pub async fn subscribe_pattern(&mut self, pattern: &str) -> Result<()> {
         let pattern = pattern.to_owned();
         self.with("subscribe", async move |consumer| consumer.subscribe_pattern(&pattern)).await
     }
 
-    /// Who is told, on the client's thread, when partitions come and go. Partitions go only while the program waits for
-    /// records, so what it has taken is processed by then.
+    /// Sets the rebalance listener, which runs on the client's thread. Partitions are revoked only while the program waits for records,
+    /// so it has processed the earlier ones by then.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -167,7 +166,7 @@ impl SharedConsumer {
         self.consumer.ask("set_listener", async move |consumer| consumer.set_listener(listener)).await
     }
 
-    /// Reads these partitions and no others, without sharing them in a group.
+    /// Assigns exactly these partitions manually, without group membership.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -182,7 +181,7 @@ impl SharedConsumer {
         .await
     }
 
-    /// The partitions that are read now.
+    /// The currently assigned partitions.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -191,10 +190,10 @@ impl SharedConsumer {
         self.consumer.ask("assignment", async move |consumer| consumer.assignment()).await
     }
 
-    /// Waits for records, at most `timeout`; there are none when the time was over. Dropping the future loses nothing.
+    /// Waits up to `timeout` for records; the result is empty after a timeout. Dropping the future loses nothing.
     ///
     /// # Errors
-    /// As [`Consumer::poll`]. The next poll goes on.
+    /// As [`Consumer::poll`]. The consumer remains usable.
     pub async fn poll(&mut self, timeout: Duration) -> Result<ConsumerRecords> {
         self.poll_batch(timeout).await.map(ConsumerRecords::copy_of)
     }
@@ -249,7 +248,7 @@ impl SharedConsumer {
         ConsumerStream { consumer: self, fetching: None }
     }
 
-    /// Has the client's thread poll. What comes is unread until the program takes it.
+    /// Polls on the client's thread. The result is buffered until the program takes it.
     fn fetch(
         &self,
         timeout: Duration,
@@ -274,7 +273,7 @@ impl SharedConsumer {
         }
     }
 
-    /// Commits what the program has taken: all of it counts as processed.
+    /// Commits the offsets of all records that the program has received, which marks them as processed.
     ///
     /// # Errors
     /// As [`Consumer::commit`].
@@ -289,7 +288,7 @@ impl SharedConsumer {
         self.consumer.ask("commit", commit).await?
     }
 
-    /// The offset behind what the program has taken, of every partition: what [`super::SharedTransaction::send_offsets`] commits.
+    /// For each partition, the offset after the records that the program has received, for [`super::SharedTransaction::send_offsets`].
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -304,7 +303,7 @@ impl SharedConsumer {
         self.consumer.ask("positions", positions).await
     }
 
-    /// Who the consumer is to its group, for [`super::SharedTransaction::send_offsets`].
+    /// The consumer's group metadata, for [`super::SharedTransaction::send_offsets`].
     ///
     /// # Errors
     /// As [`Consumer::group_metadata`].
@@ -352,7 +351,7 @@ impl SharedConsumer {
         self.consumer.ask("position", position).await?
     }
 
-    /// Goes on at this offset.
+    /// Sets the next offset to read from a partition.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -362,7 +361,7 @@ impl SharedConsumer {
         self.with("seek", async move |consumer| consumer.seek(&partition, offset)).await
     }
 
-    /// Goes on at the first record; of all assigned partitions when none is named.
+    /// Seeks to the log start offset. An empty slice selects all assigned partitions.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -372,7 +371,7 @@ impl SharedConsumer {
         self.with("seek", async move |consumer| consumer.seek_to_beginning(&partitions)).await
     }
 
-    /// Goes on behind the last record; of all assigned partitions when none is named.
+    /// Seeks to the offset after the last record. An empty slice selects all assigned partitions.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -382,8 +381,8 @@ impl SharedConsumer {
         self.with("seek", async move |consumer| consumer.seek_to_end(&partitions)).await
     }
 
-    /// Gives nothing of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java it
-    /// pauses none.
+    /// Polls return no records of these partitions until they are resumed. **An empty slice pauses all assigned partitions**; in Java
+    /// it pauses none.
     ///
     /// # Errors
     /// As [`Consumer::seek`].
@@ -416,8 +415,7 @@ impl SharedConsumer {
         self.consumer.ask("committed", async move |consumer| consumer.committed(&partitions).await).await?
     }
 
-    /// How many offsets lie between the next record that the program gets and the end that it may read; `None` before both are
-    /// known.
+    /// The distance from the program's next record to the end offset for this isolation level; `None` until both are known.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -466,8 +464,8 @@ impl SharedConsumer {
         self.consumer.ask("counters", async move |consumer| consumer.counters()).await
     }
 
-    /// Runs code on the client's thread with the whole [`Consumer`], for what has no method here. Its positions are those of the
-    /// program: records that were polled and not taken are fetched again.
+    /// Runs code with the underlying [`Consumer`] on the client's thread, for operations that have no method here. Its positions are
+    /// those of the program: records that were polled and not taken are fetched again.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
@@ -478,7 +476,7 @@ impl SharedConsumer {
         self.with("run", async move |consumer| Ok(work(&consumer).await)).await
     }
 
-    /// Commits what the program has taken, if that is done automatically, and leaves the group.
+    /// Commits the received records if auto-commit is enabled, and leaves the group.
     ///
     /// # Errors
     /// As [`Consumer::unsubscribe`].
@@ -492,18 +490,17 @@ impl SharedConsumer {
         .await
     }
 
-    /// Commits what the program has taken, if that is done automatically, leaves the group and closes the connections, in 30
-    /// seconds at most.
+    /// Commits the received records if auto-commit is enabled, leaves the group and closes the connections. Takes at most 30 seconds.
     ///
     /// # Errors
-    /// When the commit fails; the consumer is closed all the same.
+    /// The commit fails. The consumer is closed regardless.
     #[boxed(Send)]
     pub async fn close(mut self) -> Result<()> {
         self.with("close", async move |consumer| consumer.end().await).await
     }
 
-    /// Changes what is read. Records that the program has not taken are given back first, so they are read again if their
-    /// partitions stay.
+    /// Runs an operation that changes the assignment or positions. It first rewinds to the records that the program has not taken, so
+    /// they are fetched again if their partitions stay assigned.
     pub(super) async fn with<T: Send + 'static>(
         &mut self,
         operation: &'static str,

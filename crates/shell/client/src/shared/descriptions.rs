@@ -1,4 +1,4 @@
-//! What [`SharedAdmin`](super::SharedAdmin) tells, in types that may grow with Kafka.
+//! The result types of [`SharedAdmin`](super::SharedAdmin). They may gain fields as Kafka does.
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_protocol::messages::consumer_group_describe_response as consumer;
@@ -17,9 +17,9 @@ use crate::machine::assignor::read_assignment;
 pub struct ClusterDescription {
     /// `cluster.id`.
     pub id: String,
-    /// Node id of the broker that answers for the controller, if there is one.
+    /// Node id of the broker that is reported as the controller, if any.
     pub controller: Option<i32>,
-    /// Its brokers.
+    /// The cluster's brokers.
     pub brokers: Vec<BrokerDescription>,
 }
 
@@ -27,23 +27,23 @@ pub struct ClusterDescription {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BrokerDescription {
-    /// Its node id.
+    /// The node id.
     pub id: i32,
-    /// Where clients find it.
+    /// The advertised host.
     pub host: String,
-    /// Where clients find it.
+    /// The advertised port.
     pub port: u16,
     /// `broker.rack`.
     pub rack: Option<String>,
 }
 
-/// A key of a configuration.
+/// One setting of a configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ConfigEntry {
-    /// The key.
+    /// The name of the setting.
     pub name: String,
-    /// Its value; `None` for one that the broker does not show.
+    /// The value; `None` if the broker does not disclose it.
     pub value: Option<String>,
     /// Whether it is the default.
     pub is_default: bool,
@@ -59,9 +59,9 @@ pub struct ConfigEntry {
 pub struct GroupListing {
     /// `group.id`.
     pub id: String,
-    /// Kafka's name of its state, such as `Stable`; empty when the broker is too old to tell.
+    /// The group state, such as `Stable`; empty if the broker is too old to report it.
     pub state: String,
-    /// Kafka's name of its type, such as `consumer`; empty when the broker is too old to tell.
+    /// The group type, such as `consumer`; empty if the broker is too old to report it.
     pub kind: String,
 }
 
@@ -71,13 +71,13 @@ pub struct GroupListing {
 pub struct ConsumerGroupDescription {
     /// `group.id`.
     pub id: String,
-    /// How its members agree.
+    /// The rebalance protocol.
     pub protocol: GroupProtocol,
-    /// Kafka's name of its state, such as `Stable`.
+    /// The group state, such as `Stable`.
     pub state: String,
-    /// Who assigns partitions.
+    /// The name of the partition assignor.
     pub assignor: String,
-    /// Its members.
+    /// The group's members.
     pub members: Vec<MemberDescription>,
 }
 
@@ -85,15 +85,15 @@ pub struct ConsumerGroupDescription {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemberDescription {
-    /// The id that the coordinator gave it.
+    /// The member id.
     pub id: String,
     /// `group.instance.id`.
     pub instance_id: Option<String>,
     /// `client.id`.
     pub client_id: String,
-    /// Where it connects from.
+    /// The client's host.
     pub host: String,
-    /// What it reads.
+    /// The assigned partitions.
     pub assignment: Vec<TopicPartition>,
 }
 

@@ -21,14 +21,14 @@ use crate::net::cluster::Cluster;
 use crate::net::group::GroupTimeouts;
 use crate::net::routing::Target;
 
-/// With the defaults of Kafka Connect.
+/// The timeout settings, with the defaults of Kafka Connect.
 const SESSION_TIMEOUT: Definition = int("session.timeout.ms", is("10000")).at_least(1.0);
 const HEARTBEAT_INTERVAL: Definition = int("heartbeat.interval.ms", is("3000")).at_least(1.0);
 const REBALANCE_TIMEOUT: Definition = int("rebalance.timeout.ms", is("60000")).at_least(1.0);
-/// How long leaving may take.
+/// The timeout for leaving the group.
 const LEAVE_MS: u64 = 5_000;
 
-/// Settings of a [`GroupMember`]. `set` takes the keys of an admin client, and the three that have a method here.
+/// Settings of a [`GroupMember`]. `set` accepts admin client settings, and the three that have a method here.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the member"]
 pub struct GroupMemberBuilder {
@@ -173,7 +173,7 @@ pub struct GroupMember {
     stop: oneshot::Sender<()>,
     /// Completes when the task has ended.
     left: Option<oneshot::Receiver<Result<()>>>,
-    /// Keeps the thread.
+    /// Keeps the client thread alive.
     _thread: ClientThread,
 }
 
@@ -184,7 +184,7 @@ impl fmt::Debug for GroupMember {
 }
 
 impl GroupMember {
-    /// Settings for a member of a group of the cluster that these brokers belong to (`host:port`, several with commas).
+    /// A builder for a group member with these bootstrap servers (comma-separated `host:port`).
     pub fn builder(bootstrap_servers: &str, group: &str, protocol_type: &str) -> GroupMemberBuilder {
         GroupMemberBuilder::new(Options::new(bootstrap_servers), group, protocol_type)
     }
@@ -192,8 +192,8 @@ impl GroupMember {
     /// Joins if that is due, and waits for the next event. Dropping the future loses no event.
     ///
     /// # Errors
-    /// What the coordinator refuses, such as a missing permission or a protocol that the other members do not support. The next
-    /// call tries again. An unreachable coordinator is no error: the call keeps waiting.
+    /// The coordinator's error, such as a missing permission or a protocol that the other members do not support. The next call
+    /// retries. An unreachable coordinator is not an error: the call keeps waiting.
     pub async fn next(&mut self) -> Result<GroupEvent> {
         while let Some(left) = &mut self.left {
             let changed = self.shared.wake_handle.notified();
@@ -207,8 +207,8 @@ impl GroupMember {
         Err(Error::closed())
     }
 
-    /// Completes the rebalance of a [`GroupEvent::Elected`] with the assignment of each member id. A member that is left out gets
-    /// an empty one. It has no effect if the group has moved on; the next events tell.
+    /// Completes the rebalance of a [`GroupEvent::Elected`] with the assignment of each member id. A member that is left out gets an
+    /// empty one. It has no effect if that generation has ended, which the next events report.
     pub fn assign(
         &self,
         generation: &super::Generation,
@@ -236,7 +236,7 @@ impl GroupMember {
     /// Leaves the group, so that the others rebalance at once.
     ///
     /// # Errors
-    /// If the coordinator could not be told within five seconds. It then removes the member after the session timeout.
+    /// LeaveGroup did not succeed within five seconds. The coordinator then removes the member after the session timeout.
     pub async fn leave(self) -> Result<()> {
         drop(self.stop);
         self.left.ok_or_else(Error::closed)?.await.map_err(|_| Error::closed())?

@@ -76,10 +76,10 @@ pub use crate::machine::member::custom::{Generation, GroupEvent, MemberMetadata}
 
 type Job = Box<dyn FnOnce(&Runtime) + Send>;
 
-/// How many calls wait for the thread at most.
+/// The maximum number of calls queued for the thread.
 const MAX_JOBS: usize = 1_024;
 
-/// A thread for clients. It ends when the last handle, and the last client made with one, is gone; what is under way then fails.
+/// A thread that runs clients. It ends when its last handle and its last client are dropped; operations in progress then fail.
 #[derive(Clone)]
 pub struct ClientThread {
     jobs: mpsc::Sender<Job>,
@@ -97,14 +97,14 @@ impl fmt::Debug for ClientThread {
     }
 }
 
-/// The thread of all clients that were given no other. It stays until the process ends.
+/// The default client thread. It runs until the process ends.
 static COMMON: Mutex<Option<ClientThread>> = Mutex::new(None);
 
 impl ClientThread {
     /// The thread that all clients of the process share, unless they are given another.
     ///
     /// # Errors
-    /// [`ErrorKind::IllegalState`] when the system gives none.
+    /// [`ErrorKind::IllegalState`] if the thread cannot be started.
     pub fn common() -> Result<ClientThread> {
         let mut common = COMMON.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(thread) = common.as_ref().filter(|thread| !thread.jobs.is_closed()) {
@@ -115,7 +115,7 @@ impl ClientThread {
         Ok(common.insert(thread).clone())
     }
 
-    /// No thread of its own, but the executor of the calling task: for programs under [`crate::run`].
+    /// Runs clients on the calling task's executor instead of a new thread, for programs under [`crate::run`].
     #[must_use]
     pub fn on(runtime: &Runtime) -> ClientThread {
         let (jobs, waiting) = mpsc::channel(MAX_JOBS);
@@ -126,14 +126,14 @@ impl ClientThread {
     /// Starts a thread of this name.
     ///
     /// # Errors
-    /// When the system gives none.
+    /// The thread cannot be started.
     pub fn start(name: &str) -> io::Result<ClientThread> {
         let (jobs, waiting) = mpsc::channel(MAX_JOBS);
         RealGround::start_beside(name, RealConfig { data_cores: 1 }, move |runtime| serve(runtime, waiting))?;
         Ok(ClientThread { jobs })
     }
 
-    /// Runs `work` on the thread and gives its result. A future that is dropped leaves the work running to its end.
+    /// Runs `work` on the thread and returns its result. Dropping the future does not cancel the work.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] when the thread has ended.
@@ -146,7 +146,7 @@ impl ClientThread {
         let job: Job = Box::new(move |runtime| {
             let work = work(runtime.clone());
             runtime.spawn_detached("client-thread", async move {
-                // Whoever asked may have lost interest.
+                // The caller may have dropped its future.
                 let _ = sender.send(work.await);
             });
         });
@@ -154,7 +154,7 @@ impl ClientThread {
         receiver.await.map_err(|_| Error::closed())
     }
 
-    /// Begins a task on the thread, without waiting; fails when too much waits already.
+    /// Spawns a task on the thread without waiting. Fails if the queue is full.
     fn begin<F: Future<Output = ()> + 'static>(
         &self,
         task: impl FnOnce(Runtime) -> F + Send + 'static,

@@ -1,4 +1,4 @@
-//! A borrowed record on its way to the client thread: all its parts in one allocation.
+//! A borrowed record copied into one allocation, for transfer to the client thread.
 
 use std::ops::Range;
 
@@ -51,7 +51,7 @@ impl PackedRecord {
         self.headers.iter().map(header).collect()
     }
 
-    /// `headers` are those of [`PackedRecord::header_refs`].
+    /// Borrows the record, with the `headers` from [`PackedRecord::header_refs`].
     pub(super) fn borrow_with<'a>(&'a self, headers: &'a [Header<'a>]) -> RecordRef<'a> {
         RecordRef {
             topic: str::from_utf8(self.part(&self.topic)).expect("these bytes were copied from a str"),

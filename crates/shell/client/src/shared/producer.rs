@@ -20,19 +20,19 @@ use crate::config::Properties;
 use crate::error::{Error, Result};
 use crate::producer::{Producer, ProducerConfig, ProducerCounters, Record, RecordMetadata, RecordRef};
 
-/// Who has to have a record before it counts as written (`acks`).
+/// The replicas that must acknowledge a record (`acks`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Acks {
-    /// All replicas that are in sync; with Headwater on disk.
+    /// All in-sync replicas. Headwater acknowledges once the record is on disk.
     All,
     /// The leader alone. Idempotence is off then.
     Leader,
-    /// Nobody: no error is seen, and no offset.
+    /// No acknowledgement: the producer receives neither errors nor offsets.
     None,
 }
 
-/// Settings of a [`SharedProducer`]; what is not set is as Kafka's defaults have it.
+/// Settings of a [`SharedProducer`]. Unset ones have Kafka's defaults.
 #[derive(Clone, Debug)]
 #[must_use = "`build` makes the producer"]
 pub struct ProducerBuilder {
@@ -42,7 +42,7 @@ pub struct ProducerBuilder {
 common_settings!(ProducerBuilder);
 
 impl ProducerBuilder {
-    /// Who has to have a record before it counts as written (`acks`).
+    /// The replicas that must acknowledge a record (`acks`).
     pub fn acks(self, acks: Acks) -> ProducerBuilder {
         let name = match acks {
             Acks::All => "all",
@@ -62,7 +62,7 @@ impl ProducerBuilder {
         self.set("linger.ms", linger.as_millis())
     }
 
-    /// The size of a batch that waits no longer (`batch.size`).
+    /// The size at which a batch is sent without lingering (`batch.size`).
     pub fn batch_bytes(self, bytes: usize) -> ProducerBuilder {
         self.set("batch.size", bytes)
     }
@@ -85,19 +85,18 @@ impl ProducerBuilder {
     /// The producer. It connects when it is first needed.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with the reference's sentence, [`crate::ErrorKind::IllegalState`] when the system gives
-    /// no thread.
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
     pub fn build(self) -> Result<SharedProducer> {
         let config = self.config()?;
         SharedProducer::new(&self.options.thread_or_common()?, config)
     }
 }
 
-/// Why [`SharedProducer::try_enqueue`] did not take a record, which comes back.
+/// The error of [`SharedProducer::try_enqueue`], with the rejected record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TryEnqueueError {
-    /// Many records of its topic wait already.
+    /// The queue of the record's topic is full.
     Full(Record),
     /// The producer is closed.
     Closed(Record),
@@ -126,7 +125,7 @@ impl fmt::Display for TryEnqueueError {
 
 impl std::error::Error for TryEnqueueError {}
 
-/// Who waits for a record's fate. It is told once: when the record is settled, or finds no place.
+/// The sender of a record's result. It is used once: when the send completes, or when the record cannot be enqueued.
 pub(super) struct Waiting(oneshot::Sender<Result<RecordMetadata>>);
 
 impl Waiting {
@@ -135,13 +134,13 @@ impl Waiting {
         (Waiting(sender), SharedDelivery(receiver))
     }
 
-    /// What to call when the record is settled, and what when it finds no place: one of the two happens.
+    /// Returns one callback for a completed send and one for a failure to enqueue. Only one of them is called.
     pub(super) fn told(self) -> (impl FnOnce(Result<RecordMetadata>) + 'static, impl FnOnce(Error)) {
         let settled = Rc::new(Cell::new(Some(self.0)));
         let refused = Rc::clone(&settled);
         let tell = |waiting: &Cell<Option<oneshot::Sender<_>>>, outcome| {
             if let Some(waiting) = waiting.take() {
-                // Whoever sent it may have lost interest.
+                // The caller may have dropped the delivery.
                 let _ = waiting.send(outcome);
             }
         };
@@ -149,15 +148,15 @@ impl Waiting {
     }
 }
 
-/// What goes through a topic's lane.
+/// An entry in a topic's queue to the client thread.
 enum Item {
     Record(Box<Record>, Waiting),
     Packed(PackedRecord, Waiting),
-    /// All before it has its place in a batch.
+    /// A flush marker, signalled once all earlier records are in batches.
     Mark(oneshot::Sender<()>),
 }
 
-/// What the task that has the producer is asked.
+/// A command for the task that owns the producer.
 enum Command {
     Lane(mpsc::Receiver<Item>),
     Flush(oneshot::Sender<()>),
@@ -165,21 +164,21 @@ enum Command {
     Counters(oneshot::Sender<ProducerCounters>),
 }
 
-/// Records of a topic on their way to the thread.
+/// The capacity of each topic's queue, in records.
 const LANE: usize = 1_024;
-/// Commands on their way to the thread.
+/// The capacity of the command queue.
 const COMMANDS: usize = 64;
 
 struct Inner {
     commands: mpsc::Sender<Command>,
-    /// A lane for each topic: one that is not known, or full, holds up no other.
+    /// One queue per topic, so that an unknown topic or a full queue does not block other topics.
     lanes: Mutex<BTreeMap<String, mpsc::Sender<Item>>>,
-    /// Keeps the thread.
+    /// Keeps the client thread alive.
     _thread: ClientThread,
 }
 
-/// A producer on a [`ClientThread`], for tasks on any thread and executor. Cheap to clone. Records that one task sends to a
-/// topic are placed in that order. When the last handle is gone, what is not settled fails.
+/// A producer on a [`ClientThread`], for tasks on any thread and executor. Cheap to clone. Records that one task sends to a topic are
+/// batched in that order. Pending records fail when the last handle is dropped.
 #[derive(Clone)]
 pub struct SharedProducer {
     inner: Arc<Inner>,
@@ -191,7 +190,7 @@ impl fmt::Debug for SharedProducer {
     }
 }
 
-/// The acknowledgement of a record that is on its way. Dropping it does not take the record back.
+/// A future for a record's acknowledgement. Dropping it does not cancel the send.
 #[derive(Debug)]
 #[must_use = "the record's fate is told here"]
 pub struct SharedDelivery(oneshot::Receiver<Result<RecordMetadata>>);
@@ -206,7 +205,7 @@ impl Future for SharedDelivery {
 }
 
 impl SharedProducer {
-    /// Settings for a producer of the cluster that these brokers belong to (`host:port`, several with commas).
+    /// A builder for a producer with these bootstrap servers (comma-separated `host:port`).
     pub fn builder(bootstrap_servers: &str) -> ProducerBuilder {
         ProducerBuilder { options: Options::new(bootstrap_servers) }
     }
@@ -222,10 +221,10 @@ impl SharedProducer {
         Ok(SharedProducer { inner: Arc::new(inner) })
     }
 
-    /// As [`SharedProducer::new`], from Kafka's keys. Warnings are logged.
+    /// As [`SharedProducer::new`], from Kafka properties. Warnings are logged.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Config`] with the reference's sentence, and those of [`SharedProducer::new`].
+    /// [`crate::ErrorKind::Config`] with Apache Kafka's message; otherwise as [`SharedProducer::new`].
     pub fn from_properties(thread: &ClientThread, properties: &Properties) -> Result<SharedProducer> {
         let (config, warnings) = ProducerConfig::from_properties(properties)?;
         warn(warnings);
@@ -240,11 +239,11 @@ impl SharedProducer {
         self.enqueue(record).await?.await
     }
 
-    /// Hands a record over; waits only while its topic's lane is full. Whether it found room in `max.block.ms` and was
-    /// written comes with the delivery.
+    /// Enqueues a record, waiting only while its topic's queue is full. The delivery reports the result, including a `max.block.ms`
+    /// timeout.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Closed`]: nothing was or will be sent of it.
+    /// [`crate::ErrorKind::Closed`]. The record is not sent.
     pub async fn enqueue(&self, record: Record) -> Result<SharedDelivery> {
         let lane = self.lane(&record.topic).await?;
         let (waiting, delivery) = Waiting::new();
@@ -256,7 +255,7 @@ impl SharedProducer {
     /// client's thread.
     ///
     /// # Errors
-    /// As there.
+    /// As [`SharedProducer::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
         let lane = self.lane(record.topic).await?;
         let (waiting, delivery) = Waiting::new();
@@ -272,10 +271,10 @@ impl SharedProducer {
         self.command(Command::Counters).await
     }
 
-    /// Hands a record over if its topic's lane has room now.
+    /// Enqueues a record without waiting, if its topic's queue has room.
     ///
     /// # Errors
-    /// [`TryEnqueueError`] with the record: nothing was or will be sent of it.
+    /// [`TryEnqueueError`] with the record, which is not sent.
     pub fn try_enqueue(&self, record: Record) -> std::result::Result<SharedDelivery, TryEnqueueError> {
         let (lane, new) = self.lane_and_items(&record.topic);
         if let Some(items) = new
@@ -296,7 +295,7 @@ impl SharedProducer {
         }
     }
 
-    /// Lets everything leave that was handed over before, without lingering, and waits until it is settled.
+    /// Sends all enqueued records without lingering, and waits until each is acknowledged or has failed.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`].
@@ -333,7 +332,7 @@ impl SharedProducer {
         look(&mut self.inner.lanes.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A topic's lane; with the end that the thread has to serve, if it is a new one.
+    /// Returns a topic's queue. For a new queue, also returns the receiver to pass to the client thread.
     fn lane_and_items(&self, topic: &str) -> (mpsc::Sender<Item>, Option<mpsc::Receiver<Item>>) {
         self.lanes(|lanes| match lanes.get(topic) {
             Some(lane) => (lane.clone(), None),
@@ -348,7 +347,7 @@ impl SharedProducer {
     async fn lane(&self, topic: &str) -> Result<mpsc::Sender<Item>> {
         let (lane, new) = self.lane_and_items(topic);
         if let Some(items) = new {
-            // Others may use it already; their items wait in it. If this future is dropped now the lane is gone too.
+            // Other tasks may already be adding to the queue. The guard removes it if this future is dropped now.
             let guard = Forget { producer: self, topic, armed: Cell::new(true) };
             self.inner.commands.send(Command::Lane(items)).await.map_err(|_| Error::closed())?;
             guard.armed.set(false);
@@ -357,7 +356,7 @@ impl SharedProducer {
     }
 }
 
-/// Takes a lane back that nobody serves.
+/// A guard that removes a topic's queue if its receiver never reached the client thread.
 struct Forget<'a> {
     producer: &'a SharedProducer,
     topic: &'a str,
@@ -372,7 +371,7 @@ impl Drop for Forget<'_> {
     }
 }
 
-/// The task that has the producer.
+/// The task that owns the producer.
 async fn serve(
     producer: Producer,
     mut commands: mpsc::Receiver<Command>,
@@ -399,7 +398,7 @@ async fn serve(
     }
 }
 
-/// Places a topic's records, one after the other.
+/// Passes a topic's records to the producer in order.
 async fn lane(producer: Producer, mut items: mpsc::Receiver<Item>) {
     while let Some(item) = items.recv().await {
         match item {
@@ -433,7 +432,7 @@ mod tests {
         value
     }
 
-    /// Nobody listens there.
+    /// A producer whose bootstrap address has no listener.
     fn alone(thread: &ClientThread) -> SharedProducer {
         let given = properties([("bootstrap.servers", "127.0.0.1:1"), ("max.block.ms", "80")]);
         SharedProducer::from_properties(thread, &given).unwrap()
@@ -455,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn what_finds_no_place_is_told_and_holds_up_no_other_topic() {
+    fn a_record_that_cannot_be_enqueued_fails_without_blocking_other_topics() {
         let ground = RealGround::start(&RealConfig { data_cores: 1 }).unwrap();
         ground.block_on(|_| async move {
             let thread = ClientThread::start("test-client").unwrap();

@@ -52,13 +52,13 @@ impl ConsumerRecord {
         std::iter::from_fn(move || batch.pop_front()).map(|record| ConsumerRecord::copy_of(&record))
     }
 
-    /// Its topic and partition.
+    /// The record's topic and partition.
     #[must_use]
     pub fn topic_partition(&self) -> TopicPartition {
         TopicPartition { topic: self.topic.to_string(), partition: PartitionIndex(self.partition) }
     }
 
-    /// The value as text; what is not UTF-8 becomes replacement characters, and no value is the empty text.
+    /// The value as text. Invalid UTF-8 becomes replacement characters, and a null value becomes an empty string.
     #[must_use]
     pub fn text(&self) -> std::borrow::Cow<'_, str> {
         String::from_utf8_lossy(self.value.as_deref().unwrap_or_default())
@@ -71,7 +71,7 @@ impl ConsumerRecord {
     }
 }
 
-/// The records that one poll gave, in order within each partition.
+/// The records of one poll, in order within each partition.
 #[derive(Clone, Debug, Default)]
 pub struct ConsumerRecords(VecDeque<ConsumerRecord>);
 
@@ -80,24 +80,24 @@ impl ConsumerRecords {
         ConsumerRecords(ConsumerRecord::copy_all(batch).collect())
     }
 
-    /// How many there are.
+    /// The number of records.
     #[must_use]
     pub fn len(&self) -> usize {
         self.0.len()
     }
 
-    /// Whether the time was over before one came.
+    /// Whether there are no records, as after a poll timeout.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// The records, to look at.
+    /// Iterates over the records by reference.
     pub fn iter(&self) -> impl Iterator<Item = &ConsumerRecord> {
         self.0.iter()
     }
 
-    /// The same records, each partition's by themselves.
+    /// Groups the records by partition.
     #[must_use]
     pub fn by_partition(self) -> BTreeMap<TopicPartition, Vec<ConsumerRecord>> {
         let mut partitions: BTreeMap<_, Vec<ConsumerRecord>> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! A client that lives on a [`ClientThread`] and is asked from any other thread.
+//! A handle for calling a client on a [`ClientThread`] from any other thread.
 
 use std::any::Any;
 use std::future::Future;
@@ -16,13 +16,13 @@ type Job<T> = Box<dyn FnOnce(&Runtime, &Rc<T>) + Send>;
 type Work<T> = Box<dyn FnOnce(Rc<T>) -> LocalBoxFuture<'static, Output> + Send>;
 type Output = Box<dyn Any + Send>;
 
-/// Calls that wait for the client at most.
+/// The maximum number of calls queued for the client.
 const MAX_JOBS: usize = 256;
 
 /// The handle. The client is dropped when the last handle is.
 pub(super) struct Remote<T> {
     jobs: mpsc::Sender<Job<T>>,
-    /// Keeps the thread.
+    /// Keeps the client thread alive.
     _thread: ClientThread,
 }
 

@@ -1,4 +1,4 @@
-//! What the builders of all clients have in common.
+//! Options common to all client builders.
 
 use super::ClientThread;
 use crate::config::{Role, Settings, properties};
@@ -33,13 +33,13 @@ impl Options {
 macro_rules! common_settings {
     ($builder:ident) => {
         impl $builder {
-            /// Any of Kafka's keys, also those that have a method here.
+            /// Sets any Kafka setting by name, including those that have a method here.
             pub fn set(mut self, key: &str, value: impl std::fmt::Display) -> $builder {
                 self.options.settings.set(key, value.to_string());
                 self
             }
 
-            /// Many keys at once, such as those of a file.
+            /// Sets several settings at once, such as those of a properties file.
             pub fn set_all(self, properties: &$crate::config::Properties) -> $builder {
                 properties.iter().fold(self, |builder, (key, value)| builder.set(key, value))
             }
@@ -49,7 +49,7 @@ macro_rules! common_settings {
                 self.set("client.id", name)
             }
 
-            /// How long a broker may take to answer one request (`request.timeout.ms`).
+            /// How long a broker may take to respond to one request (`request.timeout.ms`).
             pub fn request_timeout(self, timeout: std::time::Duration) -> $builder {
                 self.set("request.timeout.ms", timeout.as_millis())
             }
@@ -72,7 +72,7 @@ macro_rules! common_settings {
 
 pub(super) use common_settings;
 
-/// Logs what a configuration says that has no effect.
+/// Logs the warnings about a configuration.
 pub(super) fn warn(warnings: Vec<String>) {
     for warning in warnings {
         tracing::warn!("{warning}");

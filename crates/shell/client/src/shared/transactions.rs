@@ -28,12 +28,12 @@ use crate::consumer::{GroupMetadata, Offsets};
 use crate::error::{Error, Result};
 use crate::producer::{Record, RecordMetadata, RecordRef, Transaction, TransactionalProducer};
 
-/// Steps of a transaction on their way to the thread.
+/// The capacity of a transaction's queue to the client thread.
 const STEPS: usize = 1_024;
 
 type Done = oneshot::Sender<Result<()>>;
 
-/// What happens in a transaction, in this order.
+/// An operation in a transaction. Operations run in queue order.
 enum Step {
     Record(Box<Record>, Waiting),
     Packed(PackedRecord, Waiting),
@@ -42,19 +42,19 @@ enum Step {
     Abort(Done),
 }
 
-/// A transaction is to begin. Its steps come afterwards; one whose steps end without a commit is aborted.
+/// A request to begin a transaction. The transaction is aborted if `steps` closes without a commit.
 struct Begin {
     steps: mpsc::Receiver<Step>,
     begun: Done,
 }
 
-/// A [`TransactionalProducer`] on a [`ClientThread`], for a task on any thread and executor. There is one at a time with its
-/// `transactional.id`: the next one fences it.
+/// A [`TransactionalProducer`] on a [`ClientThread`], for a task on any thread and executor. A newer producer with the same
+/// `transactional.id` fences it.
 pub struct SharedTransactionalProducer {
     begins: mpsc::Sender<Begin>,
-    /// Its other end goes when the connections are closed.
+    /// The sender is dropped when the producer has closed.
     closed: oneshot::Receiver<()>,
-    /// Keeps the thread.
+    /// Keeps the client thread alive.
     _thread: ClientThread,
 }
 
@@ -65,11 +65,11 @@ impl fmt::Debug for SharedTransactionalProducer {
 }
 
 impl ProducerBuilder {
-    /// A producer that writes in transactions (`transactional.id`). Waits until the id is this producer's: what another one with this
-    /// id has left open is aborted.
+    /// Builds a producer with this `transactional.id`. Waits until it is initialized, which aborts any open transaction of a previous
+    /// producer with this id.
     ///
     /// # Errors
-    /// As [`TransactionalProducer::from_properties`], and [`crate::ErrorKind::IllegalState`] when the system gives no thread.
+    /// As [`TransactionalProducer::from_properties`], and [`crate::ErrorKind::IllegalState`] if no thread can be started.
     #[boxed(Send + Sync)]
     pub async fn build_transactional(self, id: &str) -> Result<SharedTransactionalProducer> {
         let builder = self.set("transactional.id", id);
@@ -82,7 +82,7 @@ impl ProducerBuilder {
             let producer = TransactionalProducer::from_settings(&runtime, builder.options.settings).await;
             match producer {
                 Ok(producer) => {
-                    // Whoever asked may have lost interest: nothing begins then.
+                    // If the caller has dropped its future, no transaction begins and the producer closes.
                     let _ = made.send(Ok(()));
                     serve(producer, waiting).await;
                 }
@@ -98,7 +98,7 @@ impl SharedTransactionalProducer {
     /// As [`TransactionalProducer::begin`].
     ///
     /// # Errors
-    /// As there.
+    /// As [`TransactionalProducer::begin`].
     pub async fn begin(&mut self) -> Result<SharedTransaction<'_>> {
         let (sender, steps) = mpsc::channel(STEPS);
         let (begun, has_begun) = oneshot::channel();
@@ -110,7 +110,7 @@ impl SharedTransactionalProducer {
     /// Closes the connections.
     pub async fn close(self) {
         drop(self.begins);
-        // It is never sent: the task has ended.
+        // No value is ever sent. The channel closes when the task ends.
         let _ = self.closed.await;
     }
 }
@@ -132,16 +132,16 @@ impl SharedTransaction<'_> {
     /// As [`Transaction::send`].
     ///
     /// # Errors
-    /// As there. The transaction can then only be aborted.
+    /// As [`Transaction::send`]. The transaction can then only be aborted.
     pub async fn send(&self, record: Record) -> Result<RecordMetadata> {
         self.enqueue(record).await?.await
     }
 
-    /// Hands a record over; waits only while many others are on their way. Whether it found its place and was written comes with
-    /// the delivery, which may be dropped: `commit` waits for all records.
+    /// Enqueues a record, waiting only while the queue is full. The delivery reports the result and may be dropped, because `commit`
+    /// waits for all records.
     ///
     /// # Errors
-    /// [`crate::ErrorKind::Closed`]: nothing was or will be sent of it.
+    /// [`crate::ErrorKind::Closed`]. The record is not sent.
     pub async fn enqueue(&self, record: Record) -> Result<SharedDelivery> {
         let (waiting, delivery) = Waiting::new();
         self.steps.send(Step::Record(Box::new(record), waiting)).await.map_err(|_| Error::closed())?;
@@ -151,7 +151,7 @@ impl SharedTransaction<'_> {
     /// As [`SharedTransaction::enqueue`], for a record that borrows its bytes.
     ///
     /// # Errors
-    /// As there.
+    /// As [`SharedTransaction::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
         let (waiting, delivery) = Waiting::new();
         self.steps
@@ -164,16 +164,16 @@ impl SharedTransaction<'_> {
     /// As [`Transaction::send_offsets`], with [`super::SharedConsumer::group_metadata`] and [`super::SharedConsumer::positions`].
     ///
     /// # Errors
-    /// As there. The transaction can then only be aborted.
+    /// As [`Transaction::send_offsets`]. The transaction can then only be aborted.
     pub async fn send_offsets(&self, group: &GroupMetadata, offsets: Offsets) -> Result<()> {
         let group = group.clone();
         self.step(|done| Step::Offsets(group, offsets, done)).await
     }
 
-    /// As [`Transaction::commit`]. Dropping the future may leave the commit going on.
+    /// As [`Transaction::commit`]. The commit may continue after the future is dropped.
     ///
     /// # Errors
-    /// As there.
+    /// As [`Transaction::commit`].
     pub async fn commit(self) -> Result<()> {
         self.step(Step::Commit).await
     }
@@ -181,7 +181,7 @@ impl SharedTransaction<'_> {
     /// As [`Transaction::abort`].
     ///
     /// # Errors
-    /// As there.
+    /// As [`Transaction::abort`].
     pub async fn abort(self) -> Result<()> {
         self.step(Step::Abort).await
     }
@@ -193,11 +193,11 @@ impl SharedTransaction<'_> {
     }
 }
 
-/// The task that has the producer.
+/// The task that owns the producer.
 async fn serve(mut producer: TransactionalProducer, mut begins: mpsc::Receiver<Begin>) {
     while let Some(Begin { steps, begun }) = begins.recv().await {
         match producer.begin().await {
-            // Whoever asked may have lost interest: the steps have ended then.
+            // If the caller has dropped its future, `steps` is closed and the transaction is aborted.
             Ok(transaction) => {
                 let _ = begun.send(Ok(()));
                 take_steps(transaction, steps).await;

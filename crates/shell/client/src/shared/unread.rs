@@ -1,5 +1,5 @@
-//! What the client thread has polled and the program has not taken yet. A future that is dropped while it waits leaves its result
-//! here, so nothing is lost.
+//! Buffers the poll results that the program has not taken from the client thread yet. The result of a dropped future stays here, so
+//! nothing is lost.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -17,7 +17,7 @@ struct State {
     records: Batch,
     /// A step of a rebalance, or an error. There are no records then.
     other: Option<Result<ConsumerEvent>>,
-    /// How many polls have left something here.
+    /// The number of poll results stored so far.
     results: u64,
 }
 
@@ -31,7 +31,7 @@ impl Unread {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A permit, if nothing is here.
+    /// A permit to poll, if the buffer is empty.
     pub(super) fn permit(&self) -> Option<PollPermit> {
         let state = self.lock();
         (state.records.is_empty() && state.other.is_none()).then_some(PollPermit(state.results))
@@ -51,7 +51,7 @@ impl Unread {
         state.results += 1;
     }
 
-    /// All that is here; an empty batch if there is nothing.
+    /// Takes the buffered result; an empty batch if there is none.
     pub(super) fn take_event(&self) -> Result<ConsumerEvent> {
         let state = &mut *self.lock();
         state.other.take().unwrap_or_else(|| Ok(ConsumerEvent::Records(std::mem::take(&mut state.records))))

@@ -1,4 +1,4 @@
-//! Formats that can wait and that use headers, such as those of a schema registry.
+//! Asynchronous formats with access to headers, such as those of a schema registry.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -11,13 +11,13 @@ use crate::producer::Record;
 /// The headers of a record, in their order.
 pub type Headers = Vec<(String, Option<Vec<u8>>)>;
 
-/// What is being serialized or deserialized.
+/// Identifies the key or value that is being serialized or deserialized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Field<'a> {
     /// The record's topic.
     pub topic: &'a str,
-    /// Its key or its value.
+    /// Whether the field is the key or the value.
     pub part: Part,
 }
 
@@ -29,7 +29,7 @@ impl<'a> Field<'a> {
     }
 }
 
-/// Why a format has no result.
+/// An error of an asynchronous format.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FormatError {
     /// The data does not fit the format. Another attempt would fail too.
@@ -115,7 +115,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         AsyncTopic { name: Arc::from(name), key, value }
     }
 
-    /// Its name.
+    /// The topic name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name

@@ -22,20 +22,20 @@ pub trait Serializer<T: ?Sized> {
     /// The bytes of `value` in records of `topic`.
     ///
     /// # Errors
-    /// When the format cannot express it.
+    /// The format cannot represent the value.
     fn serialize(&self, topic: &str, value: &T) -> Result<Vec<u8>, Unfit>;
 }
 
-/// Turns the bytes of a key or a value into values. What is null in a record never comes here: it is `None` at once.
+/// Decodes the bytes of a key or a value. It is not called for null, which becomes `None`.
 pub trait Deserializer<T> {
     /// The value of `bytes` in a record of `topic`.
     ///
     /// # Errors
-    /// When they are not of this format.
+    /// The bytes are not valid in this format.
     fn deserialize(&self, topic: &str, bytes: &[u8]) -> Result<T, Unfit>;
 }
 
-/// Both ways.
+/// A format that both serializes and deserializes.
 pub trait Format<T>: Serializer<T> + Deserializer<T> + Send + Sync {}
 
 impl<T, F: Serializer<T> + Deserializer<T> + Send + Sync> Format<T> for F {}
@@ -84,7 +84,7 @@ impl Deserializer<String> for Text {
     }
 }
 
-/// As [`Text`]; what is not UTF-8 is read as replacement characters, as `StringDeserializer` does.
+/// As [`Text`], but invalid UTF-8 is read as replacement characters, like `StringDeserializer`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LossyText;
 

@@ -1,12 +1,11 @@
 //! Topics whose keys and values have a type.
 //!
-//! A [`TypedTopic`] knows how keys and values lie in its records: as [`Bytes`](format::Bytes), [`Text`](format::Text),
-//! [`Number`](format::Number)s in Java's form, [`Json`](format::Json) by way of serde, or in a format of one's own
-//! ([`Serializer`], [`Deserializer`]). It makes records for a [`Producer`](crate::Producer) and reads those of a
-//! [`Consumer`](crate::Consumer); a [`TypedProducer`] does the first by itself, a [`TypedStream`] the second. An
-//! [`AsyncTopic`] has formats that can wait and that use headers.
+//! A [`TypedTopic`] defines how keys and values are encoded: as [`Bytes`](format::Bytes), [`Text`](format::Text), Java-compatible
+//! [`Number`](format::Number)s, [`Json`](format::Json) through serde, or in a custom format ([`Serializer`], [`Deserializer`]). It
+//! encodes records for a [`Producer`](crate::Producer) and decodes those of a [`Consumer`](crate::Consumer); [`TypedProducer`] and
+//! [`TypedStream`] do so automatically. An [`AsyncTopic`] has asynchronous formats with access to headers.
 //!
-//! A record that cannot be read is an [`Unreadable`]: it says where it lies and has its bytes. Reading goes on behind it.
+//! A record that cannot be decoded becomes an [`Unreadable`] with its position and bytes. Reading continues after it.
 //!
 //! ```
 //! use headwater_client::typed::{TypedTopic, format::{Json, Text}};
@@ -70,26 +69,26 @@ pub struct TypedRecord<K, V> {
 /// Which part of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// Its key.
+    /// The record's key.
     Key,
-    /// Its value.
+    /// The record's value.
     Value,
 }
 
-/// A record that does not fit the types of its topic (`RecordDeserializationException`). It counts as read: whoever goes
-/// on skips it, whoever wants it again seeks to [`Unreadable::place`] and its offset.
+/// A record that does not match its topic's formats (`RecordDeserializationException`). It counts as consumed, so further reads skip
+/// it. To read it again, seek to [`Unreadable::place`] and its offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unreadable {
-    /// Which part of it does not fit.
+    /// The part that could not be decoded.
     pub part: Part,
-    /// Why.
+    /// The deserializer's error message.
     pub why: String,
-    /// The record with its bytes, for a topic of letters that could not be delivered.
+    /// The raw record, for example for a dead-letter topic.
     pub record: Box<OwnedRecord>,
 }
 
 impl Unreadable {
-    /// Its topic and partition.
+    /// The record's topic and partition.
     #[must_use]
     pub fn place(&self) -> TopicPartition {
         let partition = PartitionIndex(self.record.partition);
@@ -140,7 +139,7 @@ impl<K, V> TypedTopic<K, V> {
         TypedTopic { name: Arc::from(name), key: Arc::new(key), value: Arc::new(value) }
     }
 
-    /// Its name.
+    /// The topic name.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
@@ -149,7 +148,7 @@ impl<K, V> TypedTopic<K, V> {
     /// A record with key and value; partition, headers and timestamp may be set on it.
     ///
     /// # Errors
-    /// [`ErrorKind::Serialization`] when one of them cannot be written.
+    /// [`ErrorKind::Serialization`] if the key or the value cannot be serialized.
     pub fn record(&self, key: impl Borrow<K>, value: impl Borrow<V>) -> Result<Record> {
         self.record_of(Some(key.borrow()), Some(value.borrow()))
     }

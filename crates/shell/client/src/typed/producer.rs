@@ -40,7 +40,7 @@ impl<K, V> TypedProducer<K, V> {
         &self.topic
     }
 
-    /// The producer beneath.
+    /// The underlying producer.
     #[must_use]
     pub fn producer(&self) -> &Producer {
         &self.producer
@@ -55,7 +55,7 @@ impl<K, V> TypedProducer<K, V> {
         self.producer.send(record).await
     }
 
-    /// Gives a record its place in a batch.
+    /// Appends a record to a batch without waiting for its acknowledgement.
     ///
     /// # Errors
     /// As [`TypedTopic::record`] and [`Producer::enqueue`].

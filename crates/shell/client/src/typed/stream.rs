@@ -12,12 +12,12 @@ use super::{TypedRecord, TypedTopic, Unreadable};
 use crate::consumer::{Consumer, RecordStream};
 use crate::error::Error;
 
-/// Why there is no record this time.
+/// An error while reading a typed record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReadError {
     /// The consumer's error.
     Client(Error),
-    /// There is one that does not fit its topic's types. Asking for the next one skips it.
+    /// A record does not match its topic's formats. The next read continues after it.
     Unreadable(Unreadable),
 }
 
@@ -41,8 +41,7 @@ impl From<ReadError> for Error {
     }
 }
 
-/// The records of a [`TypedTopic`], one after the other; see [`RecordStream`] for what it promises. Records of other topics
-/// that the consumer reads are passed over.
+/// A stream of a [`TypedTopic`]'s records, with the guarantees of [`RecordStream`]. Records of the consumer's other topics are skipped.
 pub struct TypedStream<C, K, V> {
     records: RecordStream<C>,
     topic: TypedTopic<K, V>,
@@ -70,7 +69,7 @@ impl<K, V> TypedTopic<K, V> {
         TypedStream { records: consumer.stream(), topic: self.clone() }
     }
 
-    /// As [`TypedTopic::stream`], but the stream has the consumer.
+    /// As [`TypedTopic::stream`], but the stream owns the consumer.
     pub fn into_stream(&self, consumer: Consumer) -> TypedStream<Consumer, K, V> {
         TypedStream { records: consumer.into_stream(), topic: self.clone() }
     }
@@ -87,7 +86,7 @@ impl<C: Borrow<Consumer> + Unpin, K, V> TypedStream<C, K, V> {
         self.records.consumer()
     }
 
-    /// The consumer again, to close it.
+    /// Returns the consumer, for example to close it.
     pub fn into_consumer(self) -> C {
         self.records.into_consumer()
     }

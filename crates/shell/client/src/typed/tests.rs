@@ -1,4 +1,4 @@
-//! Records of typed topics, there and back, and those that do not fit.
+//! Tests of typed topics: round trips and serialization errors.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -40,7 +40,7 @@ fn every_format_reads_what_it_wrote() {
 }
 
 #[test]
-fn what_is_missing_is_none() {
+fn null_is_read_as_none() {
     let topic = TypedTopic::<String, i32>::new("t", Text, Number);
     let tombstone = topic.record_of(Some(&"k".to_owned()), None).unwrap();
     assert_eq!((tombstone.topic.as_str(), tombstone.value.is_none()), ("t", true));
@@ -50,7 +50,7 @@ fn what_is_missing_is_none() {
 }
 
 #[test]
-fn an_unreadable_record_says_where_it_is_and_keeps_its_bytes() {
+fn an_unreadable_record_has_its_position_and_bytes() {
     let topic = TypedTopic::<String, i32>::new("t", Text, Number);
     let value = topic.read(&fetched(Some(b"k"), Some(b"123")).record()).unwrap_err();
     assert_eq!(
@@ -70,7 +70,7 @@ fn an_unreadable_record_says_where_it_is_and_keeps_its_bytes() {
 }
 
 #[test]
-fn what_cannot_be_written_is_refused_before_it_is_sent() {
+fn a_serialization_error_occurs_before_sending() {
     let topic = TypedTopic::<i32, BTreeMap<Vec<u8>, u8>>::new("t", Number, Json);
     let error = topic.record(1, BTreeMap::from([(vec![1], 1)])).unwrap_err();
     assert_eq!((error.kind(), error.may_have_been_written()), (ErrorKind::Serialization, false));

@@ -1,5 +1,5 @@
-//! The assignors of the classic protocol against Apache Kafka's own classes on random groups
-//! (`conformance/clients/native/ClientAssign.java`), which also read what our members say of themselves.
+//! Compares the classic assignors with Apache Kafka's classes on random groups (`conformance/clients/native/ClientAssign.java`). Those
+//! classes also decode this client's subscriptions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -12,7 +12,7 @@ use headwater_client::machine::assignor::{Assignor, Member};
 const ASSIGNORS: [Assignor; 4] =
     [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
 
-/// Chance from a seed (SplitMix64).
+/// A seeded random number generator (SplitMix64).
 struct Rng(u64);
 
 impl Rng {
@@ -44,11 +44,11 @@ impl Group {
         let mut names: Vec<String> = self.topics.keys().cloned().collect();
         names.retain(|_| self.same || rng.below(3) > 0);
         if rng.below(8) == 0 && !self.same {
-            // Nobody knows it.
+            // A topic that does not exist.
             names.push("zz".to_owned());
         }
         if names.is_empty() {
-            // The reference's sticky assignors give partitions to members that are subscribed to nothing.
+            // Avoid empty subscriptions, because Kafka's sticky assignors give partitions to such members.
             names.push("a".to_owned());
         }
         names
@@ -83,7 +83,7 @@ impl Group {
 
     fn text(&self, out: &mut String) {
         writeln!(out, "group {}", self.assignor.name()).unwrap();
-        // As a leader does: what nobody asked for is not there.
+        // Omit topics without subscribers, as a group leader does.
         let wanted = |name: &&String| self.members.iter().any(|it| it.topics.contains(*name));
         for (name, count) in self.topics.iter().filter(|(name, _)| wanted(name)) {
             writeln!(out, "topic {name} {count}").unwrap();
@@ -96,7 +96,7 @@ impl Group {
         out.push_str("end\n");
     }
 
-    /// As the leader sees its members, through their bytes.
+    /// Computes the assignment from the encoded subscriptions, as a group leader does.
     fn shares(&self) -> Shares {
         let seen: Vec<Member> = self
             .members
@@ -120,7 +120,7 @@ impl Group {
         self.members.iter().map(line).collect()
     }
 
-    /// Most members read what they got; some have missed the round and come back with what they had.
+    /// Applies an assignment to most members. The others miss the rebalance and rejoin with their old partitions.
     fn take(&mut self, shares: &Shares, rng: &mut Rng) {
         self.generation += 1;
         let generation = self.generation;
@@ -154,7 +154,7 @@ fn rounds(seed: u64, count: usize) -> Vec<(Group, Shares)> {
     all
 }
 
-/// How far from even: the sum of the differences between all pairs.
+/// The imbalance of an assignment: the sum of the size differences between all pairs of members.
 fn unevenness(lines: &[&str]) -> usize {
     let sizes: Vec<usize> = lines.iter().map(|line| words(line).len()).collect();
     let pairs = sizes.iter().flat_map(|one| sizes.iter().map(move |other| one.abs_diff(*other)));
@@ -196,7 +196,7 @@ fn cooperative_members_get_nothing_that_another_still_reads() {
 
 /// A thousand members and ten thousand partitions: first all at once, then one more member.
 #[test]
-fn a_large_group_is_shared_out_quickly() {
+fn a_large_group_is_assigned_quickly() {
     let topics: BTreeMap<String, i32> = (0..100).map(|index| (format!("t{index:02}"), 100)).collect();
     for same in [true, false] {
         let member = |index: usize| {
@@ -255,7 +255,7 @@ fn reference_assigns_the_same() {
         let cost = |lines: &[&str]| (unevenness(lines), usize::MAX - kept(group, lines));
         let (our_cost, their_cost) = (cost(&ours), cost(&theirs));
         if group.assignor == Assignor::CooperativeSticky {
-            // What moves is given to nobody yet, so there is less to compare.
+            // Partitions that move are not assigned in this round, so the costs are not comparable.
             cooperative += 1;
             continue;
         }
@@ -266,13 +266,13 @@ fn reference_assigns_the_same() {
         better += usize::from(our_cost < their_cost);
     }
     assert!(theirs.next().is_none());
-    // Where members are subscribed to different topics, the fewest moves are a matter of luck for both.
+    // With differing subscriptions, neither implementation guarantees the fewest moves.
     let counts =
         format!("{equal} equal, {cooperative} cooperative, {better} better, {more_moves} with more moves");
     assert!(equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400, "{counts}");
 }
 
-/// The reference's jars; a failure when they are required and absent.
+/// The directory of Apache Kafka's jars. Panics if they are required and absent.
 fn jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),

@@ -38,7 +38,7 @@ struct World {
     assignors: Vec<String>,
     last: u64,
     given: u64,
-    /// What the shell reads.
+    /// The consumer's current assignment.
     owned: Vec<TopicPartition>,
 }
 
@@ -89,7 +89,7 @@ impl World {
         Vec::new()
     }
 
-    /// What the shell does in a poll, when nothing has to be committed.
+    /// Runs the rebalance steps of a consumer's poll, without committing offsets.
     fn poll(&mut self, now: u64) -> String {
         let mut said = Vec::new();
         loop {
@@ -105,7 +105,7 @@ impl World {
                     self.owned.retain(|key| target.contains(key));
                     self.given = number;
                     if !gone.is_empty() {
-                        // Its offsets are committed beside the poll.
+                        // The revoked partitions' offsets are committed in the background.
                         said.push(format!("gave up{}", show(&gone)));
                         break;
                     }

@@ -1,7 +1,7 @@
 //! Runs `testdata/consumer_member.txt`.
 //!
-//! Topics are `a`, `b`, …, whose ids are 1, 2, …; `known a b` says which names the shell knows (all of the first three at the
-//! beginning); partitions are written `a0`.
+//! Topics are `a`, `b`, …, with ids 1, 2, …. `known a b` sets the names in the consumer's metadata (initially the first three).
+//! Partitions are written `a0`.
 
 use headwater_base::{ErrorCode, TopicPartition, Uuid};
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;

@@ -35,14 +35,14 @@ async fn write(world: &World, topic: &str, count: usize) {
 }
 
 #[test]
-fn a_member_that_was_put_out_cannot_commit_what_it_read() {
+fn a_removed_member_cannot_commit() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         write(&world, "t", 3).await;
         let slow = consumer(&world, &[]);
         slow.subscribe(&["t"]).expect("a group");
         assert_eq!(slow.poll(Duration::from_secs(10)).await.expect("records").len(), 3);
-        // While it works on them its session ends, and another member gets further.
+        // The member's session expires during processing, and another member commits a later offset.
         {
             let mut broker = world.broker.borrow_mut();
             broker.groups.get_mut("g").expect("the group").member = None;
@@ -136,7 +136,7 @@ fn a_topic_that_is_made_after_the_subscription_is_read_soon() {
         write(&world, "new", 1).await;
         let read = consumer.poll(Duration::from_secs(5)).await.expect("records");
         assert_eq!(read.records().map(|it| it.topic.to_owned()).collect::<Vec<_>>(), ["new"]);
-        // Now that all are there they are only looked at when they have grown old.
+        // Once all topics exist, metadata is refreshed only when it expires.
         assert!(consumer.poll(Duration::from_secs(2)).await.expect("nothing").is_empty());
         let before = world.broker.borrow().count(ApiKey::Metadata);
         assert!(consumer.poll(Duration::from_secs(10)).await.expect("nothing").is_empty());
@@ -144,7 +144,7 @@ fn a_topic_that_is_made_after_the_subscription_is_read_soon() {
     });
 }
 
-/// What a member said of itself when it last joined.
+/// The subscription in the member's last JoinGroup request.
 fn said(world: &World) -> ConsumerProtocolSubscription {
     let broker = world.broker.borrow();
     let mut reader = Reader::new(&broker.groups["g"].metadata);
@@ -153,7 +153,7 @@ fn said(world: &World) -> ConsumerProtocolSubscription {
 }
 
 #[test]
-fn a_member_tells_its_rack_and_its_generation_also_when_it_owns_nothing() {
+fn a_member_without_partitions_still_sends_its_rack_and_generation() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let consumer = consumer(&world, &[("client.rack", "r1")]);
@@ -168,7 +168,7 @@ fn a_member_tells_its_rack_and_its_generation_also_when_it_owns_nothing() {
 }
 
 #[test]
-fn metadata_begins_again_with_the_bootstrap_servers_when_it_is_told_to_or_comes_to_nothing() {
+fn the_client_rebootstraps_on_request_or_after_metadata_failures() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let given = properties([
@@ -193,7 +193,7 @@ fn metadata_begins_again_with_the_bootstrap_servers_when_it_is_told_to_or_comes_
 }
 
 #[test]
-fn a_consumer_closes_in_half_a_minute_though_its_commit_is_not_taken() {
+fn close_takes_at_most_30_seconds_if_the_commit_fails() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         write(&world, "t", 1).await;
@@ -213,7 +213,7 @@ fn a_consumer_closes_in_half_a_minute_though_its_commit_is_not_taken() {
 }
 
 #[test]
-fn a_broker_that_knows_other_topic_ids_makes_a_consumer_ask_for_metadata() {
+fn a_topic_id_mismatch_triggers_a_metadata_refresh() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let consumer = consumer(&world, &[]);
@@ -229,7 +229,7 @@ fn a_broker_that_knows_other_topic_ids_makes_a_consumer_ask_for_metadata() {
 }
 
 #[test]
-fn a_connection_that_waits_for_an_answer_does_not_look_whether_it_idles() {
+fn a_connection_with_a_request_in_flight_runs_no_idle_checks() {
     let events = |idle_ms: &'static str| {
         play(async move |world| {
             world.broker.borrow_mut().create("t", 1);
@@ -238,7 +238,7 @@ fn a_connection_that_waits_for_an_answer_does_not_look_whether_it_idles() {
             consumer.poll(Duration::from_secs(10)).await.expect("nothing");
         })
     };
-    // Each fetch takes the broker twenty times as long.
+    // Each fetch takes twenty times the short idle timeout.
     let (short, long) = (events("1"), events("540000"));
     assert!(short < long * 3 / 2, "{short} events, and {long} with another limit");
 }

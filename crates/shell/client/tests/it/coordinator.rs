@@ -1,4 +1,4 @@
-//! The coordinator of one transactional id, for the broker in memory: both protocols, with epochs and timeouts as Apache Kafka has them.
+//! The mock broker's coordinator for one transactional id. It follows Apache Kafka's epochs and timeouts in both protocols.
 
 use headwater_base::ErrorCode;
 use headwater_client::messages;
@@ -14,7 +14,7 @@ use messages::init_producer_id_response::InitProducerIdResponse;
 use messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 use messages::txn_offset_commit_response as commit;
 
-/// The producer id that everybody gets.
+/// The producer id assigned to every producer.
 const PRODUCER: i64 = 7;
 
 /// How a transaction ended.
@@ -22,17 +22,17 @@ const PRODUCER: i64 = 7;
 pub enum End {
     Committed,
     Aborted,
-    /// By the coordinator, for its age.
+    /// Aborted by the coordinator after the transaction timeout.
     TimedOut,
 }
 
-/// See the module.
+/// The coordinator's state for the transactional id.
 #[derive(Default)]
 pub struct TransactionCoordinator {
     /// `transaction.version`.
     pub level: i16,
     epoch: i16,
-    /// The epoch of who may ask again what was answered already.
+    /// The previous epoch, with which a producer may retry InitProducerId.
     last_epoch: Option<i16>,
     is_open: bool,
     /// The last change of the epoch was the end of a transaction. Unlike `last_epoch` this is in the log.
@@ -44,7 +44,7 @@ pub struct TransactionCoordinator {
 }
 
 impl TransactionCoordinator {
-    /// What ApiVersions says of it. Each level has an epoch of its own.
+    /// The finalized features for ApiVersions. Each level has its own features epoch.
     pub fn features(&self) -> (i64, Vec<FinalizedFeatureKey>) {
         let level = FinalizedFeatureKey {
             name: "transaction.version".to_owned(),
@@ -65,7 +65,7 @@ impl TransactionCoordinator {
         self.has_just_ended = true;
     }
 
-    /// Forgets what is not in the log, as a restart or a move to another broker does.
+    /// Discards the state that is not in the log, as a restart or a move to another broker does.
     pub fn restart(&mut self) {
         self.last_epoch = None;
         self.loses_responses = false;
@@ -81,7 +81,7 @@ impl TransactionCoordinator {
         self.finish(End::TimedOut);
         self.raise_epoch();
         if self.level < 2 {
-            // Its producer is not told where to go on.
+            // The producer cannot recover with its previous epoch.
             self.last_epoch = None;
         }
     }
@@ -96,7 +96,7 @@ impl TransactionCoordinator {
             return InitProducerIdResponse { error_code, ..Default::default() };
         }
         if self.is_open {
-            // The abort takes an epoch of its own, and the client has to ask again.
+            // The abort bumps the epoch, and the client has to retry.
             self.finish(End::Aborted);
             self.raise_epoch();
             if self.level < 2 {
@@ -109,14 +109,14 @@ impl TransactionCoordinator {
             self.raise_epoch();
         }
         if request.producer_id < 0 {
-            // Whoever was here before is fenced.
+            // The previous producer is fenced.
             self.last_epoch = None;
         }
         self.has_just_ended = false;
         InitProducerIdResponse { producer_id: PRODUCER, producer_epoch: self.epoch, ..Default::default() }
     }
 
-    /// Something is written, or to be written, in this epoch.
+    /// Checks the epoch of a write or an added partition, and opens the transaction.
     fn add(&mut self, epoch: i16) -> ErrorCode {
         if epoch != self.epoch {
             return ErrorCode::ProducerFenced;
@@ -147,12 +147,12 @@ impl TransactionCoordinator {
         AddOffsetsToTxnResponse { error_code: self.add(epoch).code(), ..Default::default() }
     }
 
-    /// What a leader says to a batch of a transaction in this version of Produce.
+    /// The leader's error code for a transactional batch in this Produce version.
     pub fn written(&mut self, version: i16, epoch: i16) -> ErrorCode {
         match (epoch == self.epoch, version >= 12) {
             (false, _) => ErrorCode::InvalidProducerEpoch,
             (true, true) => self.add(epoch),
-            // Somebody has to have added the partition.
+            // Before version 12, the partition must have been added with AddPartitionsToTxn.
             (true, false) if self.is_open => ErrorCode::None,
             (true, false) => ErrorCode::InvalidTxnState,
         }

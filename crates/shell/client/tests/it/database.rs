@@ -11,7 +11,7 @@ use crate::released::{finished, program};
 /// Orders in each of the two partitions.
 const ORDERS: i64 = 15;
 
-/// Each partition has a customer of its own, whose orders are of 1, 2, 3 and so on.
+/// The total of a partition's orders. Each partition has one customer, with amounts 1, 2, 3 and so on.
 fn sum(orders: i64) -> i64 {
     orders * (orders + 1) / 2
 }
@@ -64,7 +64,7 @@ fn sums_in_a_database_are_right_after_a_crash_at_any_step() {
             assert_eq!(output.status.code(), Some(99), "{}", String::from_utf8_lossy(&output.stderr));
             crashes += 1;
         }
-        // Ten orders in a transaction: a step behind the poll, two with each order, one behind the commit.
+        // A transaction has ten orders: one crash point after the poll, two per order, and one after the commit.
         assert!(crashes >= 22, "{crashes} crashes");
         std::fs::remove_dir_all(&folder).expect("it is there");
     });

@@ -1,4 +1,4 @@
-//! The client's machines, driven by scripts; clients and programs, against a broker in memory.
+//! Script-driven tests of the state machines, and tests of clients and programs against an in-memory broker.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 #[rustfmt::skip]

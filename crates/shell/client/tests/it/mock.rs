@@ -1,5 +1,4 @@
-//! A broker for tests: alone, with records, offsets and groups of one member in memory. It speaks the versions that it is told
-//! to and refuses what it is told to refuse.
+//! A single mock broker with in-memory records, offsets and one-member groups. Tests can limit its API versions and inject errors.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -30,7 +29,7 @@ use messages::produce_response as produce;
 /// One partition's records.
 #[derive(Default)]
 pub struct Log {
-    /// Each with the offset behind it.
+    /// Each batch with its end offset.
     batches: Vec<(i64, Vec<u8>)>,
     pub end: i64,
 }
@@ -46,34 +45,33 @@ pub struct Topic {
 pub struct Group {
     pub generation: i32,
     pub member: Option<String>,
-    /// The member's words in the first of its protocols.
+    /// The member's metadata for its first protocol.
     pub metadata: Vec<u8>,
 }
 
-/// What the broker knows, and what it was asked.
+/// The broker's state and request history.
 #[derive(Default)]
 pub struct State {
     port: u16,
     host: String,
     pub topics: BTreeMap<String, Topic>,
-    /// By group, topic and partition.
+    /// Committed offsets by group, topic and partition.
     pub committed: BTreeMap<(String, String, i32), i64>,
     pub groups: BTreeMap<String, Group>,
-    /// Of transactions.
     pub coordinator: TransactionCoordinator,
-    /// The highest version of APIs that are older here; −1 for one that is missing.
+    /// Overrides of the highest version per API; −1 disables the API.
     pub highest: BTreeMap<i16, i16>,
-    /// The next answers of an API carry these codes.
+    /// Error codes to inject into the next responses of each API.
     pub refusals: BTreeMap<i16, VecDeque<ErrorCode>>,
     /// Every request, by API and version.
     pub asked: Vec<(ApiKey, i16)>,
-    /// Topics that are asked for are made, with so many partitions.
+    /// The partition count of auto-created topics; `None` disables auto-creation.
     pub creates: Option<usize>,
 }
 
 pub type Shared = Rc<RefCell<State>>;
 
-/// What is answered, with the highest version: beyond it topics have no names.
+/// The supported APIs and their highest versions. Versions that replace topic names with ids are excluded.
 const APIS: &[(ApiKey, i16)] = &[
     (ApiKey::Produce, 12),
     (ApiKey::Fetch, 12),
@@ -108,12 +106,12 @@ impl State {
         topic.partitions.resize_with(partitions, Log::default);
     }
 
-    /// How often an API was asked.
+    /// The number of requests received for an API.
     pub fn count(&self, key: ApiKey) -> usize {
         self.asked.iter().filter(|(asked, _)| *asked == key).count()
     }
 
-    /// The next answer of this API carries this code.
+    /// Injects an error code into the next response of this API.
     pub fn refuse(&mut self, key: ApiKey, code: ErrorCode) {
         self.refusals.entry(key.code()).or_default().push_back(code);
     }
@@ -312,11 +310,11 @@ impl State {
         }
     }
 
-    /// A member's word of itself: the code that the coordinator has for it, of those that the classic protocol knows.
+    /// Validates a member id and generation, and returns the classic protocol's error code.
     fn known(&self, group: &str, member: &str, generation: i32) -> i16 {
         let group = self.groups.get(group);
         let code = match group.and_then(|group| Some((group.generation, group.member.as_deref()?))) {
-            // A commit of one who is no member is taken by a group that has none.
+            // An empty group accepts commits from non-members.
             None if member.is_empty() && generation < 0 => ErrorCode::None,
             Some((current, id)) if id == member && current == generation => ErrorCode::None,
             Some((_, id)) if id == member => ErrorCode::IllegalGeneration,
@@ -397,7 +395,7 @@ impl State {
     }
 }
 
-/// Answers a request; nothing when it wants no answer.
+/// Handles a request and writes its response, if it needs one.
 fn answer(
     state: &mut State,
     key: ApiKey,
@@ -477,7 +475,7 @@ fn answer(
     true
 }
 
-/// How long a fetch that finds nothing waits at least.
+/// The delay before each Fetch response.
 const REST: Duration = Duration::from_millis(20);
 
 async fn converse(runtime: Runtime, stream: Stream, state: Shared) {
@@ -492,7 +490,7 @@ async fn converse(runtime: Runtime, stream: Stream, state: Shared) {
         let mut version = header.request_api_version;
         let highest = state.borrow().highest.get(&key.code()).copied();
         if key == ApiKey::ApiVersions && highest.is_some_and(|highest| highest < version) {
-            // Answered in version 0, in which the client reads what there is.
+            // Respond in version 0, from which the client can read the supported versions.
             version = 0;
             state.borrow_mut().refuse(key, ErrorCode::UnsupportedVersion);
         }
@@ -522,16 +520,16 @@ pub async fn serve(runtime: Runtime, listener: Listener, state: Shared) {
     }
 }
 
-/// A broker and a machine for its clients, in virtual time.
+/// A mock broker and a simulated host for its clients, in virtual time.
 pub struct World {
-    /// The clients' machine.
+    /// The runtime of the clients' host.
     pub runtime: Runtime,
     /// `bootstrap.servers`.
     pub bootstrap: String,
     pub broker: Shared,
 }
 
-/// Plays a scenario; gives how many events that took: polls of tasks, timers, and what went over the network.
+/// Runs a scenario and returns the number of simulation events: task polls, timers and network deliveries.
 pub fn play<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(World) -> F + 'static) -> u64 {
     let config = SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() };
     let sim = Sim::with_config(7, config);

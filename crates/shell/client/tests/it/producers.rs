@@ -36,11 +36,11 @@ fn a_producer_that_keeps_meeting_new_topics_learns_of_new_partitions() {
 }
 
 #[test]
-fn a_record_that_expires_says_why_it_could_not_leave() {
+fn an_expired_record_reports_why_it_was_not_sent() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let soon = [("delivery.timeout.ms", "3000"), ("request.timeout.ms", "1000"), ("linger.ms", "0")];
-        // It never gets an id.
+        // The producer never gets a producer id.
         for _ in 0..100 {
             world.broker.borrow_mut().refuse(ApiKey::InitProducerId, ErrorCode::CoordinatorLoadInProgress);
         }
@@ -48,7 +48,7 @@ fn a_record_that_expires_says_why_it_could_not_leave() {
         assert!(error.message().starts_with("Expiring 1 record(s) for t-0"), "{error}");
         let cause = error.source().expect("a cause").to_string();
         assert_eq!(cause, ErrorCode::CoordinatorLoadInProgress.message());
-        // Its batch is refused each time.
+        // The broker rejects every attempt to send the batch.
         world.broker.borrow_mut().refusals.clear();
         for _ in 0..100 {
             world.broker.borrow_mut().refuse(ApiKey::Produce, ErrorCode::NotEnoughReplicas);
@@ -61,7 +61,7 @@ fn a_record_that_expires_says_why_it_could_not_leave() {
 }
 
 #[test]
-fn a_producer_rests_while_it_waits_for_its_id() {
+fn a_producer_does_not_spin_while_it_waits_for_its_id() {
     let events = play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         for _ in 0..1_000 {
@@ -70,12 +70,12 @@ fn a_producer_rests_while_it_waits_for_its_id() {
         let producer = producer(&world, &[("delivery.timeout.ms", "60000"), ("request.timeout.ms", "1000")]);
         producer.send(Record::new("t", "v")).await.expect_err("expired");
     });
-    // It asks again about once a second.
+    // The producer retries about once a second.
     assert!(events < 5_000, "{events} events in a minute");
 }
 
 #[test]
-fn idempotence_that_many_requests_in_flight_turn_off_is_told_or_refused() {
+fn too_many_requests_in_flight_for_idempotence_cause_a_warning_or_an_error() {
     let message = "To use the idempotent producer, max.in.flight.requests.per.connection must be set to at most 5. \
                    Current value is 6.";
     let many = ("max.in.flight.requests.per.connection", "6");

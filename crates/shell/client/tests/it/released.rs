@@ -1,4 +1,4 @@
-//! Programs that were written for a release do today what they did then.
+//! Checks that programs written for a past release still behave the same.
 
 use std::process::{Command, Output};
 use std::time::Duration;
@@ -7,7 +7,7 @@ use headwater_runtime::{ListenOptions, RealConfig, RealGround, Runtime};
 
 use crate::mock::{self, Shared};
 
-/// What a program says, by its name: each line with how often it comes, in the order of the alphabet. Places are written `PLACE`.
+/// Normalizes a program's output to sorted lines with their counts. Record positions become `PLACE`.
 fn said(output: &str, topic: &str) -> String {
     let mut lines: Vec<String> = output.lines().map(|line| without_places(line, topic)).collect();
     lines.sort();
@@ -62,7 +62,7 @@ pub async fn finished(runtime: &Runtime, mut command: Command) -> Output {
     output.join().expect("no panic")
 }
 
-/// What a program of the release says.
+/// Runs a program of the release and returns its output.
 async fn run(runtime: &Runtime, bootstrap: &str, name: &str, arguments: &[&str]) -> String {
     let mut command = program(name, bootstrap);
     command.args(arguments);
@@ -72,7 +72,7 @@ async fn run(runtime: &Runtime, bootstrap: &str, name: &str, arguments: &[&str])
 }
 
 #[test]
-fn programs_of_ac9e3a4_say_what_they_said() {
+fn programs_of_ac9e3a4_print_the_same_output() {
     let ground = RealGround::start(&RealConfig { data_cores: 1 }).expect("threads");
     ground.block_on(|runtime| async move {
         let address = "127.0.0.1:0".parse().expect("an address");

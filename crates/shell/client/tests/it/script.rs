@@ -1,5 +1,5 @@
-//! Scripts for the machines: a line that begins with `> ` is a command, the lines behind it are what it prints.
-//! `UPDATE=1 cargo test` writes what is printed now.
+//! Scripts for the state machines. A line that begins with `> ` is a command, and the lines after it are its expected output. `UPDATE=1
+//! cargo test` records the current output.
 
 use std::path::Path;
 

@@ -38,7 +38,7 @@ fn committed(world: &World) -> Option<i64> {
 }
 
 #[test]
-fn what_is_committed_is_what_the_program_has_taken() {
+fn commits_cover_only_records_that_the_program_has_taken() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let thread = ClientThread::on(&world.runtime);
@@ -58,7 +58,7 @@ fn what_is_committed_is_what_the_program_has_taken() {
         assert_eq!(record.offset, 3);
         consumer.commit_record(&record).await.unwrap();
         assert_eq!(committed(&world), Some(4));
-        // What was taken out of the network and not by the program is not lost by a change.
+        // Pausing must not lose records that were fetched but not yet returned to the program.
         consumer.pause(&[at("t", 0)]).await.unwrap();
         assert!(consumer.poll(Duration::from_millis(200)).await.unwrap().is_empty());
         consumer.resume(&[at("t", 0)]).await.unwrap();
@@ -86,11 +86,11 @@ fn automatic_commits_leave_out_what_is_still_being_processed() {
             assert_eq!(consumer.next().await.unwrap().offset, expected);
             world.runtime.sleep(Duration::from_millis(200)).await;
         }
-        // The fifth was asked for when four were processed; it is in work, and three more are unread.
+        // Requesting the fifth record marked four as processed. The fifth is in progress, and three more are unread.
         assert_eq!(committed(&world), Some(4));
         consumer.close().await.unwrap();
         assert_eq!(committed(&world), Some(5), "what was taken counts as processed at the end");
-        // One that is dropped commits nothing more, and leaves.
+        // A dropped consumer leaves the group without a final commit.
         let mut consumer = build().unwrap();
         consumer.subscribe(["t"]).await.unwrap();
         assert_eq!(consumer.next().await.unwrap().offset, 5);
@@ -135,7 +135,7 @@ impl RebalanceListener for Told {
 }
 
 #[test]
-fn the_listener_hears_and_partitions_may_be_assigned_by_hand() {
+fn the_listener_is_called_and_partitions_can_be_assigned_manually() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let thread = ClientThread::on(&world.runtime);
@@ -158,13 +158,13 @@ fn the_listener_hears_and_partitions_may_be_assigned_by_hand() {
 }
 
 #[test]
-fn a_full_lane_gives_the_record_back() {
+fn a_full_queue_returns_the_record() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         let thread = ClientThread::on(&world.runtime);
         let producer = SharedProducer::builder(&world.bootstrap).thread(&thread).build().unwrap();
         let mut deliveries = Vec::new();
-        // Nothing is taken out of the lane before this task waits.
+        // The queue is not drained until this task yields.
         let refused = loop {
             match producer.try_enqueue(Record::new("t", deliveries.len().to_string())) {
                 Ok(delivery) => deliveries.push(delivery),
@@ -181,7 +181,7 @@ fn a_full_lane_gives_the_record_back() {
 }
 
 #[test]
-fn an_administrator_asks_from_anywhere() {
+fn the_shared_admin_client_works_from_any_thread() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 3);
         let thread = ClientThread::on(&world.runtime);

@@ -1,4 +1,4 @@
-//! Transactional producers against a broker in memory that speaks either protocol.
+//! Transactional producers against an in-memory broker that supports both transaction protocols.
 
 use std::error::Error as _;
 use std::future::Future;
@@ -15,7 +15,7 @@ use headwater_protocol::ApiKey;
 use crate::coordinator::End::{self, Aborted, Committed, TimedOut};
 use crate::mock::{World, play};
 
-/// A connection that nothing was sent on for this long is closed, and the next one tells the features anew.
+/// Long enough for idle connections to close, so that new ones report the current features.
 const IDLE: Duration = Duration::from_secs(5);
 
 async fn producer(world: &World) -> TransactionalProducer {
@@ -47,7 +47,7 @@ async fn write_and_commit(world: &World, producer: &mut TransactionalProducer) {
     transaction.commit().await.unwrap();
 }
 
-/// The versions in which an API was asked, without repetitions.
+/// The request versions used for an API, without consecutive duplicates.
 fn versions(world: &World, key: ApiKey) -> Vec<i16> {
     let asked = &world.broker.borrow().asked;
     let mut versions: Vec<i16> = asked.iter().filter(|it| it.0 == key).map(|it| it.1).collect();
@@ -64,7 +64,7 @@ const APIS: [ApiKey; 5] = [
 ];
 
 #[test]
-fn the_cluster_decides_which_protocol_is_spoken() {
+fn the_cluster_selects_the_transaction_protocol() {
     for (level, spoken, epochs) in [
         (0, [vec![3], vec![4], vec![11], vec![4], vec![4]], [1, 1, 1]),
         (1, [vec![3], vec![4], vec![11], vec![4], vec![4]], [1, 1, 1]),
@@ -84,7 +84,7 @@ fn the_cluster_decides_which_protocol_is_spoken() {
 }
 
 #[test]
-fn a_transaction_of_which_nobody_has_heard_ends_without_a_request() {
+fn an_empty_transaction_ends_without_a_request() {
     play(async |world| {
         begin(&world, 2);
         let mut producer = producer(&world).await;
@@ -95,34 +95,34 @@ fn a_transaction_of_which_nobody_has_heard_ends_without_a_request() {
 }
 
 #[test]
-fn a_producer_learns_while_it_lives_that_the_cluster_was_raised_or_lowered() {
+fn a_running_producer_detects_a_change_of_transaction_version() {
     play(async |world| {
         begin(&world, 1);
         let mut producer = producer(&world).await;
         write_and_commit(&world, &mut producer).await;
         world.broker.borrow_mut().coordinator.level = 2;
-        // The connections are the old ones, and so is what is known.
+        // The producer has not reconnected, so it still has the old feature level.
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4]);
         world.runtime.sleep(IDLE).await;
-        // The protocol of the first transaction that follows is the one that was known when it began.
+        // The first of these transactions still uses the old protocol, because it begins before the reconnect.
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;
         write_and_commit(&world, &mut producer).await;
         assert_eq!(versions(&world, ApiKey::EndTxn), [4, 5]);
-        // An epoch lies between the protocols.
+        // The epoch is bumped when the protocol changes.
         assert_eq!(world.broker.borrow().coordinator.ended, [1, 1, 1, 2, 3].map(|epoch| (epoch, Committed)));
     });
 }
 
 #[test]
-fn a_transaction_that_was_ended_for_its_age_is_over_and_its_producer_goes_on() {
+fn a_timed_out_transaction_fails_and_its_producer_continues() {
     play(async |world| {
         begin(&world, 2);
         let mut producer = producer(&world).await;
         let record = || Record::new("t", "v").with_partition(0);
 
-        // It is heard of when the next record is written.
+        // The producer detects the timeout when it writes the next record.
         let transaction = producer.begin().await.unwrap();
         transaction.send(record()).await.unwrap();
         world.broker.borrow_mut().coordinator.time_out();
@@ -131,7 +131,7 @@ fn a_transaction_that_was_ended_for_its_age_is_over_and_its_producer_goes_on() {
         assert_eq!(refused.source().unwrap().to_string(), ErrorCode::InvalidProducerEpoch.message());
         transaction.abort().await.unwrap();
 
-        // Or when it is to be committed.
+        // The producer detects the timeout when it commits.
         let transaction = producer.begin().await.unwrap();
         transaction.send(record()).await.unwrap();
         world.broker.borrow_mut().coordinator.time_out();
@@ -197,7 +197,7 @@ fn a_transaction_that_a_lost_response_left_open_is_aborted_before_the_next_epoch
 }
 
 #[test]
-fn in_the_first_protocol_it_costs_the_producer() {
+fn a_transaction_timeout_fences_the_producer_in_the_first_protocol() {
     play(async |world| {
         begin(&world, 1);
         let mut first = producer(&world).await;

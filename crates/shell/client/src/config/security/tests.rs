@@ -1,4 +1,4 @@
-//! What is read of Kafka's keys, and what is refused by name.
+//! Tests of parsing and rejecting security settings.
 
 use super::*;
 use crate::config::{ClientConfig, Role, properties};
@@ -14,7 +14,7 @@ fn read(pairs: &[(&str, &str)]) -> Result<Security> {
 }
 
 #[test]
-fn a_protocol_has_encryption_and_logins_or_not() {
+fn the_security_protocol_selects_tls_and_sasl() {
     let all = [
         ("ssl.truststore.type", "PEM"),
         ("ssl.truststore.certificates", AUTHORITY),
@@ -51,7 +51,7 @@ fn a_protocol_has_encryption_and_logins_or_not() {
 }
 
 #[test]
-fn what_is_missing_or_not_supported_is_named() {
+fn errors_name_missing_and_unsupported_settings() {
     let sasl = ("security.protocol", "SASL_PLAINTEXT");
     let ssl = ("security.protocol", "SSL");
     let plain = ("sasl.mechanism", "PLAIN");

@@ -1,4 +1,4 @@
-//! The requests of a membership of the classic protocol.
+//! Sends the requests of the classic group protocol.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -10,7 +10,7 @@ use crate::machine::member::classic::{Ask, ClassicMember};
 use crate::net::cluster::Topics;
 use crate::net::group::GroupTimeouts;
 
-/// Asks, and gives the answer to the machine.
+/// Sends a request and passes the response to the member's state machine.
 pub(super) async fn ask(core: Rc<Core>, number: u64, ask: Ask) {
     let Some(group) = &core.member else { return };
     let now = || core.cluster.now().as_millis();
@@ -52,7 +52,7 @@ impl Core {
         }
     }
 
-    /// How many partitions topics have, of those that exist.
+    /// The partition counts of those topics that exist.
     async fn count(&self, names: Vec<String>) -> Option<BTreeMap<String, i32>> {
         if !names.is_empty() {
             let deadline = self.cluster.after_ms(self.config.client.request_timeout_ms);

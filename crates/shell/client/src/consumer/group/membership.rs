@@ -1,4 +1,4 @@
-//! The machine of the protocol that is configured, and what polls do for it.
+//! The member state machine of the configured protocol, and the rebalance steps that run in polls.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,17 +18,17 @@ use crate::machine::member::Todo;
 use crate::machine::member::classic::{self, ClassicMember};
 use crate::machine::member::consumer::{self, ConsumerMember, Interest};
 
-/// What the application wants of a group.
+/// The application's subscription and rebalance listener.
 #[derive(Default)]
 pub(in super::super) struct Membership {
     pub(in super::super) subscription: Option<Subscription>,
     pub(in super::super) listener: Option<Box<dyn RebalanceListener>>,
-    /// Grows with each subscription: what was found for an older one is of no use.
+    /// Incremented for each subscription, so that lookups for an older one are discarded.
     pub(in super::super) subscribed: u64,
     pub(super) interrupted: Option<Interrupted>,
 }
 
-/// Where a rebalance waits while the program handles an event.
+/// The step at which a rebalance is suspended while the program handles an event.
 pub(super) enum Interrupted {
     BeforeFetch,
     /// With the contents of [`Todo::Revoke`].
@@ -42,7 +42,7 @@ pub(in super::super) enum Member {
 }
 
 impl Member {
-    /// Generation or epoch, and id, while it is a member.
+    /// The generation or member epoch, and the member id; `None` outside the group.
     pub(in super::super) fn identity(&self) -> Option<(i32, &str)> {
         match self {
             Member::Classic(it) => it.identity(),
@@ -93,15 +93,15 @@ impl Member {
     }
 }
 
-/// The machine, and what its tasks share.
+/// The member state machine and the state shared by its tasks.
 pub(in super::super) struct Group {
     member: RefCell<Member>,
-    /// The task of heartbeats is to look.
+    /// Wakes the heartbeat task.
     pub(super) beat: Notify,
     beats: Cell<bool>,
-    /// When the subscribed topics are looked at again.
+    /// The time of the next metadata refresh for the subscribed topics.
     pub(super) next_look: Cell<Tick>,
-    /// How often in a row a subscribed topic was not there, or nobody could be asked.
+    /// Consecutive metadata refreshes that failed or lacked a subscribed topic.
     pub(super) missed: Cell<u32>,
     pub(super) learning: Cell<bool>,
 }
@@ -115,7 +115,7 @@ impl Deref for Group {
 }
 
 impl Group {
-    /// If the configuration names a group.
+    /// Returns `None` without a `group.id`.
     pub(in super::super) fn new(runtime: &Runtime, config: &ConsumerConfig) -> Option<Group> {
         let group = config.group.clone()?;
         let member = match config.protocol {
@@ -154,12 +154,12 @@ impl Group {
         })
     }
 
-    /// The task is to look at what has changed.
+    /// Wakes the heartbeat task.
     pub(in super::super) fn wake(&self) {
         self.beat.notify_one();
     }
 
-    /// Wants these names from now on.
+    /// Sets the subscribed topic names.
     pub(super) fn want(&self, topics: Vec<String>, now: Tick) {
         match &mut *self.member.borrow_mut() {
             Member::Classic(it) => it.subscribe(topics, now.as_millis()),
@@ -179,7 +179,7 @@ impl Core {
                     it.subscribe(interest, now.as_millis());
                 }
             }
-            // Joins as soon as the names are known.
+            // The member joins once the matching topics are known.
             Subscription::Matching(_) => {}
         }
         group.next_look.set(now);
@@ -190,8 +190,8 @@ impl Core {
         group.wake();
     }
 
-    /// What a poll does for the membership: applies what came, gives up what is lost, begins to join. With `reports_events` it
-    /// stops at the first step that the program has to know of; the next call goes on from there.
+    /// Runs the rebalance steps of a poll: applies assignments, drops lost partitions and starts joins. With `reports_events` it
+    /// returns at the first event, and the next call resumes there.
     pub(in super::super) fn take_part(self: &Rc<Self>, reports_events: bool) -> Option<ConsumerEvent> {
         let group = self.member.as_ref().filter(|_| self.is_subscribed())?;
         let interrupted = self.membership.borrow_mut().interrupted.take();
@@ -280,7 +280,7 @@ impl Core {
         }
     }
 
-    /// Gives up what is not in `target`, and commits it beside the poll.
+    /// Revokes the partitions that are not in `target` and commits their offsets in the background.
     fn give_up_for(self: &Rc<Self>, group: &Group, number: u64, target: &[TopicPartition]) {
         let (kept, gone) = self.split_assignment(target);
         let offsets = self.revoke(&gone, kept);

@@ -1,7 +1,7 @@
-//! Membership in a group: what both protocols share.
+//! Group membership code shared by both protocols.
 //!
-//! Callbacks and changes of what is read happen only inside of polls, so nothing changes under the feet of whoever works
-//! on a batch. Heartbeats are a task of their own. A poll that is dropped leaves the tasks at work.
+//! Callbacks and assignment changes happen only inside polls, so the assignment is stable while the application processes a batch.
+//! Heartbeats run in their own task. Dropping a poll does not stop the background tasks.
 
 mod classic;
 mod membership;
@@ -30,32 +30,32 @@ pub(super) use membership::{Group, Member, Membership};
 /// Offsets to be committed.
 pub type Offsets = BTreeMap<TopicPartition, CommittedOffset>;
 
-/// What a consumer is told about its partitions. All calls happen inside of a poll or the close.
+/// Callbacks for assignment changes. They run only inside a poll or close.
 pub trait RebalanceListener {
-    /// These partitions are read from now on.
+    /// Called when these partitions have been assigned.
     fn assigned(&mut self, partitions: &[TopicPartition]) {
         let _ = partitions;
     }
 
-    /// These partitions will be given to others as soon as this returns; what it gives is committed before.
+    /// Called before these partitions are revoked. The returned offsets are committed before the partitions are reassigned.
     fn revoked(&mut self, partitions: &[TopicPartition]) -> Offsets {
         let _ = partitions;
         Offsets::new()
     }
 
-    /// These partitions may be with others already; nothing can be committed for them.
+    /// Called when these partitions were lost. They may have new owners already, so their offsets cannot be committed.
     fn lost(&mut self, partitions: &[TopicPartition]) {
         let _ = partitions;
     }
 }
 
-/// What tells a coordinator that a member leaves.
+/// The request with which a member leaves its group.
 pub(super) enum LeaveRequest {
     Classic(LeaveGroupRequest),
     Modern(ConsumerGroupHeartbeatRequest),
 }
 
-/// How long leaving may take.
+/// The timeout for leaving the group.
 const LEAVE_MS: u64 = 5_000;
 
 impl Core {
@@ -71,12 +71,12 @@ impl Core {
         Some((epoch, id.to_owned(), self.config.instance_id.clone()))
     }
 
-    /// Whether members are of the consumer protocol.
+    /// Whether the consumer uses the consumer group protocol (KIP-848).
     pub(super) fn is_modern(&self) -> bool {
         self.member.is_some() && self.config.protocol == GroupProtocol::Consumer
     }
 
-    /// Ends the membership; gives what tells the coordinator.
+    /// Ends the membership and returns the leave request to send.
     pub(super) fn end_membership(&self) -> Option<LeaveRequest> {
         self.membership.borrow_mut().subscription.take()?;
         self.membership.borrow_mut().interrupted = None;
@@ -86,7 +86,7 @@ impl Core {
         leave_request
     }
 
-    /// Tells the coordinator, in one attempt.
+    /// Sends the leave request, without retries.
     pub(super) async fn leave(&self, leave_request: LeaveRequest, deadline: Tick) -> Result<()> {
         let soon = self.cluster.after_ms(self.config.client.request_timeout_ms.min(LEAVE_MS));
         let deadline = deadline.min(soon);
@@ -99,7 +99,7 @@ impl Core {
         }
     }
 
-    /// Somebody polled until now.
+    /// Resets the `max.poll.interval.ms` timer.
     pub(super) fn touch(&self) {
         if let Some(group) = &self.member {
             group.borrow_mut().touched(self.cluster.now().as_millis());
@@ -110,7 +110,7 @@ impl Core {
         self.state.borrow().partitions.keys().cloned().collect()
     }
 
-    /// Gives all up at the end; gives what is to be committed.
+    /// Revokes all partitions on close or unsubscribe. Returns the offsets to commit.
     pub(super) fn revoke_all(&self) -> Offsets {
         let lost = self.member.as_ref().is_some_and(|group| group.borrow().is_losing());
         if lost {
@@ -129,7 +129,7 @@ impl Core {
         offsets
     }
 
-    /// Gives partitions up; `kept` stay. Gives what is to be committed for them.
+    /// Revokes `partitions` and leaves `kept` assigned. Returns the offsets to commit.
     fn revoke(&self, partitions: &[TopicPartition], kept: Vec<TopicPartition>) -> Offsets {
         if partitions.is_empty() {
             return Offsets::new();
@@ -140,7 +140,7 @@ impl Core {
         offsets
     }
 
-    /// The coordinator knows us no more: what was read may be with others.
+    /// Drops all partitions after the member was removed from the group. They may have new owners.
     fn lose_all(&self) {
         let partitions = self.assignment();
         if !partitions.is_empty() {
@@ -160,7 +160,7 @@ impl Core {
         Some(result)
     }
 
-    /// The topics that are subscribed to now, as far as this client finds them.
+    /// Resolves the subscription to topic names on the client side.
     async fn resolve_topics(&self, subscription: &Subscription, deadline: Tick) -> Result<Vec<String>> {
         let asked = match subscription {
             Subscription::Names(names) => Topics::Named(names.clone()),
@@ -186,7 +186,7 @@ impl Core {
         Ok(names)
     }
 
-    /// The next poll fails with what no repetition mends.
+    /// Queues non-retriable topic errors of a Metadata response for the next poll.
     pub(super) fn tell_refusals(&self, response: &MetadataResponse) {
         let mut told = false;
         for topic in &response.topics {

@@ -1,4 +1,4 @@
-//! The requests of a membership of the consumer protocol.
+//! Sends the requests of the consumer group protocol (KIP-848).
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,14 +15,14 @@ use super::task;
 use crate::error::{Error, ErrorKind, Result};
 use crate::net::cluster::Topics;
 
-/// The version that knows patterns.
+/// The first ConsumerGroupHeartbeat version that supports regex subscriptions.
 const WITH_PATTERN: i16 = 1;
 const NO_PATTERNS: &str = "The cluster does not support regular expressions resolution on ConsumerGroupHeartbeat API \
                            version 0. It must be upgraded to use ConsumerGroupHeartbeat API version >= 1 to allow to \
                            subscribe to a SubscriptionPattern.";
 
 impl Core {
-    /// One heartbeat and its answer.
+    /// Sends one heartbeat and returns the response.
     pub(super) async fn heartbeat(
         &self,
         request: &ConsumerGroupHeartbeatRequest,
@@ -41,7 +41,7 @@ impl Core {
     }
 }
 
-/// One heartbeat; gives its answer to the machine.
+/// Sends one heartbeat and passes the response to the member's state machine.
 pub(super) async fn beat(core: Rc<Core>, number: u64, request: ConsumerGroupHeartbeatRequest) {
     let Some(group) = &core.member else { return };
     let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
@@ -73,7 +73,7 @@ fn nameless(core: &Core, group: &Group) -> Vec<Uuid> {
     }
 }
 
-/// Asks for the names of topics that were assigned by their ids, until all are known.
+/// Looks up the names of assigned topic ids until all are known.
 async fn learn_names(core: &Rc<Core>, group: &Group) {
     if group.learning.replace(true) {
         return;

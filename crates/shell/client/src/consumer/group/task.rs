@@ -1,4 +1,4 @@
-//! The task of a membership: sends what is due, and looks at the subscribed topics.
+//! The heartbeat task. It sends group requests when they are due and refreshes the subscribed topics' metadata.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -15,17 +15,17 @@ use crate::machine::member::classic::Due as ClassicDue;
 use crate::machine::member::consumer::Due as ConsumerDue;
 use crate::net::cluster::Topics;
 
-/// Topics are not looked at more often, whatever is configured.
+/// The minimum interval between topic metadata refreshes, regardless of settings.
 const LEAST_LOOK_MS: u64 = 50;
 
-/// What is done next.
+/// The heartbeat task's next action.
 enum Next {
     WaitUntil(u64),
     Go,
     Leave(Option<LeaveRequest>),
 }
 
-/// Sends what is due until the consumer is closed.
+/// Sends group requests when they are due, until the consumer is closed.
 pub(super) async fn heart(core: Rc<Core>) {
     let Some(group) = &core.member else { return };
     while !core.closing.get() {
@@ -85,7 +85,7 @@ async fn leave(core: Rc<Core>, leave_request: LeaveRequest) {
     }
 }
 
-/// Does what follows from an answer, and wakes who waits for it.
+/// Applies the effect of a response, and wakes the heartbeat task and waiting polls.
 pub(super) fn after(core: &Core, group: &Group, effect: Option<Effect>) {
     match effect {
         Some(Effect::FindCoordinator) => {
@@ -100,14 +100,13 @@ pub(super) fn after(core: &Core, group: &Group, effect: Option<Effect>) {
     core.arrived.notify_waiters();
 }
 
-/// Topics that are subscribed to by name are made if that is allowed; those that match may have changed, and so may the
-/// numbers of partitions. While a topic is not there it is asked for after each `retry.backoff.ms`, not only when the metadata
-/// has grown old.
+/// Refreshes the subscription's metadata, because matching topics and partition counts may change. Topics subscribed by name are
+/// auto-created if allowed. A missing topic is looked up after each `retry.backoff.ms`, not only when the metadata expires.
 fn look_at_topics(core: &Rc<Core>, group: &Group) {
     if core.cluster.now() < group.next_look.get() {
         return;
     }
-    // Until this look has come to its end.
+    // Prevents another refresh until this one has finished.
     group.next_look.set(Tick::NEVER);
     let (subscription, subscribed) = {
         let membership = core.membership.borrow();
@@ -153,8 +152,8 @@ fn look_at_topics(core: &Rc<Core>, group: &Group) {
 }
 
 impl Core {
-    /// Asks for the topics that only other members are subscribed to, when this one shares out for them. Gives whether all that
-    /// are named are there; the coordinator of the consumer protocol looks after that itself.
+    /// As group leader, fetches metadata for topics that only other members subscribe to. Returns whether all named topics exist. With
+    /// the consumer protocol the coordinator tracks this itself.
     async fn learn_watched(&self, group: &Group, subscription: &Subscription, deadline: Tick) -> bool {
         let Subscription::Names(own) = subscription else { return true };
         let names = match &*group.borrow() {

@@ -4,18 +4,18 @@
 //! | state | event | next |
 //! | --- | --- | --- |
 //! | `Outside` | subscribed, then a poll | `Preparing` |
-//! | `Preparing` | what has to be given up before is committed (eager: all; cooperative: topics nobody wants) | `Joining` |
+//! | `Preparing` | partitions are revoked and committed (eager: all; cooperative: those of unsubscribed topics) | `Joining` |
 //! | `Joining` | MEMBER_ID_REQUIRED | the same, under that id |
-//! | `Joining` | generation, as one of many / as leader | `Syncing` / `Leading` |
-//! | `Leading` | numbers of partitions are known | `Syncing` |
+//! | `Joining` | a generation, as a follower / as the leader | `Syncing` / `Leading` |
+//! | `Leading` | the partition counts are known | `Syncing` |
 //! | `Syncing` | assignment | `Adopting` |
 //! | `Syncing` | REBALANCE_IN_PROGRESS | `Joining` |
-//! | `Adopting` | polls: gives up (cooperative), begins | `Stable`; joins again if something was given up |
-//! | `Stable` | REBALANCE_IN_PROGRESS, other topics, other numbers of partitions; then a poll | `Preparing` |
-//! | any of these | UNKNOWN_MEMBER_ID (another id), ILLEGAL_GENERATION (the same), not polled for `max.poll.interval.ms` | `Lost`: all is lost with the next poll, then `Preparing` |
-//! | any of these | FENCED_INSTANCE_ID, a protocol that is not ours | `Failed` until there is another subscription |
-//! | any of these | coordinator gone, loading, not reached | the same, after a pause |
-//! | any | left | `Outside`; answers to what was asked before mean nothing |
+//! | `Adopting` | polls revoke (cooperative) and assign partitions | `Stable`; rejoins if any were revoked |
+//! | `Stable` | REBALANCE_IN_PROGRESS, or topics or partition counts change; then a poll | `Preparing` |
+//! | any of these | UNKNOWN_MEMBER_ID (new id), ILLEGAL_GENERATION (same id), no poll for `max.poll.interval.ms` | `Lost`: the next poll drops all partitions, then `Preparing` |
+//! | any of these | FENCED_INSTANCE_ID, an unsupported protocol | `Failed` until the next subscription |
+//! | any of these | the coordinator has moved, is loading or is unreachable | the same, after a back-off |
+//! | any | the member leaves | `Outside`; responses to earlier requests are ignored |
 
 use std::collections::BTreeMap;
 
@@ -37,100 +37,100 @@ mod topics;
 
 const GROUP_TYPE: &str = "consumer";
 
-/// What does not change.
+/// The member's fixed settings.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// `group.id`.
     pub group: String,
     /// `group.instance.id`.
     pub instance_id: Option<String>,
-    /// `partition.assignment.strategy`, best first.
+    /// `partition.assignment.strategy`, in order of preference.
     pub assignors: Vec<Assignor>,
     /// `session.timeout.ms`.
     pub session_timeout_ms: u64,
     /// `heartbeat.interval.ms`.
     pub heartbeat_ms: u64,
-    /// `max.poll.interval.ms`, which the coordinator allows for joining, too.
+    /// `max.poll.interval.ms`, which is also the rebalance timeout.
     pub max_poll_interval_ms: u64,
     /// `retry.backoff.ms`, `retry.backoff.max.ms`.
     pub backoff: Backoff,
 }
 
-/// Where the member stands.
+/// The membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     /// Not in the group.
     Outside,
-    /// Gives up what it may not have while it joins.
+    /// Revokes partitions before joining.
     Preparing,
-    /// Asks for a generation.
+    /// Sends JoinGroup.
     Joining,
-    /// Shares out.
+    /// Computes the assignment as the group leader.
     Leading,
-    /// Asks for its share.
+    /// Sends SyncGroup.
     Syncing,
-    /// Has a share that it does not read yet.
+    /// Has received an assignment that a poll has not applied yet.
     Adopting,
-    /// Reads its share.
+    /// Consumes its assignment.
     Stable,
-    /// Put out, or left because nobody polled.
+    /// Removed by the coordinator, or left after `max.poll.interval.ms` without a poll.
     Lost,
-    /// Cannot be a member.
+    /// Stopped by a fatal error.
     Failed,
 }
 
-/// What is to be asked.
+/// A request to send.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Ask {
-    /// The answer goes to [`ClassicMember::joined`].
+    /// Pass the response to [`ClassicMember::joined`].
     Join(JoinGroupRequest),
-    /// How many partitions these topics have; the answer goes to [`ClassicMember::counted`].
+    /// A lookup of these topics' partition counts. Pass the result to [`ClassicMember::counted`].
     Count(Vec<String>),
-    /// The answer goes to [`ClassicMember::synced`].
+    /// Pass the response to [`ClassicMember::synced`].
     Sync(SyncGroupRequest),
-    /// The answer goes to [`ClassicMember::beaten`].
+    /// Pass the response to [`ClassicMember::beaten`].
     Heartbeat(HeartbeatRequest),
 }
 
-/// What the task of heartbeats does next.
+/// The heartbeat task's next action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Due {
-    /// Nothing, until something changes.
+    /// Wait until the state changes.
     Nothing,
-    /// Nothing before this moment.
+    /// Wait until this time.
     At(u64),
-    /// This is to be asked; the answer comes back with the number.
+    /// Send this request, and pass the number back with the response.
     Ask(u64, Ask),
-    /// Nobody polls: the member is out, and tells the coordinator unless it is a static one.
+    /// `max.poll.interval.ms` has expired and the member has left. A static member sends no LeaveGroup request.
     Leave(Option<LeaveGroupRequest>),
 }
 
-/// A share that is being adopted, or what is given up before joining.
+/// An assignment that is being applied, or a revocation before a join.
 #[derive(Debug, Default)]
 struct Work {
     number: u64,
     target: Vec<TopicPartition>,
-    /// Something is given up on the way.
+    /// Whether applying the assignment revokes any partition.
     gives_up: bool,
     revoked: bool,
     is_before_join: bool,
 }
 
-/// A member.
+/// The state machine of a classic group member.
 #[derive(Debug)]
 pub struct ClassicMember {
     group: Rebalancer,
     assignors: Vec<Assignor>,
     rack: Option<String>,
     topics: Option<Vec<String>>,
-    /// The subscription that was last joined with.
+    /// The subscription in the last JoinGroup request.
     joined_with: Vec<String>,
     losing: bool,
-    /// What it reads while it joins, and what it read last, for assignors that keep it.
+    /// The partitions owned during a join. `remembered` is the previous assignment, for sticky assignors.
     owned: Vec<TopicPartition>,
     remembered: Vec<TopicPartition>,
     remembered_generation: i32,
-    /// The leader's view of the topics when it shared them out, and their names, also of those that did not exist.
+    /// The partition counts that this member used as the leader. `led_names` also includes topics that did not exist.
     led: Option<BTreeMap<String, i32>>,
     led_names: Vec<String>,
     work: Option<Work>,
@@ -138,7 +138,7 @@ pub struct ClassicMember {
 }
 
 impl ClassicMember {
-    /// Nobody's member yet.
+    /// Creates a member that has not joined yet.
     #[must_use]
     pub fn new(settings: Settings) -> ClassicMember {
         ClassicMember {
@@ -166,14 +166,14 @@ impl ClassicMember {
         }
     }
 
-    /// The same member in this rack (`client.rack`), of which leaders of other clients may think when they share out.
+    /// Sets the member's rack (`client.rack`), for the rack-aware assignors of other clients.
     #[must_use]
     pub fn in_rack(mut self, rack: &str) -> ClassicMember {
         self.rack = Some(rack.to_owned()).filter(|rack| !rack.is_empty());
         self
     }
 
-    /// Where it stands.
+    /// The membership state.
     #[must_use]
     pub fn state(&self) -> State {
         match (&self.work, self.group.phase()) {
@@ -195,7 +195,7 @@ impl ClassicMember {
         self.group.identity()
     }
 
-    /// Whether what is read may be with others and the next poll says so.
+    /// Whether the partitions were lost and the next poll has to report that.
     #[must_use]
     pub fn is_losing(&self) -> bool {
         self.losing
@@ -211,7 +211,7 @@ impl ClassicMember {
         }
     }
 
-    /// Wants these topics from now on; sorted.
+    /// Sets the subscribed topics, which must be sorted.
     pub fn subscribe(&mut self, topics: Vec<String>, now_ms: u64) {
         if self.topics.is_none() {
             self.last_poll_ms = now_ms;
@@ -224,12 +224,12 @@ impl ClassicMember {
         }
     }
 
-    /// Somebody polls, or waits in a poll.
+    /// Resets the `max.poll.interval.ms` timer, during a poll.
     pub fn touched(&mut self, now_ms: u64) {
         self.last_poll_ms = self.last_poll_ms.max(now_ms);
     }
 
-    /// What a poll has to do, of who reads `owned`.
+    /// The next step of a poll, given the owned partitions.
     pub fn polled(&mut self, now_ms: u64, owned: &[TopicPartition]) -> Todo {
         self.touched(now_ms);
         if self.losing {
@@ -243,7 +243,7 @@ impl ClassicMember {
                 return Todo::Nothing;
             }
             work.number = self.group.next_number();
-            // What is given up can be given to others: they wait for this member to join again.
+            // Revoked partitions can be reassigned only after this member rejoins.
             work.gives_up = owned.iter().any(|key| !work.target.contains(key));
             return Todo::Revoke(work.number, work.target.clone());
         }
@@ -263,7 +263,7 @@ impl ClassicMember {
         Todo::Revoke(number, target)
     }
 
-    /// What was to be given up is given up and committed.
+    /// Reports that the partitions were revoked and their offsets committed.
     pub fn revoked(&mut self, number: u64) {
         let Some(work) = self.work.as_mut().filter(|work| work.number == number) else { return };
         work.revoked = true;
@@ -273,7 +273,7 @@ impl ClassicMember {
         }
     }
 
-    /// What was to be read is read.
+    /// Reports that the new assignment was applied.
     pub fn assigned(&mut self) {
         let Some(work) = self.work.take_if(|work| work.revoked) else { return };
         self.rejoin_if(work.gives_up || self.topics.as_ref() != Some(&self.joined_with));
@@ -281,7 +281,7 @@ impl ClassicMember {
         self.remembered_generation = self.identity().map_or(-1, |(generation, _)| generation);
     }
 
-    /// Nothing is read any more.
+    /// Reports that the lost partitions were dropped.
     pub fn released(&mut self) {
         self.losing = false;
         self.owned.clear();
@@ -301,7 +301,7 @@ impl ClassicMember {
         }
     }
 
-    /// What the task of heartbeats has to do.
+    /// The heartbeat task's next action.
     pub fn due(&mut self, now_ms: u64) -> Due {
         let phase = self.group.phase();
         let beats = phase == Phase::Stable;
@@ -347,7 +347,7 @@ impl ClassicMember {
         request
     }
 
-    /// A generation, or none.
+    /// Handles the result of a JoinGroup request.
     pub fn joined(
         &mut self,
         number: u64,
@@ -364,7 +364,7 @@ impl ClassicMember {
         effect
     }
 
-    /// The numbers of partitions, or none.
+    /// Computes the assignment from the partition counts. `None` means that the lookup failed.
     pub fn counted(&mut self, number: u64, now_ms: u64, random: u64, counts: Option<BTreeMap<String, i32>>) {
         if !self.group.end_request(number) {
             return;
@@ -385,7 +385,7 @@ impl ClassicMember {
         self.group.assign(shares.into_iter().map(one).collect());
     }
 
-    /// A share, or none.
+    /// Handles the result of a SyncGroup request.
     pub fn synced(
         &mut self,
         number: u64,
@@ -407,7 +407,7 @@ impl ClassicMember {
         effect
     }
 
-    /// The answer to a heartbeat: a code, or none.
+    /// Handles the result of a heartbeat: the response's error code, or a failure.
     pub fn beaten(&mut self, number: u64, now_ms: u64, random: u64, answer: Result<i16>) -> Option<Effect> {
         self.group.end_request(number).then_some(())?;
         let effect = self.group.handle_heartbeat(Moment { now_ms, random }, answer);
@@ -432,7 +432,7 @@ impl ClassicMember {
         self.note_loss();
     }
 
-    /// The membership ends; what tells the coordinator, if it knows of the member.
+    /// Ends the membership. Returns the LeaveGroup request, if one is needed.
     pub fn leave(&mut self) -> Option<LeaveGroupRequest> {
         self.forget_generation();
         (self.topics, self.losing) = (None, false);

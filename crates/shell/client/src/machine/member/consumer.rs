@@ -1,20 +1,20 @@
-//! Membership in a group of the consumer protocol (KIP-848; `ConsumerMembershipManager`). The coordinator assigns; the member
-//! tells it what it wants and what it has, gives up what is not its own any more, and only then gets what is new.
+//! Membership with the consumer group protocol (KIP-848; `ConsumerMembershipManager`). The coordinator assigns. The member reports its
+//! subscription and owned partitions, and revokes partitions before it receives new ones.
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
-//! | `Outside` | subscribed, then a poll | `Joining`: heartbeats of epoch 0 that say everything |
-//! | `Joining` | assignment | `Reconciling`; `Stable` when it is empty like ours |
-//! | `Reconciling` | poll | gives the shell what to give up; when that is committed, what to begin with; `Acknowledging` |
-//! | `Acknowledging` | heartbeat made | `Stable`, or `Reconciling` when only a part of the topics' names was known |
-//! | any of these | assignment that is not the last one | `Reconciling` |
-//! | any of these | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | `Fenced`: all is lost with the next poll, then `Joining` |
-//! | any of these | not polled for `max.poll.interval.ms` | leaves, `Stale`: all is lost with the next poll, then `Joining` |
-//! | any of these | an error that no repetition mends | `Failed`: all is lost with the next poll; a new subscription begins again |
-//! | any of these | coordinator gone, loading, not reached | the same; everything is said again, after a pause |
-//! | any | left | `Outside`; answers to what was asked before mean nothing |
+//! | `Outside` | subscribed, then a poll | `Joining`: full heartbeats with epoch 0 |
+//! | `Joining` | assignment | `Reconciling`; `Stable` if it equals the current, empty one |
+//! | `Reconciling` | poll | returns the partitions to revoke, then, after the commit, those to assign; `Acknowledging` |
+//! | `Acknowledging` | heartbeat sent | `Stable`, or `Reconciling` if some topic names were unknown |
+//! | any of these | a changed assignment | `Reconciling` |
+//! | any of these | FENCED_MEMBER_EPOCH, UNKNOWN_MEMBER_ID | `Fenced`: the next poll drops all partitions, then `Joining` |
+//! | any of these | no poll for `max.poll.interval.ms` | leaves, `Stale`: the next poll drops all partitions, then `Joining` |
+//! | any of these | a non-retriable error | `Failed`: the next poll drops all partitions; a new subscription rejoins |
+//! | any of these | the coordinator has moved, is loading or is unreachable | the same; a full heartbeat after a back-off |
+//! | any | the member leaves | `Outside`; responses to earlier requests are ignored |
 //!
-//! In the reference `Failed` has no way out. Here whoever subscribes anew (to a pattern that can be read, say) joins anew.
+//! In the Java client `Failed` is final. Here a new subscription, such as a corrected pattern, rejoins the group.
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition, Uuid};
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -28,13 +28,13 @@ use crate::machine::backoff::Backoff;
 const NO_PROTOCOL: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the \
                            consumer configs to revert to the CLASSIC protocol until the cluster is upgraded.";
 const BAD_PATTERN: &str = "Invalid RE2J SubscriptionPattern provided in the call to subscribe. ";
-/// Until the first answer says how often heartbeats are wanted.
+/// The heartbeat interval until the first response sets one.
 const FIRST_INTERVAL_MS: u64 = 1_000;
-/// Epochs with which members leave; static ones keep their place.
+/// The member epochs that signal a leave. A static member keeps its assignment.
 const LEAVE_EPOCH: i32 = -1;
 const LEAVE_STATIC_EPOCH: i32 = -2;
 
-/// What does not change.
+/// The member's fixed settings.
 #[derive(Clone, Debug)]
 pub struct Settings {
     /// `group.id`.
@@ -45,52 +45,52 @@ pub struct Settings {
     pub rack: Option<String>,
     /// `group.remote.assignor`.
     pub assignor: Option<String>,
-    /// `max.poll.interval.ms`, which the coordinator allows for giving partitions up, too.
+    /// `max.poll.interval.ms`, which is also the rebalance timeout.
     pub max_poll_interval_ms: u64,
     /// `retry.backoff.ms`, `retry.backoff.max.ms`.
     pub backoff: Backoff,
 }
 
-/// What the member wants to read.
+/// The member's subscription.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Interest {
-    /// Names, sorted.
+    /// Topic names, sorted.
     pub topics: Vec<String>,
     /// A regular expression of RE2, which the coordinator resolves.
     pub pattern: Option<String>,
 }
 
-/// Where the member stands.
+/// The membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     /// Not in the group.
     Outside,
-    /// Asks to be taken in.
+    /// Sends heartbeats to join the group.
     Joining,
-    /// Has another assignment than it reads.
+    /// The target assignment differs from the current one.
     Reconciling,
-    /// Reads what it should and has not said so yet.
+    /// Has applied the assignment but not acknowledged it yet.
     Acknowledging,
-    /// Reads what it should.
+    /// Consumes its target assignment.
     Stable,
-    /// Put out by the coordinator.
+    /// Removed from the group by the coordinator.
     Fenced,
-    /// Left because nobody polled.
+    /// Left after `max.poll.interval.ms` without a poll.
     Stale,
-    /// Cannot be a member.
+    /// Stopped by a fatal error.
     Failed,
 }
 
-/// What the task of heartbeats does next.
+/// The heartbeat task's next action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Due {
-    /// Nothing, until something changes.
+    /// Wait until the state changes.
     Nothing,
-    /// Nothing before this moment.
+    /// Wait until this time.
     At(u64),
-    /// This is to be sent; the answer comes back with the number.
+    /// Send this heartbeat, and pass the number back with the response.
     Send(u64, ConsumerGroupHeartbeatRequest),
-    /// This is to be sent; its answer does not matter.
+    /// Send this leave heartbeat and ignore the response.
     Leave(ConsumerGroupHeartbeatRequest),
 }
 
@@ -103,7 +103,7 @@ struct Work {
     revoked: bool,
 }
 
-/// A member.
+/// The state machine of a KIP-848 group member.
 #[derive(Debug)]
 pub struct ConsumerMember {
     settings: Settings,
@@ -112,13 +112,13 @@ pub struct ConsumerMember {
     epoch: i32,
     interest: Interest,
     subscribed: bool,
-    /// All is lost and nobody was told yet.
+    /// All partitions were lost, and no poll has reported that yet.
     losing: bool,
     target: Local,
     current: Local,
     sent: Sent,
     work: Option<Work>,
-    /// Numbers memberships and reconciliations: what belongs to an earlier one means nothing.
+    /// Incremented for each membership and reconciliation, so that results of earlier ones are ignored.
     number: u64,
     asked: Option<u64>,
     interval_ms: u64,
@@ -129,7 +129,7 @@ pub struct ConsumerMember {
 }
 
 impl ConsumerMember {
-    /// Nobody's member yet, under an id of its own.
+    /// Creates a member that has not joined yet, with a client-generated id.
     #[must_use]
     pub fn new(settings: Settings, member_id: Uuid) -> ConsumerMember {
         ConsumerMember {
@@ -154,7 +154,7 @@ impl ConsumerMember {
         }
     }
 
-    /// Where it stands.
+    /// The membership state.
     #[must_use]
     pub fn state(&self) -> State {
         self.state
@@ -170,13 +170,13 @@ impl ConsumerMember {
         matches!(self.state, State::Joining | State::Reconciling | State::Acknowledging | State::Stable)
     }
 
-    /// Whether what is read may be with others and the next poll says so.
+    /// Whether the partitions were lost and the next poll has to report that.
     #[must_use]
     pub fn is_losing(&self) -> bool {
         self.losing
     }
 
-    /// Wants this from now on.
+    /// Sets the subscription.
     pub fn subscribe(&mut self, interest: Interest, now_ms: u64) {
         if !self.subscribed {
             self.last_poll_ms = now_ms;
@@ -188,12 +188,12 @@ impl ConsumerMember {
         }
     }
 
-    /// Somebody polls, or waits in a poll.
+    /// Resets the `max.poll.interval.ms` timer, during a poll.
     pub fn touched(&mut self, now_ms: u64) {
         self.last_poll_ms = self.last_poll_ms.max(now_ms);
     }
 
-    /// What a poll has to do. `name` knows topics by id.
+    /// The next step of a poll. `name` resolves a topic id.
     pub fn polled(&mut self, now_ms: u64, name: impl Fn(Uuid) -> Option<String>) -> Todo {
         self.touched(now_ms);
         if self.losing {
@@ -213,7 +213,7 @@ impl ConsumerMember {
         self.rest_until_ms = 0;
     }
 
-    /// Nothing of what was is true any more.
+    /// Resets the epoch, the assignments and the request state.
     fn restart(&mut self) {
         self.epoch = 0;
         (self.target, self.current) = (Local::NONE, Local::NONE);
@@ -246,7 +246,7 @@ impl ConsumerMember {
         Todo::Revoke(number, partitions)
     }
 
-    /// Topics of the assignment whose names are to be learned.
+    /// The ids of assigned topics whose names have to be looked up.
     #[must_use]
     pub fn nameless(&self, name: impl Fn(Uuid) -> Option<String>) -> Vec<Uuid> {
         if self.state != State::Reconciling {
@@ -255,14 +255,14 @@ impl ConsumerMember {
         self.target.partitions.keys().copied().filter(|id| name(*id).is_none()).collect()
     }
 
-    /// What was to be given up is given up and committed.
+    /// Reports that the partitions were revoked and their offsets committed.
     pub fn revoked(&mut self, number: u64) {
         if let Some(work) = self.work.as_mut().filter(|work| work.number == number) {
             work.revoked = true;
         }
     }
 
-    /// What was to be read is read.
+    /// Reports that the new assignment was applied.
     pub fn assigned(&mut self) {
         if let Some(work) = self.work.take_if(|work| work.revoked) {
             self.current = work.local;
@@ -270,7 +270,7 @@ impl ConsumerMember {
         }
     }
 
-    /// Nothing is read any more.
+    /// Reports that the lost partitions were dropped.
     pub fn released(&mut self) {
         if !std::mem::take(&mut self.losing) {
             return;
@@ -281,7 +281,7 @@ impl ConsumerMember {
         }
     }
 
-    /// What the task of heartbeats has to do.
+    /// The heartbeat task's next action.
     pub fn due(&mut self, now_ms: u64) -> Due {
         if !self.is_inside() {
             return Due::Nothing;
@@ -325,7 +325,7 @@ impl ConsumerMember {
         Identity { settings: &self.settings, member_id: &self.member_id, epoch }.bare()
     }
 
-    /// An answer came.
+    /// Handles a heartbeat response.
     pub fn answered(
         &mut self,
         number: u64,
@@ -346,7 +346,7 @@ impl ConsumerMember {
             return None;
         }
         self.epoch = response.member_epoch;
-        // What is left of the interval counts from when the heartbeat was made.
+        // The new interval is measured from when the heartbeat was sent.
         let made_ms = self.next_ms.saturating_sub(self.interval_ms);
         self.interval_ms = u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).max(1);
         self.next_ms = made_ms.saturating_add(self.interval_ms);
@@ -418,7 +418,7 @@ impl ConsumerMember {
         Effect::Tell(error)
     }
 
-    /// No answer came.
+    /// Handles a heartbeat that got no response.
     pub fn unanswered(&mut self, number: u64, now_ms: u64, random: u64, error: Error) -> Option<Effect> {
         self.asked.take_if(|asked| *asked == number)?;
         self.sent = Sent::default();
@@ -436,7 +436,7 @@ impl ConsumerMember {
         Some(Effect::FindCoordinator)
     }
 
-    /// The membership ends; what tells the coordinator, if it knows of the member.
+    /// Ends the membership. Returns the leave heartbeat, if the coordinator may know the member.
     pub fn leave(&mut self) -> Option<ConsumerGroupHeartbeatRequest> {
         let known = self.is_inside() && (self.epoch > 0 || self.asked.is_some());
         let request = known.then(|| self.leave_request());

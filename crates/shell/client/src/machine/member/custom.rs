@@ -26,7 +26,7 @@ use super::Effect;
 use super::rebalance::{MemberSettings, Moment, Phase, Rebalancer};
 use crate::error::{Error, ErrorKind, Result};
 
-/// What happens to a member of a group.
+/// A membership event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GroupEvent {
     /// This member leads a rebalance. The group waits until it has called `assign`.
@@ -40,7 +40,7 @@ pub enum GroupEvent {
     Assigned {
         /// The generation that has begun.
         generation: Generation,
-        /// What the leader has assigned to this member.
+        /// The leader's assignment for this member.
         assignment: Vec<u8>,
     },
     /// A rebalance begins. The member joins it when the program asks for the next event, so the program can first stop work and
@@ -93,12 +93,12 @@ pub(crate) enum GroupResponse {
     Heartbeat(Result<i16>),
 }
 
-/// What the driver does next.
+/// The driver's next action.
 #[derive(Debug)]
 pub(crate) enum Action {
-    /// Nothing until this time, or until the state changes.
+    /// Wait until this time, or until the state changes.
     Wait(Option<u64>),
-    /// Sends this; the response comes back with the number.
+    /// Send this request, and pass the number back with the response.
     Send(u64, GroupRequest),
 }
 
@@ -109,13 +109,13 @@ pub(crate) struct CustomMember {
     /// The event of the current phase, until the program takes it.
     event: Option<GroupEvent>,
     error: Option<Error>,
-    /// The program has seen a generation, so it must be told when the membership ends.
+    /// The program has seen a generation, so it must get an event when the membership ends.
     is_known_as_member: bool,
     is_loss_pending: bool,
     is_rebalance_announced: bool,
     /// When the request in flight was sent.
     sent_ms: u64,
-    /// The session lasts at least until then.
+    /// The earliest time at which the session can expire.
     session_end_ms: u64,
 }
 
@@ -246,7 +246,7 @@ impl CustomMember {
             }
         };
         if self.group.phase() == Phase::Failed {
-            // The next event joins again; without a pause a refused login would be repeated in a busy loop.
+            // The next event rejoins. Without a back-off, a failed authentication would be retried in a busy loop.
             self.group.back_off(at);
         }
         self.note_loss();

@@ -1,5 +1,5 @@
-//! What a heartbeat of the consumer protocol says (`ConsumerHeartbeatRequestManager.HeartbeatState`): everything when the
-//! member joins and after a failure, else only what has changed since the one before.
+//! Builds ConsumerGroupHeartbeat requests (`ConsumerHeartbeatRequestManager.HeartbeatState`). A request has all fields on joining and
+//! after a failure, and otherwise only those that have changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ use super::consumer::{Interest, Settings};
 /// Partitions of topics by id.
 pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
 
-/// An assignment as the member counts them: each new one has the next number, so that the same partitions are
-/// acknowledged again when they came again.
+/// An assignment with a local epoch. Each new assignment increments it, so that partitions which are assigned again are also
+/// acknowledged again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Local {
     number: i64,
@@ -25,7 +25,7 @@ impl Local {
     /// No assignment yet.
     pub(super) const NONE: Local = Local { number: -1, partitions: Partitions::new() };
 
-    /// The coordinator's new target; nothing when it is the one that is known.
+    /// The new target assignment; `None` if it is unchanged.
     pub(super) fn next(&self, partitions: Partitions) -> Option<Local> {
         let known = self.number >= 0 && self.partitions == partitions;
         (!known).then(|| Local { number: self.number + 1, partitions })
@@ -37,18 +37,18 @@ impl Local {
     }
 }
 
-/// What the coordinator was told.
+/// The field values last sent to the coordinator.
 #[derive(Debug, Default)]
 pub(super) struct Sent {
     timeout: bool,
     topics: Option<Vec<String>>,
-    /// `None` when it is not known what the coordinator thinks.
+    /// `None` if it is unknown which pattern the coordinator has.
     pattern: Option<Option<String>>,
     assignor: bool,
     local: Option<Local>,
 }
 
-/// Who the member is.
+/// The fields that identify the member in a heartbeat.
 pub(super) struct Identity<'a> {
     pub(super) settings: &'a Settings,
     pub(super) member_id: &'a str,
@@ -56,7 +56,7 @@ pub(super) struct Identity<'a> {
 }
 
 impl Identity<'_> {
-    /// A request that says nothing but who the member is.
+    /// A request with only the member's identity.
     pub(super) fn bare(&self) -> ConsumerGroupHeartbeatRequest {
         ConsumerGroupHeartbeatRequest {
             group_id: self.settings.group.clone(),
@@ -69,12 +69,12 @@ impl Identity<'_> {
 }
 
 impl Sent {
-    /// Whether the coordinator does not know what the member wants.
+    /// Whether the subscription still has to be sent.
     pub(super) fn lacks(&self, interest: &Interest) -> bool {
         self.topics.as_ref() != Some(&interest.topics) || self.pattern.as_ref() != Some(&interest.pattern)
     }
 
-    /// The next request; `joining` says everything.
+    /// Builds the next request. With `joining` it has all fields.
     pub(super) fn request(
         &mut self,
         who: &Identity<'_>,
@@ -93,7 +93,7 @@ impl Sent {
             self.topics = Some(interest.topics.clone());
         }
         if joining || self.pattern.as_ref() != Some(&interest.pattern) {
-            // An empty text ends a subscription by pattern; who joins has none to end.
+            // An empty string removes a regex subscription. A joining member has none to remove.
             let ends = (!joining).then(String::new);
             request.subscribed_topic_regex = interest.pattern.clone().or(ends);
             self.pattern = Some(interest.pattern.clone());

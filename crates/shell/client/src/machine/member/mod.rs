@@ -1,5 +1,5 @@
-//! Memberships of groups, one machine for each protocol. Moments come in as milliseconds, answers as values; what comes out
-//! are requests and what a poll has to do.
+//! Group membership state machines, one per protocol. Inputs are times in milliseconds and responses; outputs are requests and the
+//! steps that a poll must run.
 
 pub mod classic;
 pub mod consumer;
@@ -11,24 +11,24 @@ use headwater_base::TopicPartition;
 
 use crate::error::Error;
 
-/// What a poll does for the membership.
+/// A rebalance step that a poll must run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Todo {
-    /// Nothing.
+    /// No step is due.
     Nothing,
-    /// What is read may be with others; `released` when nothing is read any more.
+    /// Drop all partitions, which may have new owners, then call `released`.
     Lose,
-    /// What is not among these is given up; `revoked` with the number when that is committed.
+    /// Revoke the partitions that are not in this list, commit their offsets, then call `revoked` with the number.
     Revoke(u64, Vec<TopicPartition>),
-    /// These are read from now on; then `assigned`.
+    /// Apply this assignment, then call `assigned`.
     Assign(Vec<TopicPartition>),
 }
 
-/// What else follows from an answer.
+/// A side effect of a response, for the caller to apply.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
-    /// The coordinator is to be looked for.
+    /// Look up the coordinator again.
     FindCoordinator,
-    /// The next poll fails with this.
+    /// Fail the next poll with this error.
     Tell(Error),
 }

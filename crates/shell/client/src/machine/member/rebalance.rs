@@ -1,5 +1,5 @@
-//! JoinGroup, SyncGroup and Heartbeat of the classic group protocol, for any protocol type (`AbstractCoordinator`). What members
-//! say about themselves and what the leader assigns are opaque bytes here.
+//! JoinGroup, SyncGroup and Heartbeat of the classic group protocol, for any protocol type (`AbstractCoordinator`). Member metadata and
+//! assignments are opaque bytes here.
 //!
 //! | phase | event | next |
 //! | --- | --- | --- |
@@ -67,7 +67,7 @@ pub(super) struct Rebalancer {
     generation: i32,
     /// The names of the protocols in the last JoinGroup request.
     offered: Vec<String>,
-    /// From the JoinGroup response until the SyncGroup response.
+    /// Kept from the JoinGroup response until the SyncGroup response.
     join_response: Option<JoinGroupResponse>,
     assignments: Vec<SyncGroupRequestAssignment>,
     needs_rejoin: bool,
@@ -80,7 +80,7 @@ pub(super) struct Rebalancer {
     failures: u32,
 }
 
-/// State, and what the owner decides.
+/// Accessors, and the transitions that the owning member triggers.
 impl Rebalancer {
     pub(super) fn new(settings: MemberSettings) -> Rebalancer {
         Rebalancer {
@@ -132,7 +132,7 @@ impl Rebalancer {
         std::mem::take(&mut self.was_lost)
     }
 
-    /// A number that no request has.
+    /// Allocates a new request number.
     pub(super) fn next_number(&mut self) -> u64 {
         self.last_number += 1;
         self.last_number
@@ -168,7 +168,7 @@ impl Rebalancer {
         Some(Effect::Tell(error))
     }
 
-    /// Ends the membership. Returns the request that tells the coordinator, if it needs one.
+    /// Ends the membership. Returns the LeaveGroup request, if one is needed.
     pub(super) fn leave(&mut self, reason: &str) -> Option<LeaveGroupRequest> {
         let request = self.leave_request(reason);
         self.reset(Phase::Outside);
@@ -290,7 +290,7 @@ impl Rebalancer {
         None
     }
 
-    /// Returns the member's assignment, or what follows from the failure.
+    /// Returns the member's assignment, or the effect of the failure.
     pub(super) fn handle_sync(
         &mut self,
         at: Moment,
@@ -348,7 +348,7 @@ impl Rebalancer {
         None
     }
 
-    /// No response came.
+    /// Handles a request that got no response.
     fn handle_failure(&mut self, at: Moment, error: Error) -> Option<Effect> {
         if !error.retriable() {
             return self.fail(error);

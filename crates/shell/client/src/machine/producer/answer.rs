@@ -1,4 +1,4 @@
-//! What an answer means for a batch, and for those behind it.
+//! Applies a Produce response to a batch and to the later batches of its partition.
 
 use headwater_base::ErrorCode;
 use headwater_records::header::increment_sequence;
@@ -7,56 +7,56 @@ use headwater_records::{BatchBuilder, BatchOptions, BatchView, Header, Scratch};
 use super::{Batch, Content, ProducerMachine, Queue};
 use crate::error::Error;
 
-/// What became of a batch that was sent.
+/// The outcome of one attempt to send a batch.
 #[derive(Clone, Debug)]
 pub enum Outcome {
-    /// Written at this offset (−1 when it is not known), at this time of the broker (−1 when the record's own counts).
+    /// The batch was written. The offset is −1 if unknown; the time is −1 if the topic uses `CreateTime`.
     Written {
         /// Offset of the first record.
         base_offset: i64,
         /// The broker's time in milliseconds.
         log_append_time: i64,
     },
-    /// The broker refused it.
+    /// The broker rejected the batch.
     Refused {
         /// The broker's error.
         error: Error,
-        /// Records that are to blame, by their index, with what is wrong.
+        /// The index and error message of each invalid record.
         records: Vec<(i32, Option<String>)>,
     },
-    /// No answer came.
+    /// No response arrived.
     Lost(Error),
 }
 
-/// What is told about the records of a batch.
+/// The final result for the records of a batch.
 #[derive(Clone, Debug)]
 pub enum Verdict {
-    /// They are written; offset of the first one and time of the broker, as in [`Outcome::Written`].
+    /// The records were written. The fields are as in [`Outcome::Written`].
     Written {
         /// Offset of the first record.
         base_offset: i64,
         /// The broker's time in milliseconds.
         log_append_time: i64,
     },
-    /// They are not, or nobody knows.
+    /// The records were not written, or the outcome is unknown.
     Failed {
-        /// Why.
+        /// The cause of the failure.
         error: Error,
-        /// Records that are to blame, by their index, with what is wrong.
+        /// The index and error message of each invalid record.
         records: Vec<(i32, Option<String>)>,
     },
 }
 
-/// A batch has come to its end.
+/// A completed batch.
 #[derive(Debug)]
 pub struct Settled<T> {
     /// The topic.
     pub topic: String,
     /// The partition.
     pub partition: i32,
-    /// What the shell remembers of the records, in their order.
+    /// The caller's state for each record, in record order.
     pub tickets: Vec<T>,
-    /// What became of them.
+    /// The result for the records.
     pub verdict: Verdict,
 }
 
@@ -67,10 +67,10 @@ impl<T> Settled<T> {
     }
 }
 
-/// What to do with a batch that was refused.
+/// The action for a batch whose send attempt failed.
 enum Decision {
     Again,
-    /// Again, with the producer's next epoch, or a new id.
+    /// Retry with a bumped producer epoch, or with a new producer id.
     AgainInNewEpoch {
         new_id: bool,
     },
@@ -80,18 +80,18 @@ enum Decision {
 }
 
 impl Decision {
-    /// Of a transaction, whose epochs come from its coordinator alone.
+    /// Adapts the decision for a transactional producer, which cannot bump its own epoch.
     fn in_this_epoch(self) -> Decision {
         if let Decision::AgainInNewEpoch { .. } = self { Decision::Fail } else { self }
     }
 }
 
-/// The largest batch of ours that is taken apart again.
+/// The maximum decompressed size of a batch that is split.
 const MAX_SPLIT: usize = 1 << 30;
 
 impl<T> ProducerMachine<T> {
-    /// Takes the answer about a batch; `retry_at_ms` is when it may be tried again. An answer about a batch that is
-    /// settled already changes nothing.
+    /// Handles the outcome of sending a batch; `retry_at_ms` is the earliest time of a retry. An outcome for a completed batch is
+    /// ignored.
     pub fn answered(
         &mut self,
         (topic, partition): (&str, i32),
@@ -120,7 +120,7 @@ impl<T> ProducerMachine<T> {
         let decision = if transactional { decision.in_this_epoch() } else { decision };
         batch.retry_at_ms = retry_at_ms;
         if error.is(ErrorCode::OutOfOrderSequenceNumber) {
-            // The broker knows its last five, and this one is not among them.
+            // The broker keeps the producer's last five batches, and this one is not among them.
             batch.may_be_written = false;
         }
         batch.may_be_written |= error.may_have_been_written();
@@ -128,7 +128,7 @@ impl<T> ProducerMachine<T> {
         match decision {
             Decision::Again => queue.put_back(batch),
             Decision::AgainInNewEpoch { new_id } => {
-                // Of several batches of one epoch only the first one brings the next.
+                // Only the first rejected batch of an epoch bumps the epoch.
                 let first = !queue.restart && queue.identity == identity;
                 queue.restart = true;
                 queue.put_back(batch);
@@ -161,7 +161,7 @@ impl<T> ProducerMachine<T> {
         None
     }
 
-    /// Makes two batches of one that is too large for the broker.
+    /// Splits a batch that is too large for the broker in two.
     fn split(&mut self, topic: &str, partition: i32, batch: Batch<T>) {
         let (compression, transactional) = (self.limits.compression, self.transactional);
         let Content::Sealed(bytes) = &batch.content else { return };
@@ -199,7 +199,7 @@ impl<T> ProducerMachine<T> {
         ];
         self.incomplete += 1;
         if let Some(queue) = self.queue(topic, partition) {
-            // Both take the place of the one.
+            // The halves take the original batch's position in the queue.
             halves.into_iter().for_each(|half| queue.put_back(half));
         }
     }
@@ -212,7 +212,7 @@ impl<T> Queue<T> {
         {
             self.known = true;
             let next = increment_sequence(stamp.sequence, batch.count);
-            // An older batch can be acknowledged after a younger one; numbers begin again behind the highest.
+            // An older batch can be acknowledged after a newer one, and sequence numbers wrap around.
             if next.wrapping_sub(self.acked_next) & i32::MAX < 1 << 30 {
                 self.acked_next = next;
             }
@@ -223,11 +223,12 @@ impl<T> Queue<T> {
         let may_again = batch.attempts <= retries;
         match (error.code(), batch.stamp) {
             (Some(ErrorCode::MessageTooLarge), _) if batch.count > 1 => Decision::Split,
-            // An older copy of it is written.
+            // An earlier attempt has written the batch.
             (Some(ErrorCode::DuplicateSequenceNumber), Some(_)) => Decision::Done,
             (Some(ErrorCode::OutOfOrderSequenceNumber), Some(stamp)) if may_again => {
                 let own = self.identity == Some(stamp.identity);
-                // One before it was not written (yet); else the broker has lost some, or an unknown fate is clear now.
+                // Retry if an earlier batch is not written yet. Otherwise the broker has lost batches, or an unresolved batch has
+                // turned out to be missing, which needs a new epoch.
                 if !self.unresolved && (self.gap || self.restart || !own || stamp.sequence != self.acked_next)
                 {
                     Decision::Again

@@ -1,4 +1,4 @@
-//! Which batches may leave now.
+//! Selects the batches that are ready to send.
 
 use std::rc::Rc;
 
@@ -8,7 +8,7 @@ use headwater_records::{Codec, patch};
 
 use super::{Content, Identity, Limits, ProducerMachine, Queue, Ratio, Stamp};
 
-/// A partition with a batch that may leave.
+/// A partition with a batch that is ready to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ready {
     /// The topic.
@@ -17,36 +17,36 @@ pub struct Ready {
     pub partition: i32,
 }
 
-/// A batch that leaves.
+/// A batch to send.
 #[derive(Clone, Debug)]
 pub struct Sent {
     /// The topic.
     pub topic: String,
     /// The partition.
     pub partition: i32,
-    /// Names the batch in its answer.
+    /// The id with which the batch's outcome is reported.
     pub id: u64,
-    /// The batch.
+    /// The encoded batch.
     pub bytes: Rc<Vec<u8>>,
 }
 
-/// What a queue may be asked with.
+/// The inputs of a queue's readiness check.
 #[derive(Clone, Copy)]
 struct Moment {
     now_ms: u64,
     flush_before: u64,
-    /// Somebody waits for memory: nothing lingers.
+    /// A send is waiting for buffer memory, so `linger.ms` is ignored.
     hurry: bool,
     identity: Option<Identity>,
     limits: Limits,
 }
 
 impl<T> Queue<T> {
-    /// Whether a batch may leave, once [`Queue::settle_numbers`] has been asked.
+    /// Whether a batch is ready to send. Call [`Queue::settle_numbers`] first.
     fn is_ready(&self, moment: &Moment) -> bool {
         let limit = if moment.limits.idempotent { moment.limits.max_in_flight.min(5) } else { usize::MAX };
         let unknown = moment.limits.idempotent && !self.known;
-        // A broker knows the last five numbers: what is tried again must not fall behind five younger ones.
+        // A broker deduplicates only the last five batches, so five newer ones must not overtake a retry.
         let again = self.in_flight.iter().any(|batch| batch.attempts > 1);
         let alone = unknown || again || moment.limits.max_in_flight == 1;
         if self.in_flight.len() >= limit || (alone && !self.in_flight.is_empty()) {
@@ -64,18 +64,18 @@ impl<T> Queue<T> {
             && (first.stamp.is_some() || self.may_number(moment))
     }
 
-    /// Behind a gap: the first batch that may have been written under the number it has. It is asked about before anything
-    /// gets another number, since a broker takes any first number of a producer it does not know.
+    /// After a sequence gap, the first batch that may have been written with its current sequence number. It is retried before any
+    /// batch is renumbered, because a broker accepts any first sequence number from an unknown producer.
     fn probe(&self) -> Option<usize> {
         self.waiting.iter().position(|batch| batch.stamp.is_some() && batch.may_be_written)
     }
 
-    /// The batch that leaves next.
+    /// The queue index of the next batch to send.
     pub(super) fn first(&self) -> usize {
         if self.gap { self.probe().unwrap_or(0) } else { 0 }
     }
 
-    /// Whether a batch may be given a number.
+    /// Whether a batch may be assigned a sequence number.
     fn may_number(&self, moment: &Moment) -> bool {
         if !moment.limits.idempotent {
             return true;
@@ -84,7 +84,7 @@ impl<T> Queue<T> {
         settled && moment.identity.is_some() && self.identity == moment.identity
     }
 
-    /// Brings the numbers in order when nothing is in flight. True when the producer needs a higher epoch for it.
+    /// Repairs the sequence numbers once nothing is in flight. Returns whether that needs an epoch bump.
     fn settle_numbers(&mut self, identity: Option<Identity>) -> bool {
         if !self.in_flight.is_empty() {
             return false;
@@ -92,7 +92,7 @@ impl<T> Queue<T> {
         let numbered = self.waiting.iter().any(|batch| batch.stamp.is_some());
         if self.unresolved && !self.restart && !numbered {
             self.unresolved = false;
-            // Those behind it were written, so it was too; or nobody knows.
+            // If the later batches were written, so was the unresolved one. Otherwise its outcome stays unknown.
             self.restart = self.acked_next != self.next_sequence;
             return self.restart;
         }
@@ -122,7 +122,7 @@ impl<T> Queue<T> {
             let sequence = self.next_sequence;
             self.next_sequence = increment_sequence(sequence, batch.count);
             batch.stamp = Some(Stamp { identity, sequence });
-            // A copy, if a connection still carries the bytes with the number they had before.
+            // Copies the bytes if a connection still holds them with the previous sequence number.
             patch::set_producer(
                 Rc::make_mut(bytes).as_mut_slice(),
                 ProducerId(identity.id),
@@ -148,7 +148,7 @@ impl<T> ProducerMachine<T> {
         }
     }
 
-    /// Partitions with a batch that may leave at `now_ms`; with `hurry` nothing lingers.
+    /// The partitions with a batch that is ready at `now_ms`. `hurry` ignores `linger.ms`.
     pub fn ready(&mut self, now_ms: u64, hurry: bool) -> Vec<Ready> {
         let mut bumps = 0;
         if self.limits.idempotent {
@@ -178,7 +178,7 @@ impl<T> ProducerMachine<T> {
         ready
     }
 
-    /// Takes one batch of each partition, all of which one broker leads, as far as they fit into one request.
+    /// Takes one batch per partition, as many as fit into one request. The partitions must have the same leader.
     pub fn drain(&mut self, now_ms: u64, hurry: bool, partitions: &[Ready]) -> Vec<Sent> {
         let moment = self.moment(now_ms, hurry);
         let mut sent = Vec::new();
@@ -204,7 +204,7 @@ impl<T> ProducerMachine<T> {
         sent
     }
 
-    /// The producer's next epoch, or a new id when there is none.
+    /// Bumps the producer epoch. If the epoch is exhausted, a new producer id is needed.
     pub(super) fn bump(&mut self) {
         if self.transactional {
             return;

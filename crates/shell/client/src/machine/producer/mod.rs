@@ -1,21 +1,20 @@
-//! What a producer decides: which records share a batch, which batch may leave, what an answer means for it.
+//! The producer state machine: batching, readiness and response handling. A batch with a final result is called settled.
 //!
 //! | batch | event | next |
 //! | --- | --- | --- |
 //! | open | full, lingered, flush | waiting |
 //! | waiting | drained | in flight, with a sequence number of its own if the producer is idempotent |
 //! | in flight | written | settled |
-//! | in flight | an error that may pass, a lost connection | waiting, in its old place |
-//! | in flight | another error | settled; what follows is numbered again once nothing is in flight |
+//! | in flight | a retriable error, a lost connection | waiting, at its original position |
+//! | in flight | another error | settled; later batches get new sequence numbers once nothing is in flight |
 //! | any | `delivery.timeout.ms` over | settled; whether it was written may be unknown |
 //!
-//! Order: the batches of a partition leave in the order in which they were made. While one is tried again nothing else
-//! of its partition is in flight, so nothing overtakes it. Sequence numbers follow each other without gaps; when that can
-//! no longer be true (a batch whose fate is unknown, a broker that lost its memory of the producer), the producer's
-//! epoch grows and the partition begins at 0 (KIP-360).
+//! Ordering: a partition's batches are sent in creation order. During a retry no other batch of the partition is in flight, so none
+//! overtakes it. Sequence numbers have no gaps. When that cannot be guaranteed (a batch with an unknown outcome, a broker that has lost
+//! the producer's state), the epoch is bumped and the partition restarts at sequence 0 (KIP-360).
 //!
-//! The bytes of a batch are shared with the connections that carry it and never changed while one does: a new number is
-//! given to a copy.
+//! A batch's bytes are shared with the connections that send them and are immutable meanwhile. A new sequence number is written to a
+//! copy.
 
 mod answer;
 mod drain;
@@ -32,7 +31,7 @@ pub use answer::{Outcome, Settled, Verdict};
 pub use drain::{Ready, Sent};
 use ratio::Ratio;
 
-/// The producer's rules.
+/// The settings of the producer state machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// `batch.size`.
@@ -53,7 +52,7 @@ pub struct Limits {
     pub compression: Compression,
 }
 
-/// Who the producer is to brokers.
+/// A producer id and epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// Producer id.
@@ -62,7 +61,7 @@ pub struct Identity {
     pub epoch: i16,
 }
 
-/// The number that a batch was given.
+/// The producer id, epoch and base sequence assigned to a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Stamp {
     identity: Identity,
@@ -84,7 +83,7 @@ struct Batch<T> {
     attempts: u32,
     retry_at_ms: u64,
     stamp: Option<Stamp>,
-    /// An attempt ended without an answer.
+    /// Whether an attempt ended with an unknown outcome.
     may_be_written: bool,
     /// Why the last attempt failed.
     last_error: Option<Error>,
@@ -107,25 +106,25 @@ impl<T> Batch<T> {
     }
 }
 
-/// What belongs to one partition.
+/// The batches and sequence state of one partition.
 #[derive(Debug)]
 struct Queue<T> {
     open: Option<Batch<T>>,
     waiting: VecDeque<Batch<T>>,
     in_flight: Vec<Batch<T>>,
-    /// Whose numbers are given.
+    /// The producer id and epoch that the sequence numbers belong to.
     identity: Option<Identity>,
     next_sequence: i32,
-    /// The number after the last one that was acknowledged.
+    /// The sequence number after the last acknowledged one.
     acked_next: i32,
-    /// Whether the broker has acknowledged a number of this identity. Until then one batch at a time is in flight: a
-    /// broker takes any first number of a producer it does not know, so the second batch could overtake the first.
+    /// Whether the broker has acknowledged a batch with this id and epoch. Until then only one batch is in flight: a broker accepts any
+    /// first sequence number from an unknown producer, so the second batch could overtake the first.
     known: bool,
-    /// A batch with a number will never be written: those behind it get new ones once nothing is in flight.
+    /// A batch with a sequence number will never be written. Later batches are renumbered once nothing is in flight.
     gap: bool,
-    /// The fate of a batch is unknown: no new numbers until it is clear from those behind it.
+    /// A batch's outcome is unknown. No sequence numbers are assigned until the responses for later batches resolve it.
     unresolved: bool,
-    /// Begin at 0 with the producer's present identity once nothing is in flight.
+    /// Restart at sequence 0 with the current producer id and epoch once nothing is in flight.
     restart: bool,
 }
 
@@ -147,25 +146,25 @@ impl<T> Default for Queue<T> {
 }
 
 impl<T> Queue<T> {
-    /// Among these is the oldest batch: those that wait do so in the order in which they were made. There may be thousands
-    /// behind the first, and somebody asks at every turn.
+    /// The candidates for the oldest batch. Waiting batches are in creation order, so only the first is included: there may be
+    /// thousands, and the sender calls this on every iteration.
     fn oldest(&self) -> impl Iterator<Item = &Batch<T>> {
         self.waiting.front().into_iter().chain(&self.in_flight).chain(&self.open)
     }
 
-    /// Puts a batch back into its place: those before it in the order of creation leave first.
+    /// Re-enqueues a batch at its position in creation order.
     fn put_back(&mut self, batch: Batch<T>) {
         let at = self.waiting.iter().position(|other| other.id > batch.id).unwrap_or(self.waiting.len());
         self.waiting.insert(at, batch);
     }
 }
 
-/// Between the ids of two batches there is room for an id of every record, for batches that are taken apart.
+/// The distance between batch ids. It leaves an id for every record, for use when a batch is split.
 const ID_STEP: u64 = 1 << 31;
 
-/// Room that a record takes in a batch at most, beyond its key, value and headers.
+/// The maximum size of an encoded record, excluding its key, value and headers.
 const RECORD_OVERHEAD: usize = 21;
-/// A batch's own header.
+/// The size of a batch header.
 const BATCH_OVERHEAD: usize = headwater_records::HEADER_SIZE;
 
 /// The most bytes that a record can take in a batch of its own, uncompressed
@@ -177,7 +176,7 @@ pub fn size_of(key: Option<&[u8]>, value: Option<&[u8]>, headers: &[Header<'_>])
     BATCH_OVERHEAD + RECORD_OVERHEAD + with_length(key) + with_length(value) + headers
 }
 
-/// Bytes behind their length; without bytes the length is −1.
+/// The size of length-prefixed bytes. Null is encoded as length −1.
 fn with_length(bytes: Option<&[u8]>) -> usize {
     bytes.map_or(1, |bytes| varint_size(bytes.len()) + bytes.len())
 }
@@ -188,34 +187,34 @@ fn varint_size(length: usize) -> usize {
     bits.div_ceil(7)
 }
 
-/// The machine of a producer. `T` is what the shell remembers of each record until it is settled.
+/// The producer state machine. `T` is the caller's state for each record until its batch completes.
 #[derive(Debug)]
 pub struct ProducerMachine<T> {
     limits: Limits,
     /// Batches belong to transactions. Epochs then come from the coordinator alone.
     transactional: bool,
     topics: BTreeMap<String, BTreeMap<i32, Queue<T>>>,
-    /// Of the topics whose batches are compressed.
+    /// The estimated compression ratio of each topic.
     ratios: BTreeMap<String, Ratio>,
     identity: Option<Identity>,
     next_id: u64,
-    /// Batches made before this one leave without lingering.
+    /// Batches with a lower id are sent without lingering.
     flush_before: u64,
     /// Where the next drain begins, so that no partition starves.
     turn: usize,
     incomplete: usize,
 }
 
-/// What an append did.
+/// The result of an append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
-    /// A batch was begun or became full: somebody should look at what is ready.
+    /// A batch was created or became full, so the sender should be woken.
     pub notable: bool,
-    /// A batch became full: it will take no more and may leave.
+    /// A batch became full and is ready to send.
     pub full: bool,
     /// By how many bytes the partition's batches grew.
     pub bytes: usize,
-    /// Whether the batch takes more.
+    /// Whether the batch accepts more records.
     pub open: bool,
 }
 
@@ -236,24 +235,24 @@ impl<T> ProducerMachine<T> {
         }
     }
 
-    /// A producer whose batches belong to transactions. What would need a new epoch fails.
+    /// A transactional producer. A batch that would need an epoch bump fails.
     #[must_use]
     pub fn transactional(limits: Limits) -> ProducerMachine<T> {
         ProducerMachine { transactional: true, ..ProducerMachine::new(limits) }
     }
 
-    /// Whether numbers are needed and not there.
+    /// Whether batches are waiting for a producer id.
     #[must_use]
     pub fn wants_identity(&self) -> bool {
         self.limits.idempotent && self.identity.is_none() && self.incomplete > 0
     }
 
-    /// The broker has given an id.
+    /// Sets the producer id and epoch assigned by the broker.
     pub fn set_identity(&mut self, identity: Identity) {
         self.identity = Some(identity);
     }
 
-    /// Batches that are not settled.
+    /// The number of incomplete batches.
     #[must_use]
     pub fn incomplete(&self) -> usize {
         self.incomplete
@@ -320,7 +319,7 @@ impl<T> ProducerMachine<T> {
         Appended { notable, full, bytes: size.saturating_sub(before), open: queue.open.is_some() }
     }
 
-    /// How often a batch that is in flight has left so far; 0 when there is none of this id.
+    /// The number of send attempts of an in-flight batch; 0 if none has this id.
     #[must_use]
     pub fn attempts(&self, (topic, partition): (&str, i32), id: u64) -> u32 {
         let queue = self.topics.get(topic).and_then(|partitions| partitions.get(&partition));
@@ -335,19 +334,19 @@ impl<T> ProducerMachine<T> {
         queue.is_some_and(|queue| queue.open.is_some())
     }
 
-    /// How many batches wait to leave, for each partition of the topic that was written to.
+    /// The number of unsent batches for each partition of the topic that was written to.
     pub fn waiting(&self, topic: &str) -> impl Iterator<Item = (i32, usize)> {
         let partitions = self.topics.get(topic).into_iter().flatten();
         partitions.map(|(index, queue)| (*index, queue.waiting.len() + usize::from(queue.open.is_some())))
     }
 
-    /// Lets everything that is there leave without lingering; gives what to ask [`ProducerMachine::is_flushed`] with.
+    /// Makes all existing batches ready without lingering. Returns the argument for [`ProducerMachine::is_flushed`].
     pub fn flush(&mut self) -> u64 {
         self.flush_before = self.next_id + ID_STEP;
         self.flush_before
     }
 
-    /// Whether all batches made before are settled.
+    /// Whether all batches created before the flush have completed.
     #[must_use]
     pub fn is_flushed(&self, before: u64) -> bool {
         self.queues().all(|queue| queue.oldest().all(|batch| batch.id >= before))
@@ -361,7 +360,7 @@ impl<T> ProducerMachine<T> {
         self.topics.get_mut(topic)?.get_mut(&partition)
     }
 
-    /// Settles what has waited for longer than `delivery.timeout.ms`.
+    /// Fails the batches that are older than `delivery.timeout.ms`.
     pub fn expire(&mut self, now_ms: u64) -> Vec<Settled<T>> {
         let timeout = self.limits.delivery_timeout_ms;
         let mut settled = Vec::new();
@@ -401,7 +400,7 @@ impl<T> ProducerMachine<T> {
         settled
     }
 
-    /// Settles everything with one error: the producer has come to its end.
+    /// Fails all batches with the same error, when the producer cannot continue.
     pub fn fail_all(&mut self, error: &Error) -> Vec<Settled<T>> {
         let mut settled = Vec::new();
         for (topic, partitions) in &mut self.topics {
@@ -419,15 +418,15 @@ impl<T> ProducerMachine<T> {
         settled
     }
 
-    /// The first moment at which time alone changes something: a batch has lingered, waited for its next attempt, or is
-    /// over. It may have passed: the batch then waits for something else.
+    /// The earliest time at which a linger, retry back-off or delivery timeout expires. It may be in the past if the batch is waiting
+    /// for something else.
     #[must_use]
     pub fn next_due_ms(&self) -> Option<u64> {
         self.due_ms().min()
     }
 
-    /// As [`ProducerMachine::next_due_ms`], behind the moment for which [`ProducerMachine::ready`] was asked. What was due by then
-    /// and has not left waits for an id, a connection or an answer, and no time brings those.
+    /// As [`ProducerMachine::next_due_ms`], but after the time passed to [`ProducerMachine::ready`]. A batch that was due then and is
+    /// still unsent awaits a producer id, a connection or a response, so it needs no timer.
     #[must_use]
     pub fn next_due_after_ms(&self, now_ms: u64) -> Option<u64> {
         self.due_ms().filter(|at| *at > now_ms).min()

@@ -1,4 +1,4 @@
-//! The machine against a model of a broker that loses requests and answers, forgets producers and refuses batches.
+//! Tests the producer state machine against a broker model that loses requests, responses and producer state, and rejects batches.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,7 @@ struct Log {
 }
 
 impl Log {
-    /// As `ProducerAppendInfo.checkSequence` and the search for duplicates have it.
+    /// Follows Kafka's `ProducerAppendInfo.checkSequence` and duplicate detection.
     fn append(&mut self, bytes: &[u8]) -> Result<i64, ErrorCode> {
         let batch = BatchView::parse(bytes).unwrap();
         batch.verify_crc().unwrap();
@@ -76,7 +76,7 @@ fn increment(sequence: i32, count: i32) -> i32 {
 struct World {
     machine: ProducerMachine<u64>,
     logs: BTreeMap<i32, Log>,
-    /// Partition, id, bytes: what is on its way to the broker.
+    /// The batches in flight to the broker.
     wire: Vec<Sent>,
     acked: BTreeMap<i32, Vec<(u64, i64)>>,
     failed: BTreeMap<i32, Vec<(u64, bool)>>,
@@ -127,7 +127,7 @@ impl World {
         self.wire.extend(sent);
     }
 
-    /// Who has sent all that is ready may rest until the next moment that is due.
+    /// Asserts that, once all ready batches are sent, none becomes ready before the next due time.
     fn rest(&mut self, now_ms: u64) {
         if self.machine.ready(now_ms, false).is_empty() {
             let due_ms = self.machine.next_due_after_ms(now_ms).unwrap_or(u64::MAX);
@@ -149,7 +149,7 @@ impl World {
     }
 }
 
-/// A first batch, so that more than one may be in flight.
+/// Completes a first batch, so that several may be in flight afterwards.
 fn primed(limits: Limits) -> World {
     let mut world = World::new(limits);
     world.send(50, 0, 1_000);
@@ -209,7 +209,7 @@ fn a_lost_batch_is_repeated_before_what_follows_and_written_once() {
     }
     let wire = std::mem::take(&mut world.wire);
     assert!(wire.len() >= 3);
-    // The first answer is lost, the others come.
+    // Only the first response is lost.
     for (index, sent) in wire.iter().enumerate() {
         let outcome = world.deliver(sent);
         world.answer(sent, if index == 0 { lost() } else { outcome }, 110);
@@ -228,11 +228,11 @@ fn a_lost_batch_is_repeated_before_what_follows_and_written_once() {
 }
 
 #[test]
-fn what_waits_for_an_id_is_due_when_it_expires() {
+fn a_batch_without_a_producer_id_is_due_when_it_expires() {
     let mut world = World::new(limits());
     world.send(100, 0, 1);
     assert_eq!((world.machine.next_due_ms(), world.machine.next_due_after_ms(100)), (Some(105), Some(105)));
-    // It has lingered and there is no id.
+    // `linger.ms` has passed, but there is no producer id yet.
     assert_eq!(world.machine.ready(105, false), []);
     assert_eq!(
         (world.machine.next_due_ms(), world.machine.next_due_after_ms(105)),
@@ -255,7 +255,7 @@ fn attempts_are_counted() {
 }
 
 #[test]
-fn a_batch_that_is_too_large_is_taken_apart() {
+fn a_batch_that_is_too_large_is_split() {
     for codec in headwater_records::Codec::ALL {
         let mut world = World::new(Limits { compression: Compression::of(codec), ..limits() });
         for value in 0..8 {
@@ -298,7 +298,7 @@ fn bytes_in_flight_are_not_changed() {
 }
 
 #[test]
-fn what_is_too_old_expires_and_says_whether_it_may_be_there() {
+fn an_expired_batch_reports_whether_it_may_have_been_written() {
     let mut world = World::new(Limits { delivery_timeout_ms: 1_000, ..limits() });
     world.send(100, 0, 1);
     world.machine.flush();
@@ -311,7 +311,7 @@ fn what_is_too_old_expires_and_says_whether_it_may_be_there() {
     let settled = world.machine.expire(1_200);
     world.settle(settled);
     assert_eq!(world.failed[&1], [(2, false)]);
-    // The answer comes after all, and what follows begins a new epoch because nobody knew.
+    // The request completes after the batch has expired. Its outcome was unknown, so the next batch uses a new epoch.
     let sent = world.wire.remove(0);
     world.answer(&sent, lost(), 0);
     world.send(1_300, 0, 3);
@@ -321,7 +321,7 @@ fn what_is_too_old_expires_and_says_whether_it_may_be_there() {
     assert_eq!((next.producer_epoch.0, next.base_sequence), (1, 0));
 }
 
-/// Without faults that lose the broker's memory: every acknowledged record is there once, at its offset, in order.
+/// Checks that every acknowledged record is written once, at its offset and in order. The broker keeps its producer state.
 fn round(seed: u64) {
     let mut random = Random::new(seed);
     let rules = Limits { delivery_timeout_ms: if random.chance(2) { 400 } else { 1 << 40 }, ..limits() };
@@ -364,7 +364,7 @@ fn round(seed: u64) {
                 let codes =
                     [ErrorCode::NotEnoughReplicas, ErrorCode::NotLeaderOrFollower, ErrorCode::InvalidRecord];
                 let code = codes[random.below(3) as usize];
-                // A leader that stops being one says so of what it has written and not committed, too.
+                // A resigning leader also returns this error for batches that it has appended but not committed.
                 if code == ErrorCode::NotLeaderOrFollower && random.chance(2) {
                     world.deliver(&sent);
                 }
@@ -416,7 +416,7 @@ fn nothing_is_lost_doubled_or_out_of_order() {
 }
 
 #[test]
-fn a_batch_of_a_transaction_waits_for_no_epoch_but_fails() {
+fn a_transactional_batch_fails_instead_of_bumping_the_epoch() {
     let mut world = World::new(limits());
     world.machine = ProducerMachine::transactional(limits());
     for (epoch, error) in [(3, ErrorCode::UnknownProducerId), (4, ErrorCode::InvalidProducerEpoch)] {

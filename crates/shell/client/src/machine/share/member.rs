@@ -61,7 +61,7 @@ impl ShareMember {
         (self.next_heartbeat_ms, self.early_heartbeats) = (0, 0);
     }
 
-    /// A stalled member leaves, so that its partitions go to others, and joins again when it polls. Returns whether that is news.
+    /// A stalled member leaves, so that its partitions are reassigned, and rejoins when it polls. Returns whether the flag changed.
     pub(crate) fn set_stalled(&mut self, is_stalled: bool) -> bool {
         std::mem::replace(&mut self.is_stalled, is_stalled) != is_stalled
     }
@@ -78,7 +78,7 @@ impl ShareMember {
         }
     }
 
-    /// The heartbeat that is due. One that leaves is not repeated: the session timeout does the rest.
+    /// Builds the next heartbeat. A leave heartbeat is not retried, because the session timeout removes the member anyway.
     pub(crate) fn heartbeat(&mut self) -> ShareGroupHeartbeatRequest {
         let mut request = ShareGroupHeartbeatRequest {
             group_id: self.group.clone(),
@@ -97,7 +97,7 @@ impl ShareMember {
         request
     }
 
-    /// Takes a response without an error.
+    /// Handles a successful heartbeat response.
     pub(crate) fn succeeded(&mut self, now_ms: u64, response: &ShareGroupHeartbeatResponse) {
         if response.member_epoch <= JOIN_EPOCH {
             return;

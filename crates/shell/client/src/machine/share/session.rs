@@ -46,7 +46,7 @@ pub(crate) fn gaps(
 pub(crate) struct Acknowledgements<T> {
     pub partition: TopicIdPartition,
     pub runs: Vec<Run>,
-    /// Gets the result. Without one they are not worth a request of their own.
+    /// Receives the result. Acknowledgements without a receiver do not trigger a request of their own.
     pub receiver: Option<T>,
 }
 
@@ -114,7 +114,7 @@ impl<T> ShareSession<T> {
             return None;
         }
         let mut request = self.take_acknowledgements();
-        // A fetch may wait for records, and so delay the acknowledgements that it has left behind.
+        // A fetch may wait for records, which would delay the acknowledgements that are still queued.
         request.is_fetch = !wanted.is_empty() && !request.is_renewal && self.waiting.is_empty();
         if request.is_fetch {
             for partition in wanted.difference(&self.partitions) {

@@ -1,4 +1,4 @@
-//! The partitioner's rules, and the same decisions asked of the reference.
+//! Tests of the partitioner, including a comparison with the Java client.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -23,7 +23,7 @@ fn topic(leaders: &[Option<i32>]) -> Topic {
     Topic { name: "t".to_owned(), id: Uuid(1), internal: false, partitions }
 }
 
-/// Chooses and places a record; `open` is how its batch is left.
+/// Chooses a partition and counts the append. `open` is whether the batch stays open.
 fn place(choice: &mut Choice, topic: &Topic, random: u64, bytes: usize, open: bool) -> i32 {
     let chosen = choice.partition(topic, None, random, |_| open);
     assert!(chosen.sticky);
@@ -38,32 +38,32 @@ fn keys_go_where_the_reference_sends_them() {
     let topic = topic(&[Some(1); 100]);
     let mut choice = Choice::new(Partitioner::Default, false, 100);
     let chosen = choice.partition(&topic, Some(b"21"), 5, |_| false);
-    // `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100` of the reference.
+    // The value of `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100` in the Java client.
     assert_eq!(chosen, Chosen { partition: (-973932308 & i32::MAX) % 100, sticky: false });
     let mut deaf = Choice::new(Partitioner::Default, true, 100);
     assert_eq!(deaf.partition(&topic, Some(b"21"), 5, |_| false), Chosen { partition: 5, sticky: true });
 }
 
 #[test]
-fn records_without_key_stay_for_a_batch_and_avoid_what_has_no_leader() {
+fn keyless_records_stick_for_a_batch_and_avoid_leaderless_partitions() {
     let topic = topic(&[Some(1), None, Some(1)]);
     let mut choice = Choice::new(Partitioner::Default, false, 100);
-    // Full after three; the batch is closed then, and the next one is elsewhere.
+    // Three records fill the batch, and the fourth goes to another partition.
     let chosen: Vec<i32> = [1, 1, 0, 0].map(|random| place(&mut choice, &topic, random, 40, false)).to_vec();
     assert_eq!(chosen, [2, 2, 2, 0]);
-    // While a batch is open they stay, up to twice the size.
+    // With an open batch the partition stays the same, up to twice `batch.size`.
     let mut choice = Choice::new(Partitioner::Default, false, 100);
     let chosen: Vec<i32> =
         [1, 1, 1, 1, 0, 0].map(|random| place(&mut choice, &topic, random, 40, true)).to_vec();
     assert_eq!(chosen, [2, 2, 2, 2, 2, 0]);
-    // A batch that has left meanwhile lets them go.
+    // The partition changes once its open batch has been sent.
     let mut choice = Choice::new(Partitioner::Default, false, 100);
     assert_eq!(place(&mut choice, &topic, 1, 120, true), 2);
     assert_eq!(choice.partition(&topic, None, 0, |_| false).partition, 0);
 }
 
 #[test]
-fn turns_go_round_whatever_the_key() {
+fn round_robin_ignores_the_key() {
     let topic = topic(&[Some(1), None, Some(1)]);
     let mut turns = Choice::new(Partitioner::RoundRobin, false, 100);
     let chosen: Vec<i32> =
@@ -87,7 +87,7 @@ fn fewer_records_go_where_many_batches_wait() {
     assert_eq!(count(&mut choice), [40; 3]);
     choice.set_loads("t", Some(&[(0, 0), (1, 3), (2, 1)]), 3);
     assert_eq!(count(&mut choice), [120 * 4 / 8, 120 / 8, 120 * 3 / 8]);
-    // One cannot be reached.
+    // Partition 1 is unreachable.
     choice.set_loads("t", Some(&[(0, 2), (2, 2)]), 3);
     assert_eq!(count(&mut choice), [60, 0, 60]);
     choice.set_loads("t", Some(&[(0, 2), (1, 2), (2, 2)]), 3);
@@ -105,7 +105,7 @@ fn jars() -> Option<PathBuf> {
     libs.is_dir().then_some(libs)
 }
 
-/// Asks `conformance/clients/native/Choices.java` line by line; `None` without the jars.
+/// Runs `conformance/clients/native/Choices.java` on the input lines; `None` without Kafka's jars.
 fn ask(questions: &str) -> Option<Vec<String>> {
     let Some(jars) = jars() else {
         let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
@@ -115,7 +115,7 @@ fn ask(questions: &str) -> Option<Vec<String>> {
     };
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
     let folder = std::env::temp_dir().join(format!("headwater-choices-{}", std::process::id()));
-    // Compiled beside the reference's own classes, so that it may override what only its package sees.
+    // Compiled and loaded with Kafka's classes, so that it can override package-private methods.
     let classes = jars.join("*");
     let compiled =
         Command::new("javac").arg("-d").arg(&folder).arg("-cp").arg(&classes).arg(program).output();

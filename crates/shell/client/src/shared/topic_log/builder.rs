@@ -16,8 +16,8 @@ use super::topic::{CLEANUP_POLICY, TopicSpec};
 use crate::config::Role;
 use crate::error::Result;
 
-/// Settings of a [`TopicLog`]. `set` takes the keys of admin clients, producers and consumers. The log always writes with
-/// `acks=all` and idempotence, and reads with `isolation.level=read_committed` and without a group.
+/// Settings of a [`TopicLog`]. `set` accepts admin client, producer and consumer settings. The log always writes with `acks=all` and
+/// idempotence, and reads with `isolation.level=read_committed` and without a group.
 #[derive(Clone, Debug)]
 #[must_use = "`open` makes the log"]
 pub struct TopicLogBuilder {

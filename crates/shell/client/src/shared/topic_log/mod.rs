@@ -100,7 +100,7 @@ impl LogEntry {
 pub struct TopicLog {
     reader: Remote<Reader>,
     topic: Arc<str>,
-    /// For transactional producers.
+    /// The options for creating transactional producers.
     producer: Arc<Options>,
 }
 
@@ -111,7 +111,7 @@ impl fmt::Debug for TopicLog {
 }
 
 impl TopicLog {
-    /// Settings for a log in this topic of the cluster that these brokers belong to (`host:port`, several with commas).
+    /// A builder for a log in this topic, with these bootstrap servers (comma-separated `host:port`).
     pub fn builder(bootstrap_servers: &str, topic: &str) -> TopicLogBuilder {
         TopicLogBuilder::new(Options::new(bootstrap_servers), topic)
     }
@@ -135,7 +135,7 @@ impl TopicLog {
     /// Writes an entry and waits until the callback has seen it. Creates the topic if it does not exist.
     ///
     /// # Errors
-    /// Why it was not written or not read back. [`crate::Error::may_have_been_written`] tells whether it may be in the log.
+    /// Writing or reading back fails. [`crate::Error::may_have_been_written`] reports whether the entry may be in the log.
     pub async fn write(&self, entry: LogEntry) -> Result<RecordMetadata> {
         Ok(self.write_all([entry]).await?.remove(0))
     }

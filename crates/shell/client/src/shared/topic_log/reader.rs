@@ -107,7 +107,7 @@ impl Drop for Reader {
     }
 }
 
-/// Calls.
+/// The operations that handles call.
 impl Log {
     pub(super) async fn read_to_end(&self) -> Result<()> {
         let deadline = self.deadline();
@@ -129,7 +129,7 @@ impl Log {
 
     #[boxed]
     pub(super) async fn write(&self, records: Vec<Record>) -> Result<Vec<RecordMetadata>> {
-        // Also before later writes: the producer would have a deleted topic auto-created, without compaction.
+        // Check before every write. Otherwise the producer would auto-create a deleted topic without compaction.
         self.create_topic().await?;
         let producer =
             self.producer.get_or_init(|| Producer::new(self.runtime(), self.producer_config.clone()));
@@ -192,13 +192,13 @@ impl Log {
                     return Err(cause.into_iter().fold(error, Error::caused_by));
                 }
             }
-            // The next turn reports the timeout.
+            // The next iteration reports the timeout.
             let _ = self.runtime().timeout_at(deadline, changed).await;
         }
     }
 }
 
-/// The topic.
+/// Topic lookup and verification.
 impl Log {
     /// Looks the topic up, verifies it when it is new, and assigns its partitions to the consumer.
     async fn refresh_topic(&self, must_exist: bool, deadline: Tick) -> Result<Option<TopicInfo>> {

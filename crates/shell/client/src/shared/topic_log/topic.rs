@@ -10,20 +10,20 @@ use crate::error::{Error, ErrorKind, Result, check};
 use crate::net::cluster::Topics;
 
 pub(super) const CLEANUP_POLICY: &str = "cleanup.policy";
-/// Of a new topic, where the cluster has that many brokers.
+/// The default replication factor of a new topic, capped at the number of brokers.
 const DEFAULT_REPLICAS: usize = 3;
 
-/// What the topic must be like.
+/// The required properties of the topic.
 #[derive(Clone, Debug)]
 pub(super) struct TopicSpec {
     pub(super) name: String,
-    /// `None` requires exactly one.
+    /// `None` requires exactly one partition.
     pub(super) partitions: Option<i32>,
     pub(super) replication_factor: Option<i16>,
     pub(super) configs: BTreeMap<String, String>,
 }
 
-/// What the metadata says about the topic.
+/// The topic's id and partition count, from the metadata.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TopicInfo {
     pub(super) id: Uuid,

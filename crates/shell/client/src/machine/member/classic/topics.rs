@@ -1,4 +1,4 @@
-//! The topics of a group: those of its members, and what becomes of them.
+//! Tracks the metadata of the topics that a group's members subscribe to.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use super::{ClassicMember, State};
 use crate::machine::assignor::{Assignor, Member};
 
 impl ClassicMember {
-    /// Topics whose partitions count for this member: its own and, for the leader of a group, those of all members.
+    /// The topics whose metadata this member tracks: its own and, as the group leader, those of all members.
     #[must_use]
     pub fn watched(&self) -> Vec<String> {
         let own = self.topics.iter().flatten();
@@ -16,7 +16,7 @@ impl ClassicMember {
         names.into_iter().cloned().collect()
     }
 
-    /// What topics have become; the leader of a group shares out again when it is not what it shared out.
+    /// Handles a metadata update. The group leader rejoins if partition counts have changed since it computed the assignment.
     pub fn looked(&mut self, counts: impl Fn(&[String]) -> BTreeMap<String, i32>) {
         if let Some(led) = self.led.as_ref().filter(|_| self.state() == State::Stable) {
             self.rejoin_if(counts(&self.watched()) != *led);
@@ -34,7 +34,7 @@ impl ClassicMember {
         answer.members.iter().filter_map(member).collect()
     }
 
-    /// What all members are subscribed to.
+    /// The union of all members' subscriptions.
     pub(super) fn names(&self) -> Vec<String> {
         let names: BTreeSet<String> = self.members().into_iter().flat_map(|member| member.topics).collect();
         names.into_iter().collect()
