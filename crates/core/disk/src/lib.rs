@@ -1,12 +1,11 @@
-//! A disk as logs see it: a small synchronous view of one directory tree. [`MemDisk`] is one in memory that forgets and
-//! fails, for tests and for the simulated ground.
+//! The file system interface for logs: a small synchronous view of one directory tree. [`MemDisk`] is an in-memory implementation that
+//! simulates power loss and I/O errors, for tests and the simulated runtime backend.
 //!
-//! Paths are relative to the root that the implementation was made for (one of `log.dirs`), with `/` between names;
-//! `""` is the root itself. An implementation answers exactly like a POSIX file system: what was written is visible at
-//! once to every handle, but survives a power loss only after `sync_data` (contents and length) and `sync_dir` of the
-//! parent folder (names: create, rename, remove).
+//! Paths are relative to the implementation's root (one of `log.dirs`), with `/` as the separator; `""` is the root itself. An
+//! implementation behaves exactly like a POSIX file system: a write is visible immediately through every handle, but survives a power
+//! loss only after `sync_data` (contents and length) and `sync_dir` of the parent directory (entries: create, rename, remove).
 //!
-//! What it does not know: logs, the operating system, threads.
+//! This crate does not depend on logs, the operating system or threads.
 
 mod mem;
 mod mem_file;
@@ -18,7 +17,7 @@ use std::sync::Arc;
 
 pub use mem::{DiskStats, Fault, FaultKind, MemDisk};
 
-/// How [`Disk::open`] treats a file that exists or does not.
+/// Whether [`Disk::open`] requires or creates the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenMode {
     /// The file must exist (`NotFound` otherwise).
@@ -29,21 +28,21 @@ pub enum OpenMode {
     CreateNew,
 }
 
-/// One name inside a folder.
+/// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DirEntry {
     /// The last part of the path.
     pub name: String,
-    /// True for a folder, false for a file.
+    /// True for a directory, false for a file.
     pub is_dir: bool,
 }
 
 /// How large a file system is, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Space {
-    /// Of the whole.
+    /// Total capacity.
     pub total: u64,
-    /// What this process may still take.
+    /// Space available to this process.
     pub free: u64,
 }
 
@@ -56,32 +55,32 @@ pub trait Disk: Send + Sync {
     fn open_uncached(&self, path: &str) -> io::Result<Arc<dyn DiskFile>> {
         self.open(path, OpenMode::Existing)
     }
-    /// The names in a folder, sorted by name.
+    /// The entries of a directory, sorted by name.
     fn list(&self, dir: &str) -> io::Result<Vec<DirEntry>>;
-    /// Whether a file or folder of that name exists.
+    /// Whether a file or directory of that name exists.
     fn exists(&self, path: &str) -> io::Result<bool>;
-    /// Creates one folder; its parent must exist, itself must not.
+    /// Creates a directory. Its parent must exist, and the directory itself must not.
     fn create_dir(&self, path: &str) -> io::Result<()>;
-    /// Renames a file or folder inside one parent folder, atomically replacing a file of the new name.
+    /// Renames a file or directory inside one parent directory, atomically replacing a file of the new name.
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
     /// Removes a file; open handles keep working, as in POSIX.
     fn remove_file(&self, path: &str) -> io::Result<()>;
-    /// Removes an empty folder.
+    /// Removes an empty directory.
     fn remove_dir(&self, path: &str) -> io::Result<()>;
-    /// Makes the names in a folder durable.
+    /// Makes the entries of a directory durable.
     fn sync_dir(&self, dir: &str) -> io::Result<()>;
-    /// Whether a name leads to this open file: not when somebody else has removed, renamed or replaced the file or a folder
-    /// on the way. Where nobody can tell, it does.
+    /// Whether `path` still refers to this open file. False if another program has removed, renamed or replaced the file or a parent
+    /// directory. True if the implementation cannot check.
     fn leads_to(&self, path: &str, file: &dyn DiskFile) -> io::Result<bool> {
         let _ = (path, file);
         Ok(true)
     }
-    /// The room on the file system; `None` where nobody keeps that.
+    /// Total and free space of the file system; `None` if the implementation does not track it.
     fn space(&self) -> io::Result<Option<Space>> {
         Ok(None)
     }
-    /// Asked by whoever finds a lock taken that others hold over calls of this disk; `again` if he asked before. A disk
-    /// whose callers take turns lets the others go on and says true: it is time to look again. False: wait as usual.
+    /// Called on contention for a lock that is held across disk calls; `again` is true on a retry. A simulated disk, which runs one
+    /// thread at a time, yields and returns true: try the lock again. False means block as usual.
     fn give_way(&self, again: bool) -> bool {
         let _ = again;
         false
@@ -96,7 +95,7 @@ pub trait DiskFile: Send + Sync {
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
-    /// Fills `buf` from `position` on; fewer bytes than asked only at the end of the file.
+    /// Fills `buf` starting at `position`. A short read happens only at the end of the file.
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
     /// As [`DiskFile::read_at`], but without waiting for the disk: `None` where the page cache does not hold all of it.
     fn read_cached_at(&self, buf: &mut [u8], position: u64) -> io::Result<Option<usize>> {
@@ -106,36 +105,35 @@ pub trait DiskFile: Send + Sync {
     fn write_at(&self, data: &[u8], position: u64) -> io::Result<()>;
     /// Writes all parts one after another at `position`, or fails like [`DiskFile::write_at`].
     fn write_vectored_at(&self, parts: &[IoSlice<'_>], position: u64) -> io::Result<()>;
-    /// Cuts the file to `len` bytes, or extends it with zeros.
+    /// Truncates the file to `len` bytes, or extends it with zeros.
     fn truncate(&self, len: u64) -> io::Result<()>;
     /// Makes contents and length durable. After a failure the caller must treat the file's unsynced bytes as lost.
     fn sync_data(&self) -> io::Result<()>;
     /// Reserves space up to `len` bytes and extends the file to it with zeros, so that later writes below `len` change
     /// no length. Never shrinks.
     fn allocate(&self, len: u64) -> io::Result<()>;
-    /// Reserves space up to `len` bytes and leaves the file's length as it is. [`DiskFile::truncate`] gives back what lies
-    /// behind the end. A file system that cannot reserve does nothing.
+    /// Reserves space up to `len` bytes without changing the file's length. [`DiskFile::truncate`] releases the space past the end.
+    /// Does nothing if the file system cannot reserve space.
     fn reserve(&self, len: u64) -> io::Result<()>;
-    /// When it was last written, in milliseconds since 1970; `None` where nobody keeps that.
+    /// The modification time in milliseconds since 1970; `None` if the implementation does not track it.
     fn modified_ms(&self) -> io::Result<Option<i64>> {
         Ok(None)
     }
-    /// Says when it was last written. A later write may change that.
+    /// Sets the modification time. A later write may change it.
     fn set_modified_ms(&self, modified_ms: i64) -> io::Result<()> {
         let _ = modified_ms;
         Ok(())
     }
-    /// The concrete file, for those who know what it is (`sendfile`).
+    /// Allows a downcast to the concrete file type, for `sendfile`.
     fn as_any(&self) -> &dyn Any;
 }
 
 /// Whether a look-up may wait for the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadMode {
-    /// It may.
+    /// The read may block on disk I/O.
     MayWait,
-    /// It reads what the page cache holds. Where that is not all that it needs, it fails with an error of the kind `WouldBlock`,
-    /// and is to be made again where waiting holds nobody up.
+    /// Reads only from the page cache. A cache miss fails with `WouldBlock`, and the caller retries on a thread that may block.
     CachedOnly,
 }
 
@@ -143,7 +141,7 @@ impl ReadMode {
     /// Reads from a file in this mode.
     ///
     /// # Errors
-    /// What the disk answers, and `WouldBlock` as above.
+    /// I/O errors, and `WouldBlock` on a cache miss in [`ReadMode::CachedOnly`].
     pub fn read_at(self, file: &dyn DiskFile, buf: &mut [u8], position: u64) -> io::Result<usize> {
         match self {
             ReadMode::MayWait => file.read_at(buf, position),
@@ -154,15 +152,15 @@ impl ReadMode {
     }
 }
 
-/// Reads a whole file of at most `limit` bytes; `None` when there is none.
+/// Reads a whole file of at most `limit` bytes; `None` if the file does not exist.
 ///
 /// # Errors
-/// `InvalidData` when the file is longer than `limit`; otherwise what the disk answers.
+/// `InvalidData` if the file is longer than `limit`, and I/O errors.
 pub fn read_whole(disk: &dyn Disk, path: &str, limit: u64) -> io::Result<Option<Vec<u8>>> {
     read_whole_in(disk, path, limit, ReadMode::MayWait)
 }
 
-/// As [`read_whole`], in a mode.
+/// As [`read_whole`], with the given [`ReadMode`].
 ///
 /// # Errors
 /// As [`read_whole`] and [`ReadMode::read_at`].
@@ -185,11 +183,11 @@ pub fn read_whole_in(disk: &dyn Disk, path: &str, limit: u64, mode: ReadMode) ->
     Ok(Some(bytes))
 }
 
-/// Replaces a file's contents atomically and durably: a temporary file (`<path>.tmp`) is written and synced, renamed
-/// over `path`, and the folder is synced.
+/// Replaces a file's contents atomically and durably: a temporary file (`<path>.tmp`) is written and synced, renamed over `path`, and
+/// the directory is synced.
 ///
 /// # Errors
-/// What the disk answers; the old contents stay in place unless the error came from the last step.
+/// I/O errors. The old contents remain unless the final directory sync failed.
 pub fn replace_whole(disk: &dyn Disk, path: &str, bytes: &[u8]) -> io::Result<()> {
     let temporary = format!("{path}.tmp");
     let file = disk.open(&temporary, OpenMode::Create)?;
@@ -200,7 +198,7 @@ pub fn replace_whole(disk: &dyn Disk, path: &str, bytes: &[u8]) -> io::Result<()
     disk.sync_dir(parent(path))
 }
 
-/// The folder that a path lies in.
+/// The parent directory of a path.
 pub fn parent(path: &str) -> &str {
     path.rfind('/').map_or("", |slash| &path[..slash])
 }

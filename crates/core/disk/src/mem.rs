@@ -1,7 +1,7 @@
-//! A disk in memory that forgets and fails: the ground of the log's tests and of the simulated runtime.
+//! An in-memory disk that simulates power loss and I/O errors, for the log's tests and the simulated runtime.
 //!
-//! Deterministic: the same calls with the same seeds give the same contents. A power loss keeps or drops what was not
-//! synced: names each for themselves, files sector by sector. Handles opened before a power loss answer with an error after it.
+//! Deterministic: the same calls and seeds produce the same contents. A power loss keeps or drops unsynced changes independently for
+//! each directory entry and file sector. Handles opened before a power loss return errors after it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -13,7 +13,7 @@ use super::{DirEntry, Disk, DiskFile, OpenMode, Space};
 
 const ROOT: NodeId = 0;
 
-/// splitmix64: all that a power loss needs of chance, from a seed.
+/// A seeded random number generator (splitmix64) for power loss simulation.
 pub(super) struct Dice(u64);
 
 impl Dice {
@@ -33,39 +33,39 @@ pub enum FaultKind {
     Read,
     /// `write_at` and `write_vectored_at`. A prefix of the bytes may be written.
     Write,
-    /// `sync_data` and `sync_dir`. What was pending is never made durable by a later sync.
+    /// `sync_data` and `sync_dir`. A later sync never makes the changes of a failed sync durable.
     Sync,
     /// `open`, with a mode that may create, `create_dir`, `rename`, `remove_file`, `remove_dir`, `truncate`, `allocate`.
     Change,
 }
 
-/// An error that the disk will give.
+/// An injected I/O error.
 #[derive(Clone, Debug)]
 pub struct Fault {
-    /// Which operations count.
+    /// The kind of operation that fails.
     pub kind: FaultKind,
     /// Only operations on paths that contain this; empty for all.
     pub path: String,
-    /// How many such operations succeed before.
+    /// Number of matching operations that succeed before the first failure.
     pub after: u64,
-    /// How many fail then.
+    /// Number of matching operations that fail.
     pub times: u64,
-    /// The error's kind (`Other` stands for EIO, `StorageFull` for ENOSPC).
+    /// The error's kind (`Other` for EIO, `StorageFull` for ENOSPC).
     pub error: io::ErrorKind,
 }
 
-/// Counts of what was asked of a disk.
+/// Operation counters of a disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskStats {
     /// Calls of `open`.
     pub opens: u64,
     /// Calls of `read_at`.
     pub reads: u64,
-    /// Bytes that they gave.
+    /// Total bytes read.
     pub bytes_read: u64,
     /// Calls of `write_at` and `write_vectored_at`.
     pub writes: u64,
-    /// Bytes that they took.
+    /// Total bytes written.
     pub bytes_written: u64,
     /// Calls of `sync_data`.
     pub file_syncs: u64,
@@ -79,14 +79,14 @@ pub struct DiskStats {
 pub(super) struct State {
     pub(super) nodes: BTreeMap<NodeId, Node>,
     next_node: NodeId,
-    /// Counts power losses; a handle of an earlier life is dead.
+    /// Incremented at each simulated crash, which invalidates older file handles.
     pub(super) life: u64,
     faults: Vec<Fault>,
-    /// Calls that may still change something before the power goes; `None` for no limit.
+    /// Number of mutating calls left before the simulated power failure; `None` for no limit.
     pub(super) changes_left: Option<u64>,
     pub(super) capacity: u64,
     reported_space: Option<Space>,
-    /// Syncs of paths that contain this are answered and not made.
+    /// Syncs of paths that contain this string succeed without making anything durable.
     pub(super) syncs_lie: Option<String>,
     pub(super) stats: DiskStats,
     ignores_case: bool,
@@ -136,8 +136,8 @@ impl MemDisk {
         Self { state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Cuts the power: of what is unsynced, each change of a name is kept or dropped, and each sector of 512 bytes keeps
-    /// some of its writes, as the seed says. Handles of before are dead; faults and limits are lifted.
+    /// Simulates a power loss. The seed decides which unsynced directory changes survive, and which unsynced writes each 512-byte
+    /// sector keeps. Open handles become invalid; faults and limits are cleared.
     pub fn power_loss(&self, seed: u64) {
         let mut state = self.lock();
         let mut dice = Dice(seed);
@@ -151,29 +151,29 @@ impl MemDisk {
         state.drop_unreachable();
     }
 
-    /// The process dies, the machine stays: all that was written stays. Handles of before are dead; faults are lifted.
+    /// Simulates a process crash: all writes survive. Open handles become invalid, and faults are cleared.
     pub fn process_crash(&self) {
         self.lock().restart();
     }
 
-    /// Lets the power go after `changes` more calls that change something: all later ones fail.
+    /// Simulates a power failure after `changes` more mutating calls: all later ones fail.
     pub fn fail_after_changes(&self, changes: u64) {
         self.lock().changes_left = Some(changes);
     }
 
-    /// Adds an error to come.
+    /// Schedules an I/O error.
     pub fn inject(&self, fault: Fault) {
         self.lock().faults.push(fault);
     }
 
-    /// Lifts all faults.
+    /// Clears all injected faults.
     pub fn heal(&self) {
         let mut state = self.lock();
         state.faults.clear();
         state.changes_left = None;
     }
 
-    /// Bytes that all files together may have; a write beyond fails with `StorageFull`.
+    /// Limits the total size of all files. A write beyond the limit fails with `StorageFull`.
     pub fn set_capacity(&self, bytes: u64) {
         self.lock().capacity = bytes;
     }
@@ -200,19 +200,19 @@ impl MemDisk {
         }
     }
 
-    /// From now on syncs of paths that contain `path` succeed and make nothing durable: what a drive does that lies about
-    /// its cache, or a program that forgot to ask. Whoever tests durability can see with it that his test finds losses.
+    /// Makes syncs of paths that contain `path` succeed without effect, like a drive that ignores cache flushes or a program that omits
+    /// a sync. Use it to verify that a durability test detects data loss.
     pub fn ignore_syncs(&self, path: &str) {
         self.lock().syncs_lie = Some(path.to_owned());
     }
 
-    /// Ends what [`MemDisk::ignore_syncs`] began.
+    /// Reverts [`MemDisk::ignore_syncs`].
     pub fn honor_syncs(&self) {
         self.lock().syncs_lie = None;
     }
 
-    /// What is unsynced in a file counts as synced from now on, and is not: no later sync makes it durable. What a kernel
-    /// does that loses the note of a page that was written to while it was on its way to the disk.
+    /// Marks a file's unsynced data as clean, so that no later sync makes it durable. Simulates a kernel that loses the dirty flag of a
+    /// page modified during writeback.
     pub fn forget_unsynced(&self, path: &str) {
         let mut state = self.lock();
         let node = state.find(path);
@@ -226,7 +226,7 @@ impl MemDisk {
         self.lock().used()
     }
 
-    /// What was asked so far.
+    /// The current operation counters.
     pub fn stats(&self) -> DiskStats {
         self.lock().stats
     }
@@ -307,7 +307,7 @@ impl State {
         Ok(id)
     }
 
-    /// The error that the next operation of this kind has to give.
+    /// The injected error, if any, for the next operation of this kind.
     pub(super) fn fault(&mut self, kind: FaultKind, path: &str) -> Option<io::Error> {
         let changing = kind != FaultKind::Read;
         if changing {

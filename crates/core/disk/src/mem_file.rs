@@ -1,4 +1,4 @@
-//! An open file of [`MemDisk`]. It dies with the life of the disk in which it was opened.
+//! An open file of [`MemDisk`]. A simulated crash or power loss invalidates it.
 
 use std::any::Any;
 use std::io::{self, IoSlice};
@@ -30,7 +30,7 @@ impl MemFile {
         }
     }
 
-    /// The file, if the disk has room for `len` bytes of it.
+    /// The file's node, if the disk has enough space for the file to be `len` bytes long.
     fn file_with_room<'a>(&self, state: &'a mut State, len: u64) -> io::Result<&'a mut FileNode> {
         state.change(&self.path)?;
         let room = state.room();
@@ -52,7 +52,7 @@ impl MemFile {
             let file = self.file(state)?;
             let growth = (position + data.len() as u64).saturating_sub(file.taken());
             match fault {
-                // What a failing disk leaves behind: half of the bytes.
+                // A failed write stores half of its bytes.
                 Some(error) => {
                     if powered {
                         file.write(position as usize, &data[..data.len() / 2]);

@@ -1,10 +1,10 @@
-//! What [`super::MemDisk`] keeps for one file or folder: the image that survives a power loss, and what is pending.
+//! The state of one file or directory in [`super::MemDisk`]: its durable image and its unsynced changes.
 
 use std::collections::BTreeMap;
 
 use super::mem::Dice;
 
-/// Bytes that a disk writes as one: a torn write is cut at multiples of it.
+/// The atomic write unit in bytes: writes tear at multiples of it.
 pub(super) const SECTOR: usize = 512;
 
 pub(super) type NodeId = u64;
@@ -24,9 +24,9 @@ enum FileOp {
 #[derive(Clone, Default)]
 pub(super) struct FileNode {
     pub(super) bytes: Vec<u8>,
-    /// Space is reserved up to here; nothing beyond the end if it lies before.
+    /// End of the reserved space. Has no effect if it is less than the file's length.
     pub(super) reserved: u64,
-    /// What somebody said; there is no clock here.
+    /// The modification time. Only set explicitly, because this disk has no clock.
     pub(super) modified_ms: Option<i64>,
     durable: Vec<u8>,
     pending: Vec<FileOp>,
@@ -66,13 +66,13 @@ impl FileNode {
         }
     }
 
-    /// A sync that failed: the pages count as clean, so no later sync writes them.
+    /// Simulates a failed sync: the pages are marked clean, so no later sync writes them.
     pub(super) fn forget_pending(&mut self) {
         self.pending.clear();
     }
 
-    /// Every sector has had some of the operations on it, in their order, and lost the later ones; sectors and length
-    /// each for themselves. Now and then everything is kept or lost.
+    /// Simulates a power loss. Each sector, and the file's length, independently keeps a prefix of its pending operations. Sometimes
+    /// all operations are kept or all are lost.
     pub(super) fn lose_power(&mut self, dice: &mut Dice) {
         let ops = std::mem::take(&mut self.pending);
         let mode = if ops.is_empty() { LOSE_ALL } else { dice.below(4) };
@@ -117,7 +117,7 @@ const KEEP_ALL: u64 = 0;
 const LOSE_ALL: u64 = 1;
 
 impl FileOp {
-    /// What the operation does to one region of the file.
+    /// Applies the operation to one region of the file.
     fn apply_within(&self, bytes: &mut [u8], region: std::ops::Range<usize>) {
         match self {
             FileOp::Write { position, data } => {
@@ -205,7 +205,8 @@ fn apply(names: &mut BTreeMap<String, NodeId>, op: DirOp) {
             names.remove(&name);
         }
         DirOp::Rename { to, node } => {
-            // Whatever name it has: there are no links here, so a later rename that survives an earlier one leaves one name.
+            // There are no hard links, so remove any current name: a rename that survives when an earlier one is lost must leave one
+            // name.
             names.retain(|_, other| *other != node);
             names.insert(to, node);
         }

@@ -1,4 +1,4 @@
-//! What the disk in memory promises, so that tests on it mean something.
+//! Tests the guarantees of the in-memory disk, on which other tests rely.
 #![allow(clippy::unwrap_used)]
 
 use std::io::ErrorKind;
@@ -10,7 +10,7 @@ fn contents(disk: &MemDisk, path: &str) -> Option<Vec<u8>> {
 }
 
 #[test]
-fn only_what_is_synced_survives_for_certain() {
+fn only_synced_data_is_guaranteed_to_survive() {
     let mut outcomes = std::collections::BTreeSet::new();
     for seed in 0..100 {
         let disk = MemDisk::new();
@@ -32,7 +32,7 @@ fn only_what_is_synced_survives_for_certain() {
 }
 
 #[test]
-fn a_name_needs_its_folders_sync() {
+fn a_new_file_is_durable_only_after_a_directory_sync() {
     let lost = (0..100).filter(|seed| {
         let disk = MemDisk::new();
         disk.open("a", OpenMode::CreateNew).unwrap().sync_data().unwrap();
@@ -43,7 +43,7 @@ fn a_name_needs_its_folders_sync() {
 }
 
 #[test]
-fn what_was_renamed_twice_has_one_name() {
+fn a_directory_renamed_twice_has_one_name() {
     let names = (0..100).map(|seed| {
         let disk = MemDisk::new();
         disk.create_dir("a").unwrap();
@@ -90,7 +90,7 @@ fn replacing_is_atomic() {
 }
 
 #[test]
-fn a_sync_that_failed_is_not_made_good_by_the_next() {
+fn a_later_sync_does_not_persist_the_data_of_a_failed_sync() {
     let disk = MemDisk::new();
     let file = disk.open("a", OpenMode::CreateNew).unwrap();
     disk.sync_dir("").unwrap();
