@@ -1,5 +1,5 @@
-//! Figures of the log alone, on real files without any runtime: what many empty partitions cost, and one append and one
-//! read. `cargo run --release -p headwater-log --example figures [FOLDER]`
+//! Benchmarks the log on real files, without a runtime: the cost of many empty partitions, of an append and of a read.
+//! `cargo run --release -p headwater-log --example figures [DIRECTORY]`
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 
 #[path = "../tests/it/std_disk.rs"]
@@ -30,7 +30,7 @@ fn main() {
     std::fs::remove_dir_all(&root).unwrap();
 }
 
-/// A log of half a gigabyte, with eight records of each key, compacted.
+/// Measures the compaction of a 500 MB log with eight records per key.
 fn compaction(disk: &Arc<dyn Disk>) {
     let config = LogConfig { segment_bytes: 64 << 20, ..LogConfig::default() };
     let mut log = Log::create(disk.clone(), "c-0", config, Some(Uuid(7)), 0).unwrap();

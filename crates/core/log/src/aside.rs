@@ -1,9 +1,8 @@
-//! What a recovery or a follower's truncation takes out of a log, and keeps in a file beside it.
+//! Set-aside files, which preserve data that recovery or follower truncation removes from a log.
 //!
-//! Kafka truncates a segment behind the first batch that is not valid and deletes the segments that follow. Here nothing is
-//! deleted at once: the bytes that are cut off are copied, whole segments are renamed. Such a file holds batches as a `.log`
-//! does that begins at the offset in its name. It takes room, so a report names it, each start tells of it again, and it goes
-//! after [`KEPT_MS`].
+//! Kafka truncates a segment at the first invalid batch and deletes the following segments. This log deletes nothing immediately:
+//! truncated bytes are copied, and whole segments are renamed. A set-aside file has the format of a `.log` that starts at the offset in
+//! its name. Because it uses disk space, it is reported when created and at every startup, and deleted after [`KEPT_MS`].
 
 use std::io;
 use std::ops::Range;
@@ -16,38 +15,38 @@ use crate::error::LogError;
 pub use crate::names::AsideKind;
 use crate::names::{parse_set_aside_name, set_aside_name};
 
-/// How long a file that was set aside stays, in milliseconds: a week.
+/// Retention time of a set-aside file in milliseconds: one week.
 pub const KEPT_MS: i64 = 7 * 24 * 3_600_000;
 
-/// Bytes that are copied at once.
+/// Size of the copy buffer in bytes.
 const CHUNK: u64 = 1 << 20;
 
-/// A file that was set aside.
+/// A file with data that was removed from the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetAside {
-    /// Relative to the log directory.
+    /// The path, relative to the log directory.
     pub file: String,
-    /// What it holds.
+    /// Why the data was removed from the log.
     pub kind: AsideKind,
-    /// What it holds begins at this offset.
+    /// The first offset in the file.
     pub offset: Offset,
-    /// Its size.
+    /// The file's size.
     pub bytes: u64,
-    /// When it was set aside, in milliseconds.
+    /// When the file was set aside, in milliseconds.
     pub at_ms: i64,
 }
 
 impl SetAside {
-    /// Whether it has been there long enough.
+    /// Whether the file's retention time has expired.
     pub(crate) fn is_over(&self, now_ms: i64) -> bool {
         now_ms.saturating_sub(self.at_ms) >= KEPT_MS
     }
 }
 
-/// What the name of a file says: its kind, its first offset, and the time in milliseconds.
+/// The parts of a set-aside file's name: kind, first offset, and time in milliseconds.
 type Label = (AsideKind, Offset, i64);
 
-/// A name that no file has. Two recoveries may come within a millisecond.
+/// Finds an unused file name. Two recoveries may run within one millisecond.
 fn free_name(disk: &dyn Disk, dir: &str, (kind, offset, now_ms): Label) -> io::Result<SetAside> {
     let mut at_ms = now_ms.max(0);
     loop {
@@ -59,7 +58,7 @@ fn free_name(disk: &dyn Disk, dir: &str, (kind, offset, now_ms): Label) -> io::R
     }
 }
 
-/// Takes a whole file out of the log. The caller syncs the folder.
+/// Renames a whole log file to a set-aside file. The caller syncs the directory.
 pub(crate) fn keep_file(
     disk: &dyn Disk,
     (dir, path): (&str, &str),
@@ -83,7 +82,7 @@ pub(crate) fn keep_bytes(
 ) -> Result<Option<SetAside>, LogError> {
     let mut aside = free_name(disk, dir, label).map_err(LogError::io(dir))?;
     let copied = copy(disk, file, region, &aside).and_then(|bytes| {
-        // Its name before the cut: a power loss must not take both.
+        // The copy's directory entry must be durable before the truncation, or a power loss could lose both copy and original.
         if bytes > 0 { disk.sync_dir(dir).map(|()| bytes) } else { Ok(bytes) }
     });
     match copied {
@@ -93,7 +92,7 @@ pub(crate) fn keep_bytes(
             Ok(Some(aside))
         }
         Err(source) => {
-            // Half a copy helps nobody; one that stays is told at the next start.
+            // A partial copy is useless. If its removal fails, the next startup reports it.
             let _ = disk.remove_file(&aside.file);
             Err(LogError::io(&aside.file)(source))
         }
@@ -128,7 +127,7 @@ fn copy(disk: &dyn Disk, file: &Arc<dyn DiskFile>, region: Range<u64>, to: &SetA
     Ok(end)
 }
 
-/// The files among `names` that were set aside, oldest first. Those that were there long enough go.
+/// Returns the set-aside files among `names`, oldest first, and deletes expired ones.
 pub(crate) fn find<'a>(
     disk: &dyn Disk,
     dir: &str,

@@ -1,4 +1,4 @@
-//! Kafka's text checkpoints: a version line, a count line, one line an entry.
+//! Kafka's text checkpoints: a version line, a count line, and one line per entry.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,18 +12,18 @@ const VERSION: &str = "0";
 /// Why a checkpoint cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckpointError {
-    /// Another version than 0.
+    /// The version is not 0.
     Version(String),
-    /// A line that is not an entry; its number, from 1.
+    /// A malformed line, with its 1-based number.
     Line(usize),
-    /// More or fewer entries than the second line says.
+    /// The number of entries differs from the count line.
     Count {
-        /// What the second line says.
+        /// The value of the count line.
         expected: usize,
-        /// What is there.
+        /// The actual number of entries.
         found: usize,
     },
-    /// Not text.
+    /// The file is not valid UTF-8.
     Utf8,
 }
 
@@ -42,7 +42,7 @@ impl fmt::Display for CheckpointError {
 
 impl std::error::Error for CheckpointError {}
 
-/// Entries of a checkpoint; `parse` gives `None` for a line that is none. An empty file has no entries.
+/// Parses the entries of a checkpoint; `parse` returns `None` for a malformed line. An empty file has no entries.
 fn parse_lines<T>(bytes: &[u8], parse: impl Fn(&str) -> Option<T>) -> Result<Vec<T>, CheckpointError> {
     let text = std::str::from_utf8(bytes).map_err(|_| CheckpointError::Utf8)?;
     let mut lines = text.lines();
@@ -108,9 +108,9 @@ pub fn format_offsets(offsets: &OffsetsByPartition) -> Vec<u8> {
 /// A leader epoch and the offset of its first batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochEntry {
-    /// The epoch.
+    /// The leader epoch.
     pub epoch: LeaderEpoch,
-    /// Where it starts.
+    /// The epoch's first offset.
     pub start_offset: Offset,
 }
 
@@ -137,7 +137,7 @@ pub fn format_epochs(epochs: &[EpochEntry]) -> Vec<u8> {
     })
 }
 
-/// Reads `partition.metadata`; `None` when it is not whole.
+/// Parses `partition.metadata`; `None` if it is incomplete or invalid.
 #[must_use]
 pub fn parse_partition_metadata(bytes: &[u8]) -> Option<Uuid> {
     let mut lines = std::str::from_utf8(bytes).ok()?.lines();
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn offsets_there_and_back() {
+    fn offsets_round_trip() {
         let some = offsets(&[("a", 0, 7), ("b.c-d", 12, i64::MAX)]);
         let text = format_offsets(&some);
         assert_eq!(text, b"0\n2\na 0 7\nb.c-d 12 9223372036854775807\n");
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn d11_what_is_torn_is_not_believed() {
+    fn d11_torn_checkpoints_are_rejected() {
         assert_eq!(parse_offsets(b"1\n0\n"), Err(CheckpointError::Version("1".into())));
         assert_eq!(parse_offsets(b"0\n2\na 0 7\n"), Err(CheckpointError::Count { expected: 2, found: 1 }));
         assert_eq!(parse_offsets(b"0\n1\na 0\n"), Err(CheckpointError::Line(3)));
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn epochs_and_topic_id_there_and_back() {
+    fn epochs_and_topic_id_round_trip() {
         let epochs = [
             EpochEntry { epoch: LeaderEpoch(0), start_offset: Offset(0) },
             EpochEntry { epoch: LeaderEpoch(3), start_offset: Offset(17) },

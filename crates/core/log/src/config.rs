@@ -1,19 +1,19 @@
-//! What of a topic's configuration a log needs.
+//! The topic settings that a log uses.
 
 use headwater_base::PlantedBug;
 
 /// Settings of one log; the defaults are Kafka's.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogConfig {
-    /// `segment.bytes`: a segment is rolled before it would grow beyond.
+    /// `segment.bytes`: a segment is rolled before it would exceed this size.
     pub segment_bytes: u32,
-    /// `segment.ms`: a segment is rolled when its first batch is older than this against the newest, in milliseconds.
+    /// `segment.ms`: a segment is rolled when its first batch is more than this many milliseconds older than the newest.
     pub segment_ms: i64,
     /// `segment.jitter.ms`: up to this much is taken off `segment_ms`, by a value that depends on the log and segment.
     pub segment_jitter_ms: i64,
     /// `segment.index.bytes`: a segment is rolled when an index has reached this.
     pub segment_index_bytes: u32,
-    /// `index.interval.bytes`: about one index entry for so many bytes.
+    /// `index.interval.bytes`: approximate number of log bytes between index entries.
     pub index_interval_bytes: u32,
     /// `retention.ms`; −1 for no limit.
     pub retention_ms: i64,
@@ -23,23 +23,23 @@ pub struct LogConfig {
     pub min_compaction_lag_ms: i64,
     /// `max.compaction.lag.ms`: a record older than this has to be compacted, in milliseconds.
     pub max_compaction_lag_ms: i64,
-    /// `delete.retention.ms`: how long compaction keeps a tombstone after it has met it first, in milliseconds.
+    /// `delete.retention.ms`: how long compaction keeps a tombstone after first seeing it, in milliseconds.
     pub delete_retention_ms: i64,
-    /// `producer.id.expiration.ms`: how long a silent producer is remembered, in milliseconds.
+    /// `producer.id.expiration.ms`: how long the state of an idle producer is kept, in milliseconds.
     pub producer_id_expiration_ms: i64,
-    /// Space is reserved in steps of so many bytes ahead of the appends, so that a sync need not record a new length;
-    /// 0 for none. What is left over is cut off when the segment is rolled or closed.
+    /// The active segment is preallocated in steps of this many bytes, so that a sync need not record a new length; 0 disables it.
+    /// Unused space is truncated when the segment is rolled or closed.
     pub preallocate_bytes: u32,
-    /// Where syncs are small, zeros are written ahead of the appends in steps of up to so many bytes; 0 for never. A sync
-    /// then finds nothing changed but contents and need not commit the file system's journal, which costs more than
-    /// the bytes do, and which all files share. Left-over zeros go as those of `preallocate_bytes` do.
+    /// If syncs are small, zeros are written ahead of the appends in steps of up to this many bytes; 0 disables it. A sync then changes
+    /// no metadata and need not commit the file system's journal, which costs more than the data and is shared by all files. Unused
+    /// zeros are truncated as for `preallocate_bytes`.
     pub headroom_bytes: u32,
-    /// Elsewhere blocks are reserved ahead of the appends, without changing the file's length, in steps of up to so many
-    /// bytes; 0 for never. A log that comes to rest gives them back.
+    /// If no zeros are written ahead, blocks are reserved ahead of the appends, without changing the file's length, in steps of up to
+    /// this many bytes; 0 disables it. An idle log releases them.
     pub reserve_bytes: u32,
     /// Whether the log keeps a manifest of its segments. If not, opening the log deletes an existing one.
     pub has_manifest: bool,
-    /// A bug for the simulation to find.
+    /// A deliberate bug that the simulation must detect.
     pub planted: PlantedBug,
 }
 
@@ -67,8 +67,8 @@ impl Default for LogConfig {
 }
 
 impl LogConfig {
-    /// The part of `segment_jitter_ms` that one segment takes, in milliseconds. Fixed for a log and base offset, so
-    /// that the same history rolls at the same places, and spread so that partitions do not roll together.
+    /// A segment's roll jitter in milliseconds, below `segment_jitter_ms`. It is a hash of the log's name and the base offset, so the
+    /// same history rolls at the same offsets, and partitions do not roll together.
     pub(crate) fn jitter_ms(&self, dir_name: &str, base_offset: i64) -> i64 {
         let limit = self.segment_jitter_ms.min(self.segment_ms);
         if limit <= 0 {

@@ -14,7 +14,7 @@ pub struct LeaderEpochs {
 }
 
 impl LeaderEpochs {
-    /// Takes entries as a checkpoint had them. `None` when they do not grow.
+    /// Builds the cache from checkpoint entries. `None` unless epochs and offsets strictly increase.
     #[must_use]
     pub fn from_entries(entries: Vec<EpochEntry>) -> Option<LeaderEpochs> {
         let grows = |pair: &[EpochEntry]| {
@@ -35,8 +35,8 @@ impl LeaderEpochs {
         self.entries.last().copied()
     }
 
-    /// Notes that `epoch` starts at `start_offset`, dropping what contradicts it. True when something changed: a known
-    /// epoch with a later start changes nothing.
+    /// Records that `epoch` starts at `start_offset`, and removes conflicting entries. Returns whether the cache changed. A later start
+    /// offset for the latest epoch changes nothing.
     pub fn assign(&mut self, epoch: LeaderEpoch, start_offset: Offset) -> bool {
         if epoch.0 < 0 || start_offset.0 < 0 {
             return false;
@@ -69,7 +69,7 @@ impl LeaderEpochs {
         Arc::make_mut(&mut self.entries).splice(slot..slot + replaced, [EpochEntry { epoch, start_offset }]);
     }
 
-    /// Drops the epochs that start at or behind `end_offset`. True when something changed.
+    /// Removes the epochs that start at or after `end_offset`. Returns whether the cache changed.
     pub fn truncate_from_end(&mut self, end_offset: Offset) -> bool {
         let keep = self.entries.partition_point(|entry| entry.start_offset < end_offset);
         let changed = keep < self.entries.len();
@@ -77,8 +77,8 @@ impl LeaderEpochs {
         changed
     }
 
-    /// Drops the epochs that end at or before `start_offset`, and lets the one that it lies in start there. True when
-    /// something changed.
+    /// Removes the epochs that end at or before `start_offset`, and moves the start of the epoch that contains it to `start_offset`.
+    /// Returns whether the cache changed.
     pub fn truncate_from_start(&mut self, start_offset: Offset) -> bool {
         let covered = self.entries.partition_point(|entry| entry.start_offset <= start_offset);
         if covered == 0 || (covered == 1 && self.entries[0].start_offset == start_offset) {
@@ -89,9 +89,8 @@ impl LeaderEpochs {
         true
     }
 
-    /// The largest known epoch that is not larger than `epoch`, and its end offset: what OffsetForLeaderEpoch answers.
-    /// An epoch before the first known one is answered with itself and the first known start. `None` for an epoch that
-    /// is newer than all known ones, or negative.
+    /// The OffsetForLeaderEpoch result: the largest known epoch that is at most `epoch`, and its end offset. For an epoch below all
+    /// known ones, returns that epoch and the first known start offset. `None` for an epoch that is above all known ones, or negative.
     #[must_use]
     pub fn end_offset_for(
         &self,
@@ -117,7 +116,7 @@ impl LeaderEpochs {
         after.checked_sub(1).map(|index| self.entries[index].epoch)
     }
 
-    /// Forgets everything.
+    /// Removes all entries.
     pub fn clear(&mut self) {
         Arc::make_mut(&mut self.entries).clear();
     }
@@ -140,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn assigning_keeps_both_columns_growing() {
+    fn assign_keeps_epochs_and_offsets_increasing() {
         let mut some = epochs(&[(1, 0), (2, 10), (4, 20)]);
         assert!(!some.assign(LeaderEpoch(4), Offset(25)), "known");
         assert!(some.assign(LeaderEpoch(5), Offset(20)), "nothing was written in epoch 4");

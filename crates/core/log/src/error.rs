@@ -1,4 +1,4 @@
-//! What can go wrong with a log.
+//! The error types of a log.
 
 use std::fmt;
 use std::io;
@@ -7,43 +7,43 @@ use headwater_base::{Offset, Uuid};
 
 use crate::damage::Damage;
 
-/// A failure of the disk or of what is on it. The partition, or its whole directory, cannot go on.
+/// An I/O failure or invalid data on disk. The partition, or its whole log directory, cannot continue.
 #[derive(Debug)]
 pub enum LogError {
-    /// The disk answered an operation with an error.
+    /// A disk operation failed.
     Io {
-        /// The file or folder, relative to the log directory.
+        /// The file or directory, relative to the log directory.
         path: String,
         /// The error.
         source: io::Error,
     },
-    /// Bytes that were complete once are damaged, and good ones follow: cutting there would lose what was promised.
+    /// Previously complete data is corrupt and valid batches follow, so truncation would lose acknowledged records.
     Corrupt {
         /// The file, relative to the log directory.
         file: String,
         /// Byte position of the damage.
         position: u64,
-        /// The offset that belongs there.
+        /// The offset expected at that position.
         offset: Offset,
-        /// What should be there.
+        /// Describes the expected data.
         expected: String,
-        /// What is there.
+        /// Describes the actual data.
         found: String,
     },
-    /// The offset lies in a range that is known to be damaged. The rest of the log is readable.
+    /// The offset is in a range that is known to be damaged. The rest of the log is readable.
     Damaged(Box<Damage>),
-    /// The folder belongs to another topic of the same name.
+    /// The directory belongs to another topic of the same name.
     InconsistentTopicId {
-        /// The folder.
+        /// The partition directory.
         folder: String,
-        /// Id that the metadata say.
+        /// The topic ID in the cluster metadata.
         expected: Uuid,
         /// Id in `partition.metadata`.
         found: Uuid,
     },
-    /// The file's segment was replaced or taken out since somebody began to look at it: the log has to be asked again.
+    /// The file's segment was replaced or removed during the operation. The caller must retry against the current log.
     Replaced(String),
-    /// An earlier failure left the log in a state that only a new start can clear.
+    /// An earlier failure left the log unusable until a restart.
     Poisoned(String),
 }
 
@@ -52,7 +52,7 @@ impl LogError {
         move |source| LogError::Io { path: path.to_owned(), source }
     }
 
-    /// The disk's error, for operations that return only those.
+    /// Converts to `io::Error`, for operations that return only that type.
     pub(crate) fn into_io(self) -> io::Error {
         match self {
             LogError::Io { source, .. } => source,
@@ -60,7 +60,7 @@ impl LogError {
         }
     }
 
-    /// Whether the disk had no room for it.
+    /// Whether the disk was full or its quota exceeded.
     #[must_use]
     pub fn is_no_space(&self) -> bool {
         matches!(self, LogError::Io { source, .. }
@@ -69,8 +69,8 @@ impl LogError {
 }
 
 impl LogError {
-    /// Whether the failure may be gone at the next try and says nothing against the disk: no room, no free file
-    /// descriptor, no memory. A failed sync never is one: it is not tried again.
+    /// Whether the error is transient and does not indicate a failed disk: out of space, file descriptors or memory. A failed sync is
+    /// never treated as transient, and is not retried.
     #[must_use]
     pub fn is_passing(&self) -> bool {
         self.is_no_space() || matches!(self, LogError::Io { source, .. } if is_exhaustion(source))
@@ -78,19 +78,19 @@ impl LogError {
 }
 
 impl LogError {
-    /// Whether there was no descriptor left to open something with: nothing was done, a sync neither.
+    /// Whether a file could not be opened for lack of file descriptors. No write or sync was attempted in that case.
     #[must_use]
     pub fn lacks_descriptor(&self) -> bool {
         matches!(self, LogError::Io { source, .. } if lacks_descriptor(source))
     }
 
-    /// A look-up that must not wait would have to: for the disk, or for an index that has to be built.
+    /// The error of a non-blocking lookup that would have to wait for disk I/O or an index rebuild.
     #[must_use]
     pub fn not_cached(path: &str) -> LogError {
         LogError::Io { path: path.to_owned(), source: io::ErrorKind::WouldBlock.into() }
     }
 
-    /// Whether a read would have had to wait for the disk and was told not to.
+    /// Whether a non-blocking read failed because it would have had to wait for the disk.
     #[must_use]
     pub fn is_not_cached(&self) -> bool {
         matches!(self, LogError::Io { source, .. } if source.kind() == io::ErrorKind::WouldBlock)
@@ -105,7 +105,7 @@ fn is_exhaustion(error: &io::Error) -> bool {
     has_code(error, &EXHAUSTED)
 }
 
-/// Whether the process or the system had no descriptor left to open something with. No sync of an open file says that.
+/// Whether the process or the system ran out of file descriptors. A sync of an open file never fails this way.
 pub(crate) fn lacks_descriptor(error: &io::Error) -> bool {
     has_code(error, &EXHAUSTED[1..])
 }
@@ -150,19 +150,19 @@ impl std::error::Error for LogError {
     }
 }
 
-/// Why a read gives nothing.
+/// Why a read failed.
 #[derive(Debug)]
 pub enum ReadError {
-    /// OFFSET_OUT_OF_RANGE: before the log's start or behind its end.
+    /// OFFSET_OUT_OF_RANGE: the offset is below the log start offset or above the log end offset.
     OffsetOutOfRange {
-        /// The offset that was asked for.
+        /// The requested offset.
         requested: Offset,
-        /// The first offset there is.
+        /// The log's first readable offset.
         log_start_offset: Offset,
-        /// One more than the last.
+        /// The offset after the log's last record.
         log_end_offset: Offset,
     },
-    /// The disk.
+    /// A storage error.
     Log(LogError),
 }
 
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_passes_is_told_from_what_stays() {
+    fn transient_errors_are_distinguished_from_permanent_ones() {
         let of = |source| LogError::Io { path: "f".to_owned(), source };
         let wrapped = |code| {
             let inner = io::Error::from_raw_os_error(code);

@@ -1,25 +1,23 @@
 //! One partition's log on a disk: segments, indexes, checkpoints, producer state, recovery.
 //!
-//! All files have the formats and names of Apache Kafka 4.3.1, so that its tools read them and either can go on where
-//! the other stopped in order.
+//! All files have the formats and names of Apache Kafka 4.3.1, so Kafka's tools can read them, and either broker can open the other's
+//! logs after a clean shutdown.
 //!
 //! Invariants
-//! - Offsets of batches grow; only compaction leaves holes. What is before the durable offset survives a power loss.
-//! - An append that fails changes nothing. A log whose file could not be put right refuses all further changes.
-//! - Nothing is synced inside an append: a [`SyncPlan`] says what a committer has to sync, without the log's lock.
-//!   Only a checkpoint moves the recovery point, and a start looks only at what lies behind it.
-//! - Recovery cuts torn tails, says what it cut and keeps it for a while (`aside.rs`); it never cuts before valid batches
-//!   that were promised.
+//! - Batch offsets increase; only compaction leaves gaps. Records below the durable offset survive a power loss.
+//! - A failed append changes nothing. If its write cannot be rolled back, the log rejects all further changes.
+//! - An append does not sync: a [`SyncPlan`] lists the files that a committer syncs without the log's lock. Only a checkpoint advances
+//!   the recovery point, and startup checks only the data after it.
+//! - Recovery truncates torn tails, reports the removed data and keeps it for a while (`aside.rs`). It never truncates valid batches
+//!   that were acknowledged as durable.
 //! - A verified read never returns a damaged batch and never skips one. The batches around known [`Damage`] stay readable.
 //! - A segment that the manifest lists and the directory lacks is [`Damage`]. It does not move the log start offset.
-//! - An empty log is a folder and a small struct. Files are opened at first use and given back by
-//!   [`Log::close_idle`].
+//! - An empty log costs a directory and a small struct. Files are opened at first use and closed by [`Log::close_idle`].
 //!
-//! What it does not know: replication, high watermarks beyond those it is told, clocks (time comes in), threads. It
-//! calls out through [`Disk`] only.
+//! This crate has no replication, clock or threads; the caller passes the high watermark and the time. All I/O goes through [`Disk`].
 //!
-//! Not obvious: a segment is shared with readers ([`ReadPlan`], [`TimeSearch`]) and locks itself, so lookups need not hold the log.
-//! Index entries wait in memory and reach their files in groups; a crash loses some, and recovery makes them again.
+//! A segment is shared with readers ([`ReadPlan`], [`TimeSearch`]) and has its own lock, so lookups need not hold the log's lock. Index
+//! entries are buffered in memory and written in groups; recovery rebuilds those that a crash loses.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod aside;

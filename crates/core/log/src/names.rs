@@ -1,8 +1,8 @@
-//! Names of files and folders below a log directory, as Kafka gives them.
+//! Kafka's names for the files and directories in a log directory.
 
 use headwater_base::{Offset, PartitionIndex, TopicPartition};
 
-/// What a file holds that was set aside.
+/// The kind of data in a set-aside file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AsideKind {
     /// Bytes that were not known to be committed, such as what a recovery cut off.
@@ -53,14 +53,14 @@ impl FileKind {
     }
 }
 
-/// What is appended to a file's name while it is on its way in or out.
+/// A file's lifecycle stage, which determines an extra suffix of its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// In use.
     Final,
     /// Written by compaction, not yet complete.
     Cleaned,
-    /// Complete, about to replace what it was made from.
+    /// Written completely by compaction, about to replace the source segments.
     Swap,
     /// About to be removed.
     Deleted,
@@ -74,27 +74,25 @@ impl Stage {
 const STAGES: [(Stage, &str); 3] =
     [(Stage::Cleaned, ".cleaned"), (Stage::Swap, ".swap"), (Stage::Deleted, ".deleted")];
 
-/// What stands behind a file's name at a stage; nothing for those in use.
+/// The file name suffix of a stage; empty for files in use.
 #[must_use]
 pub fn stage_suffix(stage: Stage) -> &'static str {
     STAGES.iter().find(|(of, _)| *of == stage).map_or("", |(_, suffix)| suffix)
 }
 
-/// File of epochs in a partition's folder.
+/// File of epochs in a partition's directory.
 pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
-/// File that says up to where compaction may have left offsets without a batch, in a partition's folder. Kafka has none,
-/// and passes over it.
+/// The file in a partition directory with the offset below which compaction may have left gaps. Kafka has no such file and ignores it.
 pub const COMPACTED: &str = "headwater-compacted";
 /// The list of a log's segments. It has the name of an unfinished compaction's file, so Apache Kafka and releases without manifests
 /// delete it when they open the log, before they can make it outdated. With the highest offset, it invalidates no `.swap` file.
 pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
-/// How the names of files begin in which a recovery has kept what it took out of a log, in a partition's folder. They end in
-/// nothing that a start looks for, neither this program's nor Kafka's, and have no dot: Kafka takes digits before a dot for
-/// a segment's.
+/// The name prefix of set-aside files, which preserve data that recovery removed from a log. The names have no suffix that Headwater or
+/// Kafka loads at startup, and no dot, because Kafka parses digits before a dot as a segment's base offset.
 const SET_ASIDE: &str = "headwater-aside-";
-/// The same for committed records that a follower truncated.
+/// The name prefix of set-aside files with committed records that a follower truncated.
 const TRUNCATED: &str = "headwater-truncated-";
-/// File with the topic's id in a partition's folder.
+/// File with the topic's id in a partition's directory.
 pub const PARTITION_METADATA: &str = "partition.metadata";
 /// Offsets up to which logs were flushed, per log directory.
 pub const RECOVERY_POINT_CHECKPOINT: &str = "recovery-point-offset-checkpoint";
@@ -102,28 +100,28 @@ pub const RECOVERY_POINT_CHECKPOINT: &str = "recovery-point-offset-checkpoint";
 pub const LOG_START_OFFSET_CHECKPOINT: &str = "log-start-offset-checkpoint";
 /// High watermarks, per log directory.
 pub const HIGH_WATERMARK_CHECKPOINT: &str = "replication-offset-checkpoint";
-/// Where the compaction of each log goes on, per log directory.
+/// The offsets at which compaction resumes, per log directory.
 pub const CLEANER_OFFSET_CHECKPOINT: &str = "cleaner-offset-checkpoint";
-/// Marker of an orderly stop, per log directory.
+/// The clean shutdown marker, per log directory.
 pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 /// Identity of a log directory.
 pub const META_PROPERTIES: &str = "meta.properties";
 /// The file whose lock says that a process uses the directory.
 pub const LOCK: &str = ".lock";
-/// Suffix of partition folders that are being deleted.
+/// Suffix of partition directories that are being deleted.
 pub const DELETE_FOLDER_SUFFIX: &str = "-delete";
-/// Suffix of partition folders that are being moved between log directories.
+/// Suffix of partition directories that are being moved between log directories.
 pub const FUTURE_FOLDER_SUFFIX: &str = "-future";
-/// Suffix of partition folders that no broker owns.
+/// Suffix of partition directories that no broker owns.
 pub const STRAY_FOLDER_SUFFIX: &str = "-stray";
 
-/// `00000000000000000042.log`.
+/// The name of a segment file, such as `00000000000000000042.log`.
 #[must_use]
 pub fn file_name(offset: Offset, kind: FileKind) -> String {
     format!("{:020}{}", offset.0, kind.suffix())
 }
 
-/// The parts of a name that [`file_name`] gave, with the stage behind it. `None` for all other names.
+/// Parses a name from [`file_name`], with an optional stage suffix. `None` for all other names.
 #[must_use]
 pub fn parse_file_name(name: &str) -> Option<(Offset, FileKind, Stage)> {
     let found = STAGES.iter().find_map(|&(stage, suffix)| Some((name.strip_suffix(suffix)?, stage)));
@@ -142,7 +140,7 @@ pub fn set_aside_name(kind: AsideKind, offset: Offset, at_ms: i64) -> String {
     format!("{}{:020}-{at_ms}", kind.prefix(), offset.0)
 }
 
-/// The parts of a name that [`set_aside_name`] gave. `None` for all other names.
+/// Parses a name from [`set_aside_name`]. `None` for all other names.
 #[must_use]
 pub fn parse_set_aside_name(name: &str) -> Option<(AsideKind, Offset, i64)> {
     [AsideKind::Uncommitted, AsideKind::Committed].into_iter().find_map(|kind| {
@@ -151,7 +149,7 @@ pub fn parse_set_aside_name(name: &str) -> Option<(AsideKind, Offset, i64)> {
     })
 }
 
-/// What a folder in a log directory is.
+/// The kind of a subdirectory of a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Folder {
     /// `topic-0`.
@@ -162,11 +160,11 @@ pub enum Folder {
     Future(TopicPartition),
     /// `topic-0.<uuid>-stray`.
     Stray(TopicPartition),
-    /// None of Kafka's.
+    /// A name that matches none of Kafka's patterns.
     Other,
 }
 
-/// Reads a folder's name.
+/// Classifies a directory by its name.
 #[must_use]
 pub fn parse_folder_name(name: &str) -> Folder {
     type Make = fn(TopicPartition) -> Folder;
@@ -194,22 +192,22 @@ fn parse_topic_partition(name: &str) -> Option<TopicPartition> {
     Some(TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(partition.parse().ok()?) })
 }
 
-/// The name that a partition's folder gets before it is deleted. `unique` is the random part, 32 hexadecimal digits on
-/// disk; a long topic name is cut so that the folder's name stays within 255 bytes.
+/// The name that a partition's directory gets before it is deleted. `unique` is the random part, 32 hexadecimal digits on disk; a long
+/// topic name is cut so that the directory's name stays within 255 bytes.
 #[must_use]
 pub fn delete_folder_name(partition: &TopicPartition, unique: u128) -> String {
     marked_folder_name(partition, unique, DELETE_FOLDER_SUFFIX)
 }
 
-/// The name that a folder gets when the metadata knows no such partition, so that it is in nobody's way; built like
-/// [`delete_folder_name`], but never removed by itself.
+/// The new name for the directory of a partition that is not in the metadata, which frees the original name. Built like
+/// [`delete_folder_name`], but the directory is never deleted automatically.
 #[must_use]
 pub fn stray_folder_name(partition: &TopicPartition, unique: u128) -> String {
     marked_folder_name(partition, unique, STRAY_FOLDER_SUFFIX)
 }
 
-/// The name of the folder in which a partition arrives in another log directory; built like [`delete_folder_name`].
-/// `None` when it is too long for a file system, because it must not be cut: it is read again after a restart.
+/// The directory name of a future replica; built like [`delete_folder_name`]. `None` if it is too long for a file system: it is parsed
+/// after a restart, so it cannot be shortened.
 #[must_use]
 pub fn future_folder_name(partition: &TopicPartition, unique: u128) -> Option<String> {
     let name = format!("{partition}.{unique:032x}{FUTURE_FOLDER_SUFFIX}");
@@ -232,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn files() {
+    fn file_names_are_formatted_and_parsed() {
         assert_eq!(file_name(Offset(42), FileKind::TimeIndex), "00000000000000000042.timeindex");
         let parse = parse_file_name;
         assert_eq!(parse("00000000000000000042.log.swap"), Some((Offset(42), FileKind::Log, Stage::Swap)));
@@ -251,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn folders() {
+    fn directory_names_are_formatted_and_parsed() {
         assert_eq!(parse_folder_name("a-b.c-12"), Folder::Partition(partition("a-b.c", 12)));
         let name = delete_folder_name(&partition("flights", 3), 0xabc);
         assert_eq!(name, "flights-3.00000000000000000000000000000abc-delete");

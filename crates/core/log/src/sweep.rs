@@ -1,15 +1,14 @@
-//! What an interrupted operation left in a partition's folder (`LogLoader`, its first passes).
+//! Cleans up the files that interrupted operations left in a partition directory (the first passes of `LogLoader`).
 //!
-//! | name ends in             | meaning                                    | done                                          |
-//! |--------------------------|--------------------------------------------|-----------------------------------------------|
+//! | name ends in             | meaning                                    | action                                        |
 //! | `.deleted`               | was being removed                          | removed; not those of KRaft's snapshots       |
 //! | `.cleaned`               | compaction had not finished it             | removed                                       |
 //! | `.swap`                  | compaction had finished, and was replacing | replaces the segments that it was made from   |
 //! | `.tmp`                   | was being written                          | removed                                       |
 //! | an index without a log   | its segment was being removed              | removed                                       |
 //!
-//! Before anything is removed, what is to replace segments is read through: if it is damaged, they may be all there is, and
-//! nothing is touched.
+//! The `.swap` files are verified before anything is deleted. If one is corrupt, the old segments may be the only valid copy, so no
+//! file is changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,9 +22,9 @@ use crate::names::{
 };
 use crate::segment::scan::BatchScan;
 
-/// What is in the folder after the sweep.
+/// The contents of the partition directory after the cleanup.
 pub(crate) struct Swept {
-    /// Base offsets of the segments, growing.
+    /// Base offsets of the segments, in ascending order.
     pub(crate) bases: Vec<Offset>,
     names: BTreeSet<String>,
 }
@@ -46,7 +45,7 @@ impl Swept {
     }
 }
 
-/// Puts a folder in order. `log` collects what was done.
+/// Cleans up a partition directory, and appends a description of each action to `log`.
 pub(crate) fn sweep(disk: &dyn Disk, dir: &str, log: &mut Vec<String>) -> Result<Swept, LogError> {
     let entries = disk.list(dir).map_err(LogError::io(dir))?;
     let mut folder = Folder {
@@ -103,13 +102,13 @@ impl Folder<'_> {
         names.iter().try_for_each(|name| self.remove(name))
     }
 
-    /// A swap file behind a file that was not finished belongs to an operation that was not finished.
+    /// The lowest base offset of a `.cleaned` file. Any `.swap` file from that offset on belongs to an unfinished operation.
     fn first_cleaned(&self) -> Option<Offset> {
         let parsed = self.names.iter().filter_map(|name| parse_file_name(name));
         parsed.filter(|(_, _, stage)| *stage == Stage::Cleaned).map(|(offset, ..)| offset).min()
     }
 
-    /// Base offsets of the files that are to replace segments, and the offsets behind their last batches.
+    /// Verifies the complete `.swap` files, and returns the base offset and end offset of each.
     fn check_swaps(&self, first_cleaned: Option<Offset>) -> Result<BTreeMap<Offset, Offset>, LogError> {
         let finished = |base: &Offset| first_cleaned.is_none_or(|first| *base < first);
         let swaps = self.of(Stage::Swap, FileKind::Log).into_iter().filter(|(base, _)| finished(base));
@@ -134,11 +133,11 @@ impl Folder<'_> {
 
     fn finish_swaps(&mut self, swaps: &BTreeMap<Offset, Offset>) -> Result<(), LogError> {
         let Some(first) = swaps.keys().next().copied() else {
-            // Indexes whose log has got its name already.
+            // Any remaining `.swap` files are indexes whose `.log` already has its final name.
             return self.rename_swaps();
         };
-        // Whoever gave them these names may have been killed before he synced them: without that, a power loss could take
-        // them back and leave the others gone.
+        // The previous process may have been killed before it synced the `.swap` names. Without this sync, a power loss could undo
+        // those renames but keep the deletion of the old segments.
         self.disk.sync_dir(self.dir).map_err(LogError::io(self.dir))?;
         let end = swaps.values().copied().fold(first, Offset::max);
         self.remove_all(|name| match parse_file_name(name) {
@@ -146,7 +145,7 @@ impl Folder<'_> {
             Some((offset, _, Stage::Final)) => offset >= first && offset < end,
             _ => false,
         })?;
-        // None of them must come back beside the one that has their records.
+        // A power loss must not restore an old segment next to its replacement.
         self.disk.sync_dir(self.dir).map_err(LogError::io(self.dir))?;
         self.rename_swaps()
     }

@@ -1,14 +1,13 @@
-//! What stays of a batch (`Cleaner.cleanInto`, `MemoryRecords.filterTo`).
+//! Decides which records of a batch compaction retains (`Cleaner.cleanInto`, `MemoryRecords.filterTo`).
 //!
-//! | batch                                             | without records it is |
-//! |---------------------------------------------------|-----------------------|
+//! | batch                                             | if no record remains  |
 //! | holds the last record of a producer               | kept, empty           |
-//! | the last one of the part that may be compacted    | kept, empty           |
+//! | the last one of the cleanable range               | kept, empty           |
 //! | all others                                        | dropped               |
 //!
-//! Of an aborted transaction no record stays, of any other batch those that are the last of their key or lie behind the
-//! map. A record without value, and the marker of a transaction of which nothing is left, get a delete horizon when they
-//! are met first: it is written into their batch, and only a compaction at or after it drops them (KIP-534).
+//! Records of aborted transactions are dropped. Other records are retained if they are the latest for their key or are beyond the
+//! offset map's range. A tombstone, or the marker of a transaction with no remaining records, gets a delete horizon when first seen.
+//! The horizon is written into its batch, and only a compaction at or after that time drops it (KIP-534).
 
 use headwater_base::Offset;
 use headwater_records::{
@@ -18,20 +17,20 @@ use headwater_records::{
 use super::LastRecords;
 use super::offset_map::OffsetMap;
 
-/// Bytes that the records of one batch may have uncompressed.
+/// Maximum uncompressed size of one batch's records, in bytes.
 pub(super) const RECORDS_LIMIT: usize = 256 << 20;
 
-/// What holds for a whole round.
+/// The filter parameters of one compaction round.
 pub(super) struct Rules<'a> {
     pub(super) map: &'a OffsetMap,
     pub(super) now_ms: i64,
     pub(super) delete_retention_ms: i64,
-    /// Behind the part that may be compacted.
+    /// The exclusive end of the cleanable range.
     pub(super) first_uncleanable: Offset,
     pub(super) producers: &'a LastRecords,
 }
 
-/// Memory that is used again for each batch.
+/// Buffers that are reused for each batch.
 #[derive(Default)]
 pub(super) struct Workspace {
     pub(super) scratch: Scratch,
@@ -39,7 +38,7 @@ pub(super) struct Workspace {
     kept: Vec<bool>,
 }
 
-/// What a batch had, and what stayed.
+/// Record counts of a batch before and after filtering.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Counts {
     pub(super) read: u64,
@@ -49,7 +48,7 @@ pub(super) struct Counts {
 }
 
 impl Rules<'_> {
-    /// Whether the state of a producer hangs on the batch.
+    /// Whether the batch must be retained to preserve its producer's state.
     fn is_last_of_producer(&self, batch: &BatchView<'_>) -> bool {
         let last = self.producers.get(&batch.producer_id).filter(|_| batch.has_producer_id());
         last.is_some_and(|last| match last.last_data_offset {
@@ -72,8 +71,8 @@ impl Rules<'_> {
                 || batch.delete_horizon_ms().is_none_or(|horizon_ms| self.now_ms < horizon_ms))
     }
 
-    /// Appends to `out` what stays of the batch. `decided` says that it belongs to an aborted transaction, or is a marker
-    /// that decides about nothing.
+    /// Appends the retained part of the batch to `out`. `decided` means that the batch belongs to an aborted transaction, or is the
+    /// marker of a transaction with no remaining records.
     pub(super) fn filter(
         &self,
         batch: &BatchView<'_>,

@@ -1,4 +1,4 @@
-//! Which segments become one (`Cleaner.groupSegmentsBySize`), so that compaction does not leave ever smaller ones.
+//! Groups segments for merging (`Cleaner.groupSegmentsBySize`), so that compaction does not leave ever smaller segments.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use headwater_base::Offset;
 use crate::error::LogError;
 use crate::segment::Segment;
 
-/// What a segment adds to a group.
+/// Sizes of a segment's log and index files.
 struct Sizes {
     log: u64,
     offsets: u64,
@@ -20,7 +20,7 @@ fn sizes(segment: &Segment) -> Result<Sizes, LogError> {
     Ok(Sizes { log: segment.size()?, offsets, times })
 }
 
-/// Groups neighbours as long as their files together, and the span of their offsets, fit one segment.
+/// Groups adjacent segments while their combined file sizes and offset range fit into one segment.
 pub(super) fn group(
     segments: &[Arc<Segment>],
     segment_bytes: u64,
@@ -31,7 +31,7 @@ pub(super) fn group(
     let mut sum = Sizes { log: 0, offsets: 0, times: 0 };
     for (index, segment) in segments.iter().enumerate() {
         let more = sizes(segment)?;
-        // The next segment's base is the largest offset that this one may have, without a look into it.
+        // The next segment's base offset bounds this segment's offsets, which avoids reading it.
         let end = segments.get(index + 1).map_or(first_uncleanable, |next| next.base());
         let together = Sizes {
             log: sum.log + more.log,

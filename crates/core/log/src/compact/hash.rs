@@ -1,9 +1,9 @@
-//! SipHash-2-4 with 128 bits (Aumasson and Bernstein): a key's place in the map.
+//! 128-bit SipHash-2-4 (Aumasson and Bernstein), which hashes record keys for the offset map.
 //!
-//! Two keys with one hash would cost a record. With 128 bits and a secret that nobody outside knows this is as improbable
-//! as with MD5, and other than with MD5 nobody can look for such keys.
+//! A hash collision would lose a record. With 128 bits a collision is as unlikely as with MD5, and unlike with MD5, the secret key
+//! prevents an attacker from constructing one.
 
-/// The secret.
+/// The secret SipHash key.
 pub(super) type HashKey = [u64; 2];
 
 struct State {
@@ -40,7 +40,6 @@ impl State {
     }
 }
 
-/// The hash of `bytes`.
 pub(super) fn hash(key: HashKey, bytes: &[u8]) -> [u64; 2] {
     let [k0, k1] = key;
     let mut state = State {
@@ -67,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_vectors_of_its_authors() {
+    fn matches_the_published_test_vectors() {
         let key = [0x0706_0504_0302_0100, 0x0f0e_0d0c_0b0a_0908];
         let input: Vec<u8> = (0..64).collect();
         let of = |len: usize| {

@@ -1,13 +1,12 @@
-//! A compaction as a machine: each step reads one piece, writes what stays of it, and says how many bytes that were, so
-//! that whoever drives it can pause, throttle or give up between any two.
+//! Compaction as a state machine. Each step reads one chunk, writes the retained records and returns the byte count, so the caller can
+//! pause, throttle or abort between steps.
 //!
-//! | phase  | a step does                                                | then    |
-//! |--------|------------------------------------------------------------|---------|
-//! | keys   | reads a piece of the dirty part into the map               | groups  |
-//! | groups | takes the next group, makes its `.cleaned` files           | copy    |
-//! | copy   | reads a piece of the group, writes what stays              | seal    |
-//! | seal   | completes and syncs the files, gives a [`Replacement`]     | groups  |
-//! | over   | tells up to which offset everything is compacted           |         |
+//! | phase  | work of one step                                           | next    |
+//! | keys   | reads a chunk of the dirty range into the offset map       | groups  |
+//! | groups | takes the next segment group, creates its `.cleaned` files | copy    |
+//! | copy   | reads a chunk of the group, writes the retained records    | seal    |
+//! | seal   | completes and syncs the files, returns a [`Replacement`]   | groups  |
+//! | over   | returns the offset up to which the log is compacted        |         |
 
 use std::collections::VecDeque;
 use std::io;
@@ -30,63 +29,63 @@ use crate::log::Log;
 use crate::names::{FileKind, Stage};
 use crate::segment::{Ahead, Segment};
 
-/// What was written is synced after so many bytes, so that no step waits for the disk for long, nor whoever waits for the step.
+/// Output is synced after this many bytes, so that no step blocks for long, nor a thread that waits for the step.
 const SYNC_BYTES: u64 = 16 << 20;
 
-/// Bounds of a compaction.
+/// Resource limits of a compaction.
 #[derive(Clone, Copy, Debug)]
 pub struct CompactionLimits {
-    /// Keys that the map may have room for: memory by [`super::BYTES_PER_ENTRY`].
+    /// Maximum number of slots in the offset map, each of [`super::BYTES_PER_ENTRY`] bytes.
     pub slots: usize,
-    /// Share of the slots at which the map counts as full; from 15 of 16 on it makes no difference.
+    /// Fraction of used slots at which the offset map is full. Capped at 15/16.
     pub load_factor: f64,
-    /// Bytes that are read at a step, and that are collected before they are written.
+    /// Bytes read per step, and the size of the write buffer.
     pub io_bytes: usize,
-    /// A secret of the process; see `hash.rs`.
+    /// The per-process secret for hashing record keys; see `hash.rs`.
     pub hash_key: [u64; 2],
 }
 
-/// What a compaction did so far.
+/// Progress counters of a compaction.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Statistics {
-    /// Bytes read for the map.
+    /// Bytes read to build the offset map.
     pub map_bytes_read: u64,
-    /// Keys in the map.
+    /// Number of keys in the offset map.
     pub map_entries: u64,
-    /// Share of the slots in use, 0 to 1.
+    /// Fraction of the offset map's slots in use, 0 to 1.
     pub map_utilization: f64,
-    /// Bytes read to be copied.
+    /// Bytes read in the copy phase.
     pub bytes_read: u64,
     /// Bytes written.
     pub bytes_written: u64,
-    /// Records read to be copied.
+    /// Records read in the copy phase.
     pub records_read: u64,
-    /// Records that stayed.
+    /// Records that compaction retained.
     pub records_retained: u64,
     /// Records without key that were dropped.
     pub records_invalid: u64,
 }
 
-/// The end of a compaction.
+/// The result of a finished compaction.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Outcome {
-    /// The next one begins here: what belongs into `cleaner-offset-checkpoint`.
+    /// The start offset of the next compaction, to be stored in `cleaner-offset-checkpoint`.
     pub first_dirty: Offset,
-    /// What was done.
+    /// The final counters.
     pub statistics: Statistics,
 }
 
-/// What a step led to.
+/// The result of one compaction step.
 pub enum Step {
-    /// So many bytes were read and written; there is more to do.
+    /// The step read and wrote this many bytes, and more work remains.
     Moved(u64),
-    /// New files are complete and synced. They have to take their place ([`Replacement::run`]) before the next step.
+    /// The cleaned files are complete and synced. The caller must swap them in ([`Replacement::run`]) before the next step.
     Ready(Replacement),
-    /// All is done.
+    /// The compaction has finished.
     Over(Outcome),
 }
 
-/// A group on its way into one segment.
+/// The state of copying a segment group into one cleaned segment.
 struct Copying {
     group: Vec<Arc<Segment>>,
     at: usize,
@@ -121,16 +120,16 @@ pub struct Compaction {
     groups: VecDeque<Vec<Arc<Segment>>>,
     transactions: CleanedTransactions,
     statistics: Statistics,
-    /// Where `.cleaned` files lie that are not complete.
+    /// Base offset of the incomplete `.cleaned` files, if any.
     unfinished: Option<Offset>,
     phase: Phase,
 }
 
 impl Compaction {
-    /// A compaction of what `log` has in `range`. `now_ms` holds for all of it.
+    /// Prepares the compaction of `range` in `log`. All steps use `now_ms` as the current time.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn new(
         log: &Log,
         range: Cleanable,
@@ -164,17 +163,17 @@ impl Compaction {
         })
     }
 
-    /// What was done so far.
+    /// The current progress counters.
     #[must_use]
     pub fn statistics(&self) -> Statistics {
         self.statistics
     }
 
-    /// Does the next piece. After an error the compaction is to be [given up](Compaction::abandon).
+    /// Runs the next step. After an error the caller must [abandon](Compaction::abandon) the compaction.
     ///
     /// # Errors
-    /// The disk's; [`LogError::Corrupt`] for batches that cannot be read; [`LogError::Replaced`] when the log has lost
-    /// segments since, by retention for instance: then another compaction may be tried.
+    /// I/O errors; [`LogError::Corrupt`] for unreadable batches; [`LogError::Replaced`] if segments were removed meanwhile, for example
+    /// by retention, in which case a new compaction may be started.
     pub fn step(&mut self, view: &dyn LogView) -> Result<Step, LogError> {
         match std::mem::replace(&mut self.phase, Phase::Over) {
             Phase::Keys(pass) => self.read_keys(pass),
@@ -323,8 +322,8 @@ impl Compaction {
         Ok(Step::Ready(Replacement::new(self.disk.clone(), self.dir.clone(), target, group)))
     }
 
-    /// Gives up: what was written and has not taken its place goes. What is not removed now goes at the next start. All
-    /// that is left to do then is nothing.
+    /// Aborts the compaction and deletes its incomplete `.cleaned` files. The next startup deletes any that remain. Further steps do
+    /// nothing.
     pub fn abandon(&mut self) {
         self.phase = Phase::Over;
         if let Some(base) = self.unfinished.take() {

@@ -1,4 +1,4 @@
-//! The first pass: keys of the dirty part go into the map (`Cleaner.buildOffsetMap`).
+//! The first compaction pass: builds the offset map from the keys of the dirty range (`Cleaner.buildOffsetMap`).
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::segment::Segment;
 use crate::segment::scan::HeaderScan;
 use crate::segment::verify::{Bounds, Verifier};
 
-/// How a control batch begins; the outer `None` for one without records.
+/// The control type of a control batch's first record. The outer `None` means that the batch is empty.
 #[allow(clippy::option_option)]
 pub(super) fn control_kind(
     batch: &BatchView<'_>,
@@ -29,15 +29,15 @@ pub(super) fn control_kind(
     Ok(Some(record?.key.and_then(ControlType::from_key)))
 }
 
-/// A walk over one segment's batches that goes on where it stopped.
+/// A resumable scan over the batches of one segment.
 pub(super) struct Walk {
     pub(super) segment: Arc<Segment>,
-    /// Compaction must not take a damaged offset for the newest one of its key, nor hide it between new gaps.
+    /// Compaction must not mistake a corrupt offset for the latest one of its key, or hide the corruption among new offset gaps.
     verifier: Verifier,
 }
 
 impl Walk {
-    /// Over the batches at `offsets`, which end where the next segment starts.
+    /// Starts a scan of the batches in `offsets`, a range that ends at the next segment's base offset.
     pub(super) fn new(
         segment: &Arc<Segment>,
         offsets: Range<Offset>,
@@ -57,8 +57,8 @@ impl Walk {
         })
     }
 
-    /// Gives whole batches to `see` until about `bytes` are read, it says no, or the segment ends: then `None`, else how
-    /// many were read.
+    /// Passes whole batches to `see` until about `bytes` are read, `see` returns false, or the segment ends. Returns the number of
+    /// bytes read, or `None` when the scan is finished.
     pub(super) fn go_on(
         &mut self,
         bytes: u64,
@@ -90,14 +90,14 @@ impl Walk {
     }
 }
 
-/// What stays of a batch of an old format is written in the current one, as the reference does it. Its tombstones get a delete
-/// horizon like all others; the reference goes by the age of the segment's file, and may drop them at once.
+/// Converts a batch in a legacy message format to v2, as Apache Kafka does during compaction. Its tombstones get a normal delete
+/// horizon; Kafka uses the age of the segment file instead, and may drop them immediately.
 fn renewed(batch: &BatchView<'_>) -> Result<Option<Vec<u8>>, RecordsError> {
     let is_old = batch.magic != 2;
     is_old.then(|| batch.to_current_format(&mut Scratch::new(), RECORDS_LIMIT)).transpose()
 }
 
-/// The pass as far as it has got.
+/// The progress of the pass that builds the offset map.
 pub(super) struct KeyPass {
     /// The dirty segments, each with the offset at which the next one begins.
     segments: Vec<(Arc<Segment>, Offset)>,
@@ -134,7 +134,7 @@ impl KeyPass {
         })
     }
 
-    /// Reads a piece. `None` when the pass is over.
+    /// Reads one chunk into the offset map. Returns `None` when the pass has finished.
     pub(super) fn step(
         &mut self,
         map: &mut OffsetMap,
@@ -171,7 +171,7 @@ impl KeyPass {
     }
 }
 
-/// Puts a batch's keys into the map; false when it was full before the end.
+/// Adds a batch's keys to the offset map. Returns false if the map filled up first.
 fn take_in(
     batch: &BatchView<'_>,
     first_dirty: Offset,

@@ -1,21 +1,20 @@
-//! Compaction: of each key the last record is kept (`Cleaner`, `LogCleanerManager` of Apache Kafka).
+//! Log compaction, which keeps the latest record of each key (`Cleaner`, `LogCleanerManager` of Apache Kafka).
 //!
 //! ```text
-//! range.rs     what may be compacted now, and how urgent it is
+//! range.rs     the cleanable range and its dirty ratio
 //! keys.rs      first pass, over the dirty part: key → last offset (offset_map.rs), as many keys as memory allows
-//! groups.rs    segments that become one
-//! filter.rs    second pass, over everything before: which records and batches stay
-//! job.rs       both passes as a machine that reads a piece at a step
-//! swap.rs      new files take the place of old ones, under a log that goes on
+//! groups.rs    groups of segments to merge
+//! filter.rs    second pass, from the log start: selects the records and batches to retain
+//! job.rs       both passes as a state machine that reads one chunk per step
+//! swap.rs      replaces the old segments while the log stays in use
 //! ```
 //!
 //! Invariants
 //! - The last record of a key is never dropped, except a tombstone whose delete horizon has passed.
-//! - What a crash leaves is the log before, or with some prefix of it compacted: a tombstone never goes before the records
-//!   that it deletes.
-//! - Memory: the map has [`CompactionLimits::slots`] entries at most, buffers grow to the largest batch.
+//! - After a crash the log is unchanged or has a compacted prefix: a tombstone is never removed before the records that it deletes.
+//! - Memory: the offset map has at most [`CompactionLimits::slots`] entries, and buffers grow to the largest batch.
 //!
-//! What it does not know: clocks, threads, how often; it is told the time once, at the beginning.
+//! This module has no clock, threads or schedule. The caller passes the time once, at the start.
 
 mod filter;
 mod groups;
@@ -40,27 +39,27 @@ pub use offset_map::BYTES_PER_ENTRY;
 pub use range::{Cleanable, Extent, Reset};
 pub use swap::{Replacement, WithLog};
 
-/// What the state of a producer hangs on in the log: this batch is never dropped.
+/// Identifies a producer's last batch. Compaction never drops it, because the producer state depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LastRecord {
-    /// Its last data; `None` when the log has none of its epoch, and then the markers of the epoch count.
+    /// Offset of the producer's last data record. `None` if its epoch has none; then the markers of that epoch are retained.
     pub last_data_offset: Option<Offset>,
-    /// Its epoch.
+    /// The producer's current epoch.
     pub epoch: ProducerEpoch,
 }
 
-/// Producers by id, with what must be kept of them.
+/// The batch to retain for each producer ID.
 pub type LastRecords = BTreeMap<ProducerId, LastRecord>;
 
-/// What a compaction asks of the log as it is at that moment. Each call is short.
+/// Gives a running compaction access to the log's current state. Each call is short.
 pub trait LogView {
-    /// The producers that are remembered.
+    /// The last record of each producer in the producer state.
     fn last_records(&self) -> LastRecords;
 
     /// See [`Log::aborted_transactions`].
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     fn aborted_transactions(&self, from: Offset, upper: Offset) -> Result<Vec<AbortedTransaction>, LogError>;
 }
 

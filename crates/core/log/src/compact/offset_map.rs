@@ -1,7 +1,7 @@
 //! The last offset of each key, for as many keys as memory allows (`SkimpyOffsetMap`).
 //!
-//! Keys are not kept, only their hashes. Nothing is ever taken out. The table is made once, as large as the keys can
-//! need and never larger than allowed.
+//! The map stores only hashes of keys, and never removes entries. Its table is allocated once, sized for the possible number of keys up
+//! to the configured limit.
 
 use headwater_base::Offset;
 
@@ -10,50 +10,50 @@ use super::hash::{HashKey, hash};
 /// Bytes of one entry: 16 of the hash and 8 of the offset, as Kafka's have.
 pub const BYTES_PER_ENTRY: usize = 24;
 
-/// Places that the hash itself names before the neighbours are tried.
+/// Number of double-hashing probes before the lookup falls back to linear probing.
 const SPREAD_PROBES: u64 = 8;
 
-/// Of so many places at least one stays free, whatever the settings say: what is not in a table without free places is
-/// looked for in all of them.
+/// At least one in this many slots stays free, regardless of the settings: in a full table, looking up an absent key would scan every
+/// slot.
 const PLACES_PER_FREE_ONE: usize = 16;
 
-/// Hash, and offset plus one; all zero where nothing is.
+/// The key's hash and its offset plus one; all zeros in an empty slot.
 type Entry = [u64; 3];
 
 pub(super) struct OffsetMap {
     key: HashKey,
     table: Vec<Entry>,
     entries: usize,
-    /// Entries at which it counts as full.
+    /// Number of entries at which the map is full.
     most: usize,
     latest: Offset,
 }
 
 impl OffsetMap {
-    /// A map that takes keys for a share of `slots`, of which no more than `expected` will come.
+    /// Creates a map that holds up to `slots * load_factor` keys. `expected` is an upper bound on the number of keys.
     pub(super) fn new(key: HashKey, slots: usize, load_factor: f64, expected: usize) -> OffsetMap {
         let most = ((slots as f64 * load_factor) as usize).min(slots - slots.div_ceil(PLACES_PER_FREE_ONE));
-        // Three quarters full at most, where memory allows.
+        // Keep the table at most three quarters full, if the memory limit allows.
         let places = slots.min(expected.saturating_add(expected / 3).saturating_add(16));
         OffsetMap { key, table: vec![[0; 3]; places], entries: 0, most, latest: Offset(-1) }
     }
 
-    /// Share of the table that is in use, by the number of places that were allowed.
+    /// Number of keys in the map.
     pub(super) fn len(&self) -> usize {
         self.entries
     }
 
-    /// Up to here all records are in it.
+    /// The map covers all records up to this offset.
     pub(super) fn latest_offset(&self) -> Offset {
         self.latest
     }
 
-    /// Takes note that everything up to `offset` is in it.
+    /// Records that the map covers all records up to `offset`.
     pub(super) fn set_latest_offset(&mut self, offset: Offset) {
         self.latest = offset;
     }
 
-    /// The place of a hash: where it is, or where it belongs. `None` when it is not there and there is no place left.
+    /// The slot that holds the hash, or the free slot for it. `None` if the hash is absent and the table is full.
     fn find(&self, [low, high]: [u64; 2]) -> Option<usize> {
         let fits = |place: usize| {
             let entry = &self.table[place];
@@ -70,8 +70,8 @@ impl OffsetMap {
         (place + 1..self.table.len()).chain(0..place).find(|place| fits(*place))
     }
 
-    /// Puts a key's offset in, which is larger than all before. False when the map is full: then it takes no further
-    /// record, not even of a key that it has.
+    /// Stores a key's offset, which must exceed all earlier offsets. Returns false if the map is full, even for a key that it already
+    /// contains.
     #[must_use]
     pub(super) fn put(&mut self, key: &[u8], offset: Offset) -> bool {
         if self.entries >= self.most {
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_what_was_put_in_also_when_nearly_full() {
+    fn finds_inserted_keys_even_when_nearly_full() {
         let mut map = OffsetMap::new([1, 2], 1_000, 0.9, usize::MAX);
         let mut put = 0_u64;
         while map.put(&put.to_be_bytes(), Offset(put as i64)) {
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn is_full_at_some_time_whatever_share_is_allowed() {
+    fn becomes_full_with_any_load_factor() {
         for (load_factor, slots) in
             [(0.9, 1), (1.0, 160), (2.0, 160), (f64::INFINITY, 160), (1.0, 0), (-1.0, 9), (f64::NAN, 9)]
         {

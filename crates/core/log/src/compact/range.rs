@@ -1,4 +1,4 @@
-//! What of a log may be compacted now (`LogCleanerManager.cleanableOffsets`, `LogToClean`).
+//! Computes the cleanable range of a log (`LogCleanerManager.cleanableOffsets`, `LogToClean`).
 
 use std::sync::Arc;
 
@@ -10,26 +10,26 @@ use crate::segment::Segment;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cleanable {
-    /// Where the last compaction has ended.
+    /// The offset at which the previous compaction ended.
     pub first_dirty: Offset,
-    /// The first segment that must stay as it is.
+    /// Base offset of the first segment that must not be compacted.
     pub first_uncleanable: Offset,
-    /// Why the checkpoint was not believed, if it was not: `first_dirty` belongs in its place.
+    /// Set if the cleaner checkpoint is out of range and must be reset to `first_dirty`.
     pub reset: Option<Reset>,
     /// Bytes before `first_dirty`.
     pub clean_bytes: u64,
-    /// Bytes from there on that may be compacted.
+    /// Cleanable bytes from `first_dirty` on.
     pub cleanable_bytes: u64,
-    /// How long records wait beyond `max.compaction.lag.ms`, in milliseconds.
+    /// By how many milliseconds the oldest dirty record exceeds `max.compaction.lag.ms`.
     pub overdue_ms: i64,
 }
 
-/// Why a checkpoint was not believed.
+/// Why a cleaner checkpoint was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reset {
-    /// It lies before the log.
+    /// The checkpoint is below the log start offset.
     BeforeStart,
-    /// It lies behind the log.
+    /// The checkpoint is above the log end offset.
     BehindEnd,
 }
 
@@ -49,14 +49,14 @@ impl Cleanable {
         }
     }
 
-    /// Whether it is worth it, or has to be.
+    /// Whether there are cleanable bytes, and either the dirty ratio exceeds `min_ratio` or compaction is overdue.
     #[must_use]
     pub fn is_due(&self, min_ratio: f64) -> bool {
         self.cleanable_bytes > 0 && (self.overdue_ms > 0 || self.dirty_ratio() > min_ratio)
     }
 }
 
-/// Where a log stood at a moment: enough to say what of it may be compacted, without the log.
+/// A snapshot of a log's segments and offsets, for computing the cleanable range without the log's lock.
 pub struct Extent {
     segments: Arc<Vec<Arc<Segment>>>,
     start: Offset,
@@ -67,7 +67,7 @@ pub struct Extent {
 }
 
 impl Log {
-    /// Where the log stands now.
+    /// Takes a snapshot of the log's segments and offsets.
     #[must_use]
     pub fn extent(&self, high_watermark: Offset) -> Extent {
         Extent {
@@ -82,11 +82,11 @@ impl Log {
 }
 
 impl Extent {
-    /// What may be compacted now, given where the last compaction has ended. `None` when the log has no segment. Looks
-    /// into files that nobody has looked into before.
+    /// The cleanable range, given the cleaner checkpoint. `None` if the log has no segment. May read segment files that are not loaded
+    /// yet.
     ///
     /// # Errors
-    /// The disk's; [`LogError::Replaced`] when segments have left the log meanwhile.
+    /// I/O errors; [`LogError::Replaced`] when segments have left the log meanwhile.
     pub fn cleanable(&self, checkpoint: Option<Offset>, now_ms: i64) -> Result<Option<Cleanable>, LogError> {
         let Some(active) = self.segments.last().map(|active| active.base()) else { return Ok(None) };
         let (first_dirty, reset) = match checkpoint.unwrap_or(self.start) {
@@ -117,7 +117,7 @@ impl Extent {
         }))
     }
 
-    /// Index of the segment that holds `offset`, if it is held at all; the first one for smaller offsets.
+    /// Index of the last segment with a base offset of at most `offset`, or 0 if there is none.
     fn index_of(&self, offset: Offset) -> usize {
         self.segments.partition_point(|segment| segment.base() <= offset).saturating_sub(1)
     }
@@ -130,10 +130,10 @@ impl Extent {
         }
     }
 
-    /// Base of the first dirty segment that has records of after `time_ms`.
+    /// Base offset of the first dirty segment with records newer than `time_ms`.
     fn first_younger(&self, first_dirty: Offset, time_ms: i64) -> Result<Option<Offset>, LogError> {
         for segment in self.inactive_from(first_dirty) {
-            // What nobody knows the age of is never old enough; where nothing is left nothing has to wait.
+            // A segment of unknown age counts as too recent, unless it is empty.
             let young = segment.largest_timestamp()?.is_none_or(|largest| largest > time_ms);
             if young && segment.size()? > 0 {
                 return Ok(Some(segment.base()));
@@ -145,7 +145,7 @@ impl Extent {
     fn overdue_ms(&self, first_dirty: Offset, now_ms: i64) -> Result<i64, LogError> {
         let limit = now_ms.saturating_sub(self.max_lag_ms);
         let mut earliest = i64::MAX;
-        // Without a limit nothing is ever overdue, and no file is opened to learn that.
+        // Without `max.compaction.lag.ms` no record is ever overdue, so avoid opening the files.
         let dirty = if self.max_lag_ms == i64::MAX { &[] } else { self.inactive_from(first_dirty) };
         for segment in dirty {
             if let Some(first) = segment.first_timestamp()?.filter(|first| *first > 0) {

@@ -1,22 +1,21 @@
-//! Compacted files take the place of those that they were made from (`UnifiedLog.replaceSegments`).
+//! Replaces old segments with their compacted segment (`UnifiedLog.replaceSegments`).
 //!
-//! | step | done                                              | the log's lock | after a crash the log has             |
-//! |------|---------------------------------------------------|----------------|---------------------------------------|
+//! | step | action                                            | the log's lock | after a crash the log has             |
 //! | 0    | `.cleaned` files written, all synced              |                | the old segments                      |
-//! | 1    | claimed: nothing else touches the files           | held           | the old segments                      |
-//! | 1b   | up to where offsets may be missing is written     |                | the old segments                      |
+//! | 1    | old segments claimed for exclusive use            | held           | the old segments                      |
+//! | 1b   | end offset of the compacted range is written      |                | the old segments                      |
 //! | 1c   | the old segments leave the manifest               |                | the old segments                      |
 //! | 2    | `.cleaned` → `.swap`, the `.log` last, synced     |                | the old segments, or as after 3       |
-//! | 3    | the new segment is in the log                     | held           | the new one (a start goes on with it) |
-//! | 4    | old → `.deleted`, oldest first, each synced       |                | the new one, and at most some last    |
-//! |      |                                                   |                | ones of the old, behind its records   |
+//! | 3    | the new segment is in the log                     | held           | the new one (startup ends the swap)   |
+//! | 4    | old → `.deleted`, oldest first, each synced       |                | the new one, and possibly the last    |
+//! |      |                                                   |                | old segments, after its records       |
 //! | 5    | `.swap` → the final names, synced, listed         |                | the new one                           |
-//! | 6    | released                                          | held           | the new one                           |
+//! | 6    | claim released                                    | held           | the new one                           |
 //!
-//! In 4 the order counts: as long as a segment lies there, so do all that followed it. Else a record could come back
-//! whose tombstone was in a segment that did not.
+//! The order in step 4 matters: while an old segment exists, so must all later ones. Otherwise a crash could restore a record but not
+//! its tombstone.
 //!
-//! Only what lies before the recovery point is replaced; see `log/compacted.rs`.
+//! Only segments below the recovery point are replaced; see `log/compacted.rs`.
 
 use std::sync::Arc;
 
@@ -29,14 +28,14 @@ use crate::log::compacted::note_compacted;
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::segment::Segment;
 
-/// In this order: a `.log` comes last in, so that its indexes are there when it is.
+/// The order of file operations. The `.log` comes last, so that its indexes exist once it does.
 const KINDS: [FileKind; 4] =
     [FileKind::TransactionIndex, FileKind::TimeIndex, FileKind::Index, FileKind::Log];
 
-/// How the owner of a log lets somebody change it for a short while.
+/// A callback through which the log's owner grants brief mutable access to the log.
 pub type WithLog<'a> = &'a mut dyn FnMut(&mut dyn FnMut(&mut Log));
 
-/// A new segment, complete, and those that it stands for.
+/// A complete compacted segment and the old segments that it replaces.
 pub struct Replacement {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
@@ -54,17 +53,17 @@ impl Replacement {
         Replacement { disk, dir, new, old }
     }
 
-    /// Base offsets of the segments that go.
+    /// Base offsets of the segments to be replaced.
     pub fn bases(&self) -> impl ExactSizeIterator<Item = Offset> + '_ {
         self.old.iter().map(|segment| segment.base())
     }
 
-    /// Puts the new segment into its place, while the log goes on. Waits for syncs, so not for a thread with other duties.
-    /// Gives the files that have to be removed when readers had their time; they may also be left to the next start.
+    /// Swaps in the new segment while the log stays in use. Blocks on syncs, so it needs a dedicated thread. Returns the files to
+    /// delete after a delay for readers; otherwise the next startup deletes them.
     ///
     /// # Errors
-    /// [`LogError::Replaced`] when the log has changed since, or is not durable that far: nothing has happened then. The
-    /// disk's: then the log refuses further changes.
+    /// [`LogError::Replaced`] if the old segments have changed or are not yet durable; the log is then unmodified. After an I/O error
+    /// during the swap, the log rejects further changes.
     pub fn run(&self, with_log: WithLog<'_>) -> Result<Vec<String>, LogError> {
         let mut claimed = None;
         with_log(&mut |log| claimed = log.claim(&self.old).zip(Some(log.manifest())));
@@ -75,7 +74,7 @@ impl Replacement {
         let noted =
             if end > compacted_to { note_compacted(self.disk.as_ref(), &self.dir, end) } else { Ok(()) };
         if let Err(error) = noted.and_then(|()| manifest.remove(self.new.base()..end)) {
-            // Nothing has happened yet.
+            // No segment file has changed yet, so the log stays usable.
             with_log(&mut |log| log.release(None));
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(error);
@@ -116,7 +115,7 @@ impl Replacement {
         Ok(())
     }
 
-    /// The snapshots of segments that are no more; the first one's belongs to the new one.
+    /// Deletes the producer snapshots of the replaced segments, except the first, which now belongs to the new segment.
     fn remove_snapshots(&self) -> Result<(), LogError> {
         for segment in &self.old[1..] {
             let path = format!("{}/{}", self.dir, file_name(segment.base(), FileKind::Snapshot));
@@ -137,7 +136,7 @@ fn remove(disk: &dyn Disk, path: &str) -> Result<(), LogError> {
     }
 }
 
-/// Removes the files of a segment at a stage, as far as they are there.
+/// Deletes any files of a segment that have the suffix of `stage`.
 pub(super) fn remove_stage(disk: &dyn Disk, dir: &str, base: Offset, stage: Stage) -> Result<(), LogError> {
     KINDS.iter().try_for_each(|kind| {
         remove(disk, &format!("{dir}/{}{}", file_name(base, *kind), stage_suffix(stage)))
@@ -145,9 +144,9 @@ pub(super) fn remove_stage(disk: &dyn Disk, dir: &str, base: Offset, stage: Stag
 }
 
 impl Log {
-    /// Whether segments may be replaced: they are all still there, none is the active one, and everything up to behind
-    /// them is before the recovery point. Then nothing else takes segments out until [`Log::release`]. Gives where the next
-    /// segment begins, and up to where the log was compacted before.
+    /// Claims `old` for replacement if all are still in the log, none is active, and they end at or below the recovery point. No other
+    /// operation removes segments until [`Log::release`]. Returns the next segment's base offset and the offset up to which the log was
+    /// previously compacted.
     fn claim(&mut self, old: &[Arc<Segment>]) -> Option<(Offset, Offset)> {
         let segments = self.segments();
         let at = segments.iter().position(|segment| Arc::ptr_eq(segment, &old[0]))?;
@@ -160,7 +159,7 @@ impl Log {
         Some((end, self.compacted_to()))
     }
 
-    /// Readers that have planned with the old segments look again.
+    /// Replaces the segments in memory. Reads that were planned on the old segments must be retried.
     fn install(&mut self, old: &[Arc<Segment>], new: &Arc<Segment>) {
         old.iter().for_each(|segment| segment.retire());
         self.replace_segments(old, new);

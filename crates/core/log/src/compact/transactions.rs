@@ -1,5 +1,5 @@
-//! Which transactions are under way while batches are read in order (`CleanedTransactionMetadata`): says what belongs to
-//! an aborted transaction, and which marker has nothing left that it could decide.
+//! Tracks ongoing transactions while compaction reads batches in order (`CleanedTransactionMetadata`). Identifies aborted batches, and
+//! markers whose transaction has no remaining records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::producer::AbortedTransaction;
 
 struct Ongoing {
     transaction: AbortedTransaction,
-    /// Whether any of its batches was read.
+    /// Whether any batch of the transaction has been read.
     observed: bool,
 }
 
@@ -19,12 +19,12 @@ struct Ongoing {
 pub(super) struct CleanedTransactions {
     committed: BTreeSet<ProducerId>,
     aborted: BTreeMap<ProducerId, Ongoing>,
-    /// Those that begin behind what was read, by first offset.
+    /// Aborted transactions that start after the current read position, by first offset.
     waiting: BTreeMap<(Offset, ProducerId), AbortedTransaction>,
 }
 
 impl CleanedTransactions {
-    /// Takes in what the index says; the same may come twice.
+    /// Adds entries of the transaction index. Duplicates are allowed.
     pub(super) fn add(&mut self, aborted: Vec<AbortedTransaction>) {
         let keyed = |entry: AbortedTransaction| ((entry.first_offset, entry.producer_id), entry);
         self.waiting.extend(aborted.into_iter().map(keyed));
@@ -38,7 +38,7 @@ impl CleanedTransactions {
         }
     }
 
-    /// A batch of data: true when it belongs to an aborted transaction.
+    /// Processes a data batch. Returns true if it belongs to an aborted transaction.
     pub(super) fn on_data(&mut self, header: &BatchHeader) -> bool {
         self.begin_up_to(header.last_offset());
         if !header.is_transactional() {
@@ -56,8 +56,8 @@ impl CleanedTransactions {
         }
     }
 
-    /// A control batch: true when it decides about nothing that is still there. Also the transaction that has to stay in
-    /// the index with it. `kind` is `None` for a batch without records.
+    /// Processes a control batch. Returns true if its transaction has no remaining records, and the aborted transaction to keep in the
+    /// index, if any. `kind` is `None` for an empty batch.
     pub(super) fn on_control(
         &mut self,
         header: &BatchHeader,

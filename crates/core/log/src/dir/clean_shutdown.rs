@@ -1,24 +1,24 @@
 //! `.kafka_cleanshutdown`: the last process closed all logs of the directory.
 //!
-//! Kafka writes JSON with the broker epoch of its registration, which the next one reports as the previous epoch
-//! (KIP-966); an empty file, as older versions write it, is as good but says no epoch.
+//! Kafka writes JSON with its broker epoch, which the next process reports as the previous broker epoch (KIP-966). An empty file, as
+//! older versions write, is also valid but has no epoch.
 
 use super::remove_durably;
 use crate::disk::{Disk, read_whole, replace_whole};
 use crate::error::LogError;
 use crate::names::CLEAN_SHUTDOWN;
 
-/// What the marker says.
+/// The contents of the clean shutdown marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CleanShutdown {
-    /// The broker epoch of the process that stopped; `None` when the marker does not say.
+    /// The broker epoch of the process that stopped, if the marker contains one.
     pub broker_epoch: Option<i64>,
 }
 
-/// Reads the marker; `None` when there is none.
+/// Reads the clean shutdown marker; `None` if it does not exist.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn read_clean_shutdown(disk: &dyn Disk) -> Result<Option<CleanShutdown>, LogError> {
     let bytes = match read_whole(disk, CLEAN_SHUTDOWN, 1 << 20) {
         Ok(Some(bytes)) => bytes,
@@ -28,7 +28,7 @@ pub fn read_clean_shutdown(disk: &dyn Disk) -> Result<Option<CleanShutdown>, Log
     Ok(Some(CleanShutdown { broker_epoch: parse(&bytes) }))
 }
 
-/// The number of the field `brokerEpoch` in a flat JSON object.
+/// Parses the field `brokerEpoch` of a flat JSON object.
 fn parse(bytes: &[u8]) -> Option<i64> {
     let text = std::str::from_utf8(bytes).ok()?.trim();
     let fields = text.strip_prefix('{')?.strip_suffix('}')?;
@@ -39,19 +39,19 @@ fn parse(bytes: &[u8]) -> Option<i64> {
     field.trim().parse().ok()
 }
 
-/// Writes the marker, after all logs are closed and the checkpoints written.
+/// Writes the clean shutdown marker. Call it after all logs are closed and the checkpoints are written.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn write_clean_shutdown(disk: &dyn Disk, broker_epoch: i64) -> Result<(), LogError> {
     let text = format!("{{\"version\":0,\"brokerEpoch\":{broker_epoch}}}");
     replace_whole(disk, CLEAN_SHUTDOWN, text.as_bytes()).map_err(LogError::io(CLEAN_SHUTDOWN))
 }
 
-/// Removes the marker durably, before any log is changed.
+/// Durably removes the clean shutdown marker. Call it before any log is changed.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn remove_clean_shutdown(disk: &dyn Disk) -> Result<(), LogError> {
     remove_durably(disk, CLEAN_SHUTDOWN)
 }
@@ -62,7 +62,7 @@ mod tests {
     use crate::disk::{MemDisk, OpenMode};
 
     #[test]
-    fn there_and_back_and_gone() {
+    fn marker_is_written_read_and_removed() {
         let disk = MemDisk::new();
         assert_eq!(read_clean_shutdown(&disk).unwrap(), None);
         write_clean_shutdown(&disk, 17).unwrap();

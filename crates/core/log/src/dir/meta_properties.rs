@@ -1,4 +1,4 @@
-//! `meta.properties`: whose directory it is.
+//! `meta.properties`, which identifies the cluster and node that own a log directory.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use crate::disk::{Disk, read_whole, replace_whole};
 use crate::error::LogError;
 use crate::names::META_PROPERTIES;
 
-/// The contents, version 1.
+/// The contents of `meta.properties`, version 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
     /// `cluster.id`.
@@ -19,16 +19,16 @@ pub struct MetaProperties {
     pub directory_id: Option<Uuid>,
 }
 
-/// Why the file cannot be used.
+/// Why `meta.properties` cannot be used.
 #[derive(Debug)]
 pub enum MetaPropertiesError {
     /// No such file: the directory is not formatted.
     Missing,
-    /// A key is missing or has a value that cannot be; the key.
+    /// The named property is missing or invalid.
     Key(&'static str),
-    /// Not text.
+    /// The file cannot be decoded as text.
     NotText,
-    /// The disk.
+    /// An I/O error.
     Log(LogError),
 }
 
@@ -82,7 +82,7 @@ impl MetaProperties {
     }
 }
 
-/// Reads the file.
+/// Reads `meta.properties`.
 ///
 /// # Errors
 /// See [`MetaPropertiesError`].
@@ -93,10 +93,10 @@ pub fn read_meta_properties(disk: &dyn Disk) -> Result<MetaProperties, MetaPrope
     MetaProperties::parse(&bytes)
 }
 
-/// Replaces the file, atomically and durably.
+/// Replaces `meta.properties`, atomically and durably.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn write_meta_properties(disk: &dyn Disk, properties: &MetaProperties) -> Result<(), LogError> {
     replace_whole(disk, META_PROPERTIES, properties.text().as_bytes()).map_err(LogError::io(META_PROPERTIES))
 }
@@ -107,7 +107,7 @@ mod tests {
     use crate::disk::MemDisk;
 
     #[test]
-    fn there_and_back() {
+    fn round_trip() {
         let disk = MemDisk::new();
         assert!(matches!(read_meta_properties(&disk), Err(MetaPropertiesError::Missing)));
         let some = MetaProperties {
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn what_kafka_writes_is_read() {
+    fn reads_the_file_that_kafka_writes() {
         let text =
             b"#\n#Sat Nov 21 10:00:00 UTC 2026\nnode.id=1\ndirectory.id=kSpmkMJRTTyXWJm8PyPCrQ\nversion=1\n\
                     cluster.id=5L6g3nShT-eMCtK--X86sw\n";
@@ -130,7 +130,7 @@ mod tests {
         assert!(some.directory_id.is_some());
         let error = MetaProperties::parse(b"version=0\nbroker.id=1\n").unwrap_err();
         assert!(matches!(error, MetaPropertiesError::Key("version")));
-        // By hand, in an editor that begins with a mark.
+        // A hand-edited file that starts with a byte order mark.
         let text = b"\xEF\xBB\xBFcluster.id : a\\:b\r\nnode.id 1\r\nversion=1 \r\n";
         assert_eq!(MetaProperties::parse(text).unwrap().cluster_id, "a:b");
     }

@@ -1,6 +1,6 @@
-//! One log directory: what lies in it beside the partitions' folders, and how to find those.
+//! One log directory: its top-level files, and the scan for partition directories.
 //!
-//! The lock on `.lock` is the runtime's: it needs the operating system.
+//! The runtime locks `.lock`, because that needs the operating system.
 
 mod clean_shutdown;
 mod meta_properties;
@@ -20,19 +20,19 @@ use crate::names::{
 pub use clean_shutdown::{CleanShutdown, read_clean_shutdown, remove_clean_shutdown, write_clean_shutdown};
 pub use meta_properties::{MetaProperties, MetaPropertiesError, read_meta_properties, write_meta_properties};
 
-/// Files of a log directory are not longer than this.
+/// Maximum size of a checkpoint file.
 const MAX_FILE: u64 = 256 << 20;
 
 /// The checkpoints of a log directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Checkpoint {
-    /// `recovery-point-offset-checkpoint`: what a start need not look at.
+    /// `recovery-point-offset-checkpoint`: the offsets below which startup needs no recovery.
     RecoveryPoint,
-    /// `log-start-offset-checkpoint`: starts that lie behind the first segment's.
+    /// `log-start-offset-checkpoint`: log start offsets that are above the first segment's base offset.
     LogStartOffset,
     /// `replication-offset-checkpoint`: high watermarks.
     HighWatermark,
-    /// `cleaner-offset-checkpoint`: where compactions go on.
+    /// `cleaner-offset-checkpoint`: the offsets at which compaction resumes.
     CleanerOffset,
 }
 
@@ -48,11 +48,11 @@ impl Checkpoint {
         }
     }
 
-    /// Reads it. A file that is missing or damaged has no entries, which is always safe: the second value says what was
-    /// wrong with it.
+    /// Reads the checkpoint. A missing or corrupt file yields no entries, which is always safe. The second value is the parse error, if
+    /// any.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn read(self, disk: &dyn Disk) -> Result<(OffsetsByPartition, Option<CheckpointError>), LogError> {
         let name = self.file_name();
         let bytes = read_whole(disk, name, MAX_FILE).map_err(LogError::io(name))?;
@@ -62,35 +62,35 @@ impl Checkpoint {
         }
     }
 
-    /// Replaces it, atomically and durably.
+    /// Replaces the checkpoint, atomically and durably.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn write(self, disk: &dyn Disk, offsets: &OffsetsByPartition) -> Result<(), LogError> {
         let name = self.file_name();
         replace_whole(disk, name, &format_offsets(offsets)).map_err(LogError::io(name))
     }
 }
 
-/// The folders of a log directory, by what they are.
+/// The subdirectories of a log directory, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Folders {
-    /// Partitions, by folder name.
+    /// Partitions, by directory name.
     pub partitions: Vec<(String, TopicPartition)>,
-    /// Partitions whose deletion has begun: their folders may be removed.
+    /// Partitions whose deletion has begun: their directories may be removed.
     pub deleting: Vec<String>,
-    /// Partitions that were on their way here from another log directory, by folder name.
+    /// Future replicas, which were being moved here from another log directory, by directory name.
     pub future: Vec<(String, TopicPartition)>,
-    /// Partitions that a start found to be nobody's.
+    /// Stray partitions, which a startup found not to be assigned to this broker.
     pub stray: Vec<String>,
-    /// None of Kafka's.
+    /// Directories whose names match none of Kafka's patterns.
     pub other: Vec<String>,
 }
 
-/// Lists the folders of a log directory.
+/// Lists the subdirectories of a log directory.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn scan(disk: &dyn Disk) -> Result<Folders, LogError> {
     let mut folders = Folders::default();
     for entry in disk.list("").map_err(LogError::io(""))? {
@@ -114,20 +114,20 @@ pub fn ignores_case(disk: &dyn Disk) -> bool {
     disk.exists(&crate::names::META_PROPERTIES.to_ascii_uppercase()).unwrap_or(false)
 }
 
-/// Renames a partition's folder so that it counts as deleted, durably: then the name is free for a new partition. The
-/// files go with [`remove_folder`], when nobody reads them any more.
+/// Durably renames a partition's directory to mark it deleted, which frees the name for a new partition. Delete the files with
+/// [`remove_folder`] once they have no readers.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn mark_deleted(disk: &dyn Disk, folder: &str, deleted_name: &str) -> Result<(), LogError> {
     disk.rename(folder, deleted_name).map_err(LogError::io(folder))?;
     disk.sync_dir("").map_err(LogError::io(""))
 }
 
-/// Removes a folder with all that is in it.
+/// Removes a directory recursively.
 ///
 /// # Errors
-/// The disk's; what is left can be removed later.
+/// I/O errors. The removal can be retried.
 pub fn remove_folder(disk: &dyn Disk, folder: &str) -> Result<(), LogError> {
     for entry in disk.list(folder).map_err(LogError::io(folder))? {
         let path = format!("{folder}/{}", entry.name);
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn folders_are_told_apart_and_go() {
+    fn directories_are_classified_and_removed() {
         let disk = MemDisk::new();
         for name in ["a-0", "a-1", "__cluster_metadata-0", "lost+found"] {
             disk.create_dir(name).unwrap();

@@ -1,7 +1,7 @@
-//! A file of fixed-size entries in growing order, of which the newest may still be in memory.
+//! An index file of fixed-size entries in ascending order. The newest entries may be buffered in memory.
 //!
-//! In memory are the tail that is not written yet, every [`BLOCK`]th entry, and the block that was looked at last. So a
-//! lookup costs at most one read, and the memory for a gigabyte of log is some KiB.
+//! Memory holds the unwritten tail, every [`BLOCK`]th entry, and the most recently read block. A lookup therefore costs at most one
+//! read, and a gigabyte of log needs a few KiB of memory.
 
 use std::io;
 use std::sync::Arc;
@@ -10,24 +10,24 @@ use crate::disk::{Disk, DiskFile, OpenMode, ReadMode};
 
 /// An entry of an index.
 pub(crate) trait Entry: Copy {
-    /// Bytes on disk.
+    /// Size of an entry on disk, in bytes.
     const SIZE: usize;
-    /// Bytes that an entry has before anything was written there (Kafka preallocates the files of active segments).
+    /// Whether the entry is all zeros, as in the index files that Kafka preallocates for active segments.
     fn is_blank(&self) -> bool;
     fn decode(bytes: &[u8]) -> Self;
     fn encode(&self, out: &mut Vec<u8>);
 }
 
-/// Entries in memory before they are written in one go.
+/// Number of entries that are buffered before a write.
 const TAIL_LIMIT: usize = 128;
-/// Entries that are read at once.
+/// Number of entries per read.
 const BLOCK: u32 = 512;
 
 pub(crate) struct IndexFile<E> {
     disk: Arc<dyn Disk>,
     path: Box<str>,
     file: Option<Arc<dyn DiskFile>>,
-    /// Entries in the file that count.
+    /// Number of valid entries in the file.
     stored: u32,
     /// The first entry of each block of the file.
     samples: Vec<E>,
@@ -36,7 +36,7 @@ pub(crate) struct IndexFile<E> {
     /// Entries that are not in the file yet.
     tail: Vec<E>,
     last: Option<E>,
-    /// Whether the file has to be created, or cut to `stored` entries.
+    /// Whether the file has to be created, or truncated to `stored` entries.
     stale: bool,
 }
 
@@ -118,7 +118,7 @@ impl<E: Entry> IndexFile<E> {
         Ok(self.file.as_ref().expect("just opened"))
     }
 
-    /// The file, created if need be: what a sync has to cover.
+    /// Returns the index file for syncing, and creates it if needed.
     pub(crate) fn file(&mut self) -> io::Result<Arc<dyn DiskFile>> {
         self.open().cloned()
     }
@@ -161,7 +161,7 @@ impl<E: Entry> IndexFile<E> {
         Ok(number * BLOCK + self.block(number, mode)?.partition_point(&before) as u32)
     }
 
-    /// Whether each entry of the file follows the one before it, the first one `start`.
+    /// Whether `follows` holds for each stored entry and its predecessor. `start` precedes the first entry.
     pub(crate) fn is_sorted(
         &mut self,
         mode: ReadMode,
@@ -180,23 +180,23 @@ impl<E: Entry> IndexFile<E> {
         Ok(true)
     }
 
-    /// Appends an entry; it reaches the file with many others.
+    /// Appends an entry to the write buffer.
     pub(crate) fn push(&mut self, entry: E) {
         self.tail.push(entry);
         self.last = Some(entry);
     }
 
-    /// Whether so many entries wait that they should be written.
+    /// Whether the write buffer is full.
     pub(crate) fn wants_flush(&self) -> bool {
         self.tail.len() >= TAIL_LIMIT
     }
 
-    /// Whether the file is not as it should be.
+    /// Whether the file is out of date.
     pub(crate) fn wants_write(&self) -> bool {
         self.stale || !self.tail.is_empty()
     }
 
-    /// Writes the waiting entries, and cuts what lies behind them.
+    /// Writes the buffered entries, and truncates the file after them.
     pub(crate) fn flush(&mut self) -> io::Result<()> {
         if !self.wants_write() {
             return Ok(());
@@ -225,7 +225,7 @@ impl<E: Entry> IndexFile<E> {
         Ok(())
     }
 
-    /// Keeps the first `count` entries. The file follows at the next flush.
+    /// Keeps the first `count` entries. The next flush truncates the file.
     pub(crate) fn truncate(&mut self, count: u32) -> io::Result<()> {
         if count >= self.len() {
             return Ok(());
@@ -246,7 +246,7 @@ impl<E: Entry> IndexFile<E> {
         Ok(())
     }
 
-    /// Writes the waiting entries and gives the file handle back, also when they cannot be written: then they wait on.
+    /// Flushes the buffered entries and closes the file. If the flush fails, the file is still closed and the entries stay buffered.
     pub(crate) fn finish(&mut self) -> io::Result<()> {
         let flushed = self.flush();
         self.close();
@@ -257,7 +257,7 @@ impl<E: Entry> IndexFile<E> {
         self.file.is_some()
     }
 
-    /// Gives the file handle back, and what only saves reading.
+    /// Closes the file and drops the cached block.
     pub(crate) fn close(&mut self) {
         self.file = None;
         self.block = None;

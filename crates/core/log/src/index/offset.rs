@@ -1,11 +1,11 @@
-//! The offset index: which batch lies where (`.index`).
+//! The offset index (`.index`), which maps offsets to byte positions.
 //!
 //! An entry is the last offset of a batch, relative to the segment's base offset, and the batch's byte position; both
 //! grow strictly.
 
 use super::fixed::Entry;
 
-/// One entry.
+/// An entry of the offset index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OffsetEntry {
     /// Last offset of the batch minus the segment's base offset.

@@ -1,14 +1,14 @@
-//! The time index: from which offset on records may be as new as a timestamp (`.timeindex`).
+//! The time index (`.timeindex`), which maps timestamps to offsets.
 //!
 //! An entry is the largest timestamp so far and the last offset of the batch that has it, relative to the segment's
 //! base offset. Timestamps grow strictly; offsets do not fall.
 
 use super::fixed::Entry;
 
-/// One entry.
+/// An entry of the time index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeEntry {
-    /// Milliseconds.
+    /// The largest timestamp so far, in milliseconds.
     pub timestamp: i64,
     /// Last offset of the batch minus the segment's base offset.
     pub relative_offset: u32,

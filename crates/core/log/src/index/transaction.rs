@@ -31,7 +31,7 @@ pub(crate) fn encode(transaction: &AbortedTransaction, out: &mut Vec<u8>) {
     out.extend(transaction.last_stable_offset.0.to_be_bytes());
 }
 
-/// Reads a whole index of the segment that begins at `base`. `None` when it cannot be one.
+/// Decodes the whole transaction index of the segment at `base`. `None` if it is invalid.
 pub(crate) fn decode(bytes: &[u8], base: Offset) -> Option<Vec<AbortedTransaction>> {
     if !bytes.len().is_multiple_of(ENTRY_SIZE) {
         return None;
@@ -48,7 +48,7 @@ pub(crate) fn decode(bytes: &[u8], base: Offset) -> Option<Vec<AbortedTransactio
         let after = entries.last().map_or(base + -1, |entry| entry.last_offset);
         let sane = bytes[..2] == VERSION.to_be_bytes()
             && entry.first_offset.0 >= 0
-            // A marker lies behind what it ends.
+            // A marker comes after the first record of its transaction.
             && entry.first_offset < entry.last_offset
             && entry.last_offset > after
             && entry.last_stable_offset <= entry.last_offset + 1;
@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_and_back_and_d11_garbage() {
+    fn round_trip_and_d11_garbage() {
         let entry = |first, last| AbortedTransaction {
             producer_id: ProducerId(7),
             first_offset: Offset(first),

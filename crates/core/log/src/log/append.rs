@@ -1,7 +1,7 @@
 //! Appending batches.
 //!
-//! Order of steps: shape of the batches, sequences and transactions of their producers, roll, one write, and only then
-//! what is in memory. Whatever fails before the write has happened changes nothing; a write that fails is cut back.
+//! An append checks the batch structure, checks producer sequences and transactions, rolls if needed, writes once, and only then
+//! updates the in-memory state. A failure before the write changes nothing; a failed write is truncated away.
 
 use std::fmt;
 use std::sync::Arc;
@@ -17,28 +17,28 @@ use crate::producer::check::{Marker, Origin, ProducerError};
 use crate::producer::{AbortedTransaction, ProducerState, Update};
 use crate::segment::{Ahead, Segment};
 
-/// What an append has to know beside the batches.
+/// The parameters of an append, other than the batches.
 #[derive(Clone, Copy, Debug)]
 pub struct AppendContext {
     /// The leader's epoch, written into the batches.
     pub leader_epoch: LeaderEpoch,
     /// Where the batches come from.
     pub origin: Origin,
-    /// `transaction.version` of the markers in them; −1 where there are none.
+    /// `transaction.version` of the markers in the batches; −1 if there are none.
     pub transaction_version: i16,
     /// Wall clock in milliseconds.
     pub now_ms: i64,
 }
 
 impl AppendContext {
-    /// For a produce request.
+    /// The context for a Produce request.
     #[must_use]
     pub fn client(leader_epoch: LeaderEpoch, now_ms: i64) -> AppendContext {
         AppendContext { leader_epoch, origin: Origin::Client, transaction_version: -1, now_ms }
     }
 }
 
-/// Where batches have come to lie.
+/// The offsets and timestamp of appended batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
     /// Offset of the first record.
@@ -49,17 +49,17 @@ pub struct Appended {
     pub max_timestamp: i64,
 }
 
-/// What an append did.
+/// The result of a successful append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Append {
     /// The batches are in the log, not yet durable.
     Appended(Appended),
-    /// They were there before: nothing was written. The offsets are those of then.
+    /// The batches are duplicates, and nothing was written. Holds the offsets of the original append.
     Duplicate(Appended),
 }
 
 impl Append {
-    /// The offsets, of now or then.
+    /// The offsets of the batches; for duplicates, those of the original append.
     #[must_use]
     pub fn place(&self) -> Appended {
         match self {
@@ -68,14 +68,14 @@ impl Append {
     }
 }
 
-/// Why an append did nothing.
+/// Why an append failed.
 #[derive(Debug)]
 pub enum AppendError {
-    /// Sequences, epochs, transactions.
+    /// A check of the producer's sequence, epoch or transaction failed.
     Producer(ProducerError),
     /// CORRUPT_MESSAGE: the bytes are not whole batches.
     Malformed(BatchError),
-    /// INVALID_RECORD: no bytes, or offsets that cannot be.
+    /// INVALID_RECORD: the input is empty or has invalid offsets.
     Invalid(&'static str),
     /// RECORD_LIST_TOO_LARGE: more bytes than a segment may have.
     TooLarge {
@@ -84,14 +84,14 @@ pub enum AppendError {
         /// `segment.bytes`.
         limit: u32,
     },
-    /// A follower or observer was given offsets before its end.
+    /// A follower or observer received offsets below its log end offset.
     UnexpectedOffset {
         /// First offset of the batches.
         first: Offset,
         /// End of the log.
         expected: Offset,
     },
-    /// The disk.
+    /// A storage error.
     Log(LogError),
 }
 
@@ -144,7 +144,7 @@ pub(super) fn marker_of(batch: &BatchView<'_>) -> Option<Marker> {
     })
 }
 
-/// Checks the producers of batches whose headers have their offsets.
+/// Validates a batch against the producer state. `header` must contain the assigned offsets.
 pub(super) fn check_producers(
     producers: &ProducerState,
     update: &mut Update,
@@ -168,11 +168,11 @@ pub(super) fn check_producers(
 }
 
 impl Log {
-    /// Appends validated batches as the leader: assigns offsets and the leader epoch in place, checks the producers,
-    /// writes. Batches of clients are those that `validate_in_place` let through.
+    /// Appends batches as the leader: assigns offsets and the leader epoch in place, checks the producer state, and writes. Client
+    /// batches must have passed `validate_in_place`.
     ///
     /// # Errors
-    /// See [`AppendError`]. The log is as it was; only `batches` may have got offsets.
+    /// See [`AppendError`]. The log is unchanged, but offsets may have been assigned in `bytes`.
     pub fn append_as_leader(
         &mut self,
         bytes: &mut [u8],
@@ -227,12 +227,12 @@ impl Log {
         self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
     }
 
-    /// Appends batches that have their offsets and epochs: those that a follower or observer fetched.
+    /// Appends batches that a follower or observer fetched, keeping their offsets and epochs.
     ///
     /// A single batch that is larger than `segment.bytes` gets a segment of its own: the leader accepted it under an earlier setting.
     ///
     /// # Errors
-    /// See [`AppendError`]; the log is as it was.
+    /// See [`AppendError`]; the log is unchanged.
     pub fn append_as_follower(&mut self, bytes: &[u8], now_ms: i64) -> Result<Appended, AppendError> {
         self.check_poison()?;
         let headers = parse(bytes)?;
@@ -241,7 +241,7 @@ impl Log {
         }
         let mut expected = self.log_end_offset;
         for header in &headers {
-            // The first batch of an empty log may begin before the offset that was asked for.
+            // The first batch of an empty log may begin before the fetch offset.
             let overlaps = self.log_end_offset == self.log_start_offset
                 && expected == self.log_end_offset
                 && header.last_offset() >= expected;
@@ -304,7 +304,7 @@ impl Log {
         };
         if let Err((error, cut_failed)) = segment.append(bytes, headers, ahead) {
             if cut_failed {
-                // Not the first error: room may come back, but nobody knows any more what the file ends with.
+                // Do not return the write error, which may be transient: the end of the file is now unknown, even if space is freed.
                 let why = format!("{error}, and the file could not be cut back");
                 self.poison(&why);
                 return Err(LogError::Poisoned(why).into());
@@ -324,14 +324,14 @@ impl Log {
         if !aborted.is_empty()
             && let Err(error) = self.add_aborted(&segment, &aborted)
         {
-            // The markers are written; what reads the index from now on would miss them.
+            // The abort markers are in the log, but readers of the transaction index would miss them.
             self.poison(&error.to_string());
         }
         Ok(Appended { base_offset: first.base_offset, last_offset: last.last_offset(), max_timestamp })
     }
 
-    /// Takes aborted transactions into the active segment's index; one that is missing or damaged is built again, with them.
-    /// That reads the segment, once.
+    /// Adds aborted transactions to the active segment's transaction index. A missing or corrupt index is rebuilt, which reads the
+    /// segment once.
     fn add_aborted(&self, active: &Segment, aborted: &[AbortedTransaction]) -> Result<(), LogError> {
         if !active.add_aborted(aborted)? {
             self.rebuild_aborted(self.segments.len() - 1)?;
@@ -364,16 +364,16 @@ impl Log {
         if !roll {
             return Ok(active);
         }
-        // A copy of a compacted log has its gaps inside of segments: one between two segments looks like the work of a power loss.
-        // A compressed batch of an old format, which is only ever copied, does not say where it begins.
+        // A replica of a compacted log keeps offset gaps inside segments, because recovery treats a gap between segments as lost
+        // writes. A compressed legacy-format batch, which is only ever replicated, has no base offset in its header.
         let begin = if fits || first.magic != 2 { self.log_end_offset } else { first.base_offset };
         self.roll_at(begin.max(self.log_end_offset), now_ms)
     }
 
-    /// Ends the active segment and begins a new one at the end of the log. Nothing happens when the active one is empty.
+    /// Rolls a new segment at the log end offset. Does nothing if the active segment is empty.
     ///
     /// # Errors
-    /// The disk's; the log is as it was.
+    /// I/O errors; the log is unchanged.
     pub fn roll(&mut self, now_ms: i64) -> Result<(), LogError> {
         self.check_poison()?;
         self.roll_at(self.log_end_offset, now_ms).map(|_| ())
@@ -392,8 +392,8 @@ impl Log {
         self.add_segment(base, now_ms)
     }
 
-    /// A segment's name must not be lost while a later one's is kept: then the log would begin in the middle. Where a
-    /// whole segment was filled without any sync of the folder, it is synced here.
+    /// Syncs the directory if a whole segment was filled without a directory sync. Otherwise a power loss could drop this segment's
+    /// directory entry but keep a later one, and the log would lose its beginning.
     fn order_names(&mut self) -> Result<(), LogError> {
         if !self.sync.has_unsynced_names() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! Putting a log away.
+//! Closing a log and its files.
 
 use headwater_base::Offset;
 
@@ -7,11 +7,10 @@ use super::sync::SyncKind;
 use crate::error::LogError;
 
 impl Log {
-    /// Gives back the file handles and caches of all segments. The log goes on; files are opened again at their use.
+    /// Releases the file handles and caches of all segments. The log stays usable and reopens files on demand.
     ///
     /// # Errors
-    /// The disk's, of index entries that could not be written first. All handles are given back then too, and the
-    /// entries wait in memory.
+    /// I/O errors from flushing index entries. All handles are still closed, and the entries stay buffered.
     pub fn close_idle(&self) -> Result<(), LogError> {
         let open = self.segments.iter().filter(|segment| segment.is_open());
         open.map(|segment| segment.close()).fold(Ok(()), Result::and)
@@ -23,24 +22,24 @@ impl Log {
         self.active().is_some_and(|active| active.is_at_hand())
     }
 
-    /// Writes and syncs everything, so that the next start need not look at the batches if the clean shutdown is marked
-    /// afterwards, with [`Log::recovery_point`] in its checkpoint. The log may go on.
+    /// Flushes and syncs everything. The next startup skips recovery if the caller then checkpoints [`Log::recovery_point`] and writes
+    /// the clean shutdown marker. The log stays usable.
     ///
     /// # Errors
-    /// The disk's; then no clean shutdown may be marked.
+    /// I/O errors. The caller must then not write the clean shutdown marker.
     pub fn close(&mut self) -> Result<(), LogError> {
         self.check_poison()?;
         if self.folder_is_missing {
-            // There never was room for it, and nothing was ever put into it.
+            // The directory could not be created for lack of space, so the log is empty.
             return Ok(());
         }
         self.write_topic_id()?;
         if self.active().is_none() && self.log_end_offset > Offset::ZERO {
-            // Its name alone says where the log goes on.
+            // Create an empty segment, because only its file name preserves the log end offset.
             self.roll(self.active_since_ms)?;
         }
         let Some(active) = self.active().cloned() else {
-            // Of a log without records nothing is worth a sync: what is lost of it is written again.
+            // An empty log needs no sync: any lost file is recreated.
             return Ok(());
         };
         let dirty = self.is_dirty(SyncKind::Checkpoint) || self.producers.needs_snapshot();

@@ -1,8 +1,8 @@
-//! What compaction needs of a log: its segments, that they can be replaced, and a note of up to where they were.
+//! Log support for compaction: segment access, segment replacement, and the file that records the compacted offset.
 //!
-//! A topic may be compacted and then no more. From then on a recovery after a power loss takes offsets that are missing
-//! between segments behind the recovery point for lost writes, and ends the log there. Only what lies before the recovery
-//! point is replaced; but the checkpoint that holds it may be lost, so the log's own folder says it too.
+//! Compaction can be disabled on a topic later. Recovery after a power loss then treats an offset gap between segments above the
+//! recovery point as lost writes, and truncates there. Only segments below the recovery point are compacted, but its checkpoint can be
+//! lost, so the partition directory also records how far the log was compacted.
 
 use std::sync::Arc;
 
@@ -14,17 +14,17 @@ use crate::error::LogError;
 use crate::names::COMPACTED;
 use crate::segment::Segment;
 
-/// The note is a number.
+/// Maximum size of the compacted-offset file, which holds one number.
 const MAX_NOTE: u64 = 1024;
 
-/// Writes the note, atomically and durably.
+/// Writes the compacted-offset file, atomically and durably.
 pub(crate) fn note_compacted(disk: &dyn Disk, dir: &str, offset: Offset) -> Result<(), LogError> {
     let path = format!("{dir}/{COMPACTED}");
     replace_whole(disk, &path, format!("{offset}\n").as_bytes()).map_err(LogError::io(&path))
 }
 
 impl Log {
-    /// Oldest first; the last one is active.
+    /// The segments, oldest first; the last one is active.
     pub(crate) fn segments(&self) -> &[Arc<Segment>] {
         &self.segments
     }
@@ -37,17 +37,17 @@ impl Log {
         self.disk.clone()
     }
 
-    /// Up to here compaction may have left offsets without a batch; everything before was durable.
+    /// The offset below which compaction may have left gaps. All data below it was durable.
     #[must_use]
     pub fn compacted_to(&self) -> Offset {
         self.compacted_to
     }
 
-    /// Takes over what [`Log::compacted_to`] says of the log that this one is a copy of. Everything here is durable, which
-    /// is what the note promises.
+    /// Adopts [`Log::compacted_to`] of the log that this one was copied from. It is capped at the durable offset, because recovery
+    /// assumes that all data below it is durable.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn copied_from_compacted(&mut self, offset: Offset) -> Result<(), LogError> {
         let offset = offset.min(self.durable_offset());
         if offset > self.compacted_to {
@@ -57,12 +57,12 @@ impl Log {
         Ok(())
     }
 
-    /// Takes note of what the folder's file says by now.
+    /// Updates the in-memory compacted offset after its file was written.
     pub(crate) fn set_compacted_to(&mut self, offset: Offset) {
         self.compacted_to = offset;
     }
 
-    /// Reads the note. One that cannot be read says nothing.
+    /// Reads the compacted-offset file. A missing or malformed file means offset 0.
     pub(super) fn load_compacted(&mut self) -> Result<(), LogError> {
         let path = self.path(COMPACTED);
         let bytes = read_whole(self.disk.as_ref(), &path, MAX_NOTE);
@@ -76,7 +76,7 @@ impl Log {
         Ok(())
     }
 
-    /// What was cut off was not compacted when it comes again.
+    /// Lowers the compacted offset after a truncation, because records appended from `end` on are not compacted.
     pub(super) fn forget_compacted(&mut self, end: Offset) -> Result<(), LogError> {
         if self.compacted_to > end {
             note_compacted(self.disk.as_ref(), &self.dir, end)?;
@@ -85,7 +85,7 @@ impl Log {
         Ok(())
     }
 
-    /// Whether segments are being replaced right now: until that is over, none can be taken out.
+    /// Whether a segment replacement is in progress. No segment can be removed until it ends.
     #[must_use]
     pub fn is_claimed(&self) -> bool {
         self.claimed
@@ -100,7 +100,7 @@ impl Log {
         self.claimed = claimed;
     }
 
-    /// Puts `new` in the place of `old`, which are neighbours. Everything of `new` is durable.
+    /// Replaces the adjacent segments `old` with `new`, which must be fully synced.
     pub(crate) fn replace_segments(&mut self, old: &[Arc<Segment>], new: &Arc<Segment>) {
         let at = self.segment_for(old[0].base());
         let segments = Arc::make_mut(&mut self.segments);

@@ -10,7 +10,7 @@ use headwater_base::{LeaderEpoch, Offset};
 
 use crate::epochs::LeaderEpochs;
 
-/// Batches that are compared with an earlier one. With only one, it would be unknown which of the two is damaged.
+/// Number of later batches that each batch's epoch is compared with. One would not show which of the two is damaged.
 const LOOKAHEAD: usize = 2;
 
 pub(super) struct EpochRecovery {
@@ -19,7 +19,7 @@ pub(super) struct EpochRecovery {
 }
 
 impl EpochRecovery {
-    /// Continues `epochs`.
+    /// Starts a rebuild that appends to `epochs`.
     pub(super) fn new(epochs: LeaderEpochs) -> Self {
         Self { epochs, undecided: VecDeque::new() }
     }

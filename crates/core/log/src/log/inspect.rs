@@ -13,7 +13,7 @@ use crate::segment::Segment;
 use crate::segment::scan::HeaderScan;
 use crate::segment::verify::{Bounds, Verifier};
 
-/// Bytes that are read at once.
+/// Bytes per read.
 const CHUNK_BYTES: usize = 1 << 20;
 
 /// The verification of one segment. It runs in steps, without the log's lock.
@@ -22,7 +22,7 @@ pub struct Inspection {
     bounds: Bounds,
     /// The disk, if the page cache is bypassed.
     uncached: Option<Arc<dyn Disk>>,
-    /// Opened by the first step.
+    /// The segment file and its verifier, opened by the first step.
     reader: Option<(Arc<dyn DiskFile>, Verifier)>,
     found: Vec<Damage>,
 }
@@ -37,7 +37,7 @@ impl Inspection {
     /// Verifies about `max_bytes` more, and returns how many it verified: 0 when the segment is done.
     ///
     /// # Errors
-    /// The disk's, or [`LogError::Replaced`] if the segment has left the log.
+    /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.
     pub fn step(&mut self, max_bytes: u64) -> Result<u64, LogError> {
         let stepped = self.verify(max_bytes);
         if self.segment.is_retired() {
@@ -46,7 +46,7 @@ impl Inspection {
         stepped
     }
 
-    /// Has the segment's indexes rebuilt at their next use.
+    /// Marks the segment's indexes to be rebuilt at their next use.
     pub fn distrust_indexes(&self) {
         self.segment.distrust_indexes();
     }
@@ -81,7 +81,7 @@ impl Log {
     /// Plans the scrub of the first closed segment that ends after `from`. It bypasses the page cache.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn plan_scrub(&self, from: Offset) -> Result<Option<Inspection>, LogError> {
         let index = self.segment_for(from.max(self.log_start_offset));
         if index + 1 >= self.segments.len() {
@@ -93,7 +93,7 @@ impl Log {
     /// Plans the inspection of the segment that a [`LogError::Corrupt`] names; `None` if it has left the log.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn plan_inspection(&self, file: &str) -> Result<Option<Inspection>, LogError> {
         let index = self.segments.iter().position(|segment| segment.path(FileKind::Log) == file);
         index.map(|index| self.inspection(index, None)).transpose()
@@ -110,7 +110,7 @@ impl Log {
     /// bytes damaged. The caller keeps retention, compaction and truncation away from the log.
     ///
     /// # Errors
-    /// The disk's, or [`LogError::Replaced`] if the segment has left the log.
+    /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.
     pub fn recreate_file(&self, inspection: &Inspection) -> Result<(), LogError> {
         let segment = &inspection.segment;
         if !self.segments.iter().any(|known| Arc::ptr_eq(known, segment)) {
@@ -120,8 +120,8 @@ impl Log {
         segment.close()
     }
 
-    /// Records what an inspection has found so far, and returns what was not known. The log must not have been truncated since the
-    /// inspection was planned.
+    /// Records the damage that an inspection has found so far, and returns the new ranges. The log must not have been truncated since
+    /// the inspection was planned.
     pub fn record_damage(&mut self, inspection: &mut Inspection) -> Vec<Damage> {
         let mut found = std::mem::take(&mut inspection.found);
         let segment = &inspection.segment;

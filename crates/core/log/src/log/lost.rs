@@ -12,7 +12,7 @@ impl Log {
     /// Records the offsets from the log end up to `end` as missing, so that they are not assigned again.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn skip_lost_end(mut self, end: Offset, now_ms: i64) -> Result<Log, LogError> {
         self.close()?;
         let last = self.active().map_or(self.log_end_offset, |active| active.base());
@@ -34,7 +34,7 @@ impl Log {
     /// the partition must have no other replica.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn accept_losses(&mut self, now_ms: i64) -> Result<(), LogError> {
         if !self.has_missing_batches() {
             return Ok(());

@@ -40,7 +40,7 @@ pub use retention::{DeletableSegment, Reason};
 pub use sync::{SyncKind, SyncPlan};
 pub use timestamps::TimeSearch;
 
-/// One owner changes it; what only reads takes `&self`.
+/// A partition's log. It has a single writer; read-only methods take `&self`.
 pub struct Log {
     disk: Arc<dyn Disk>,
     dir: Arc<str>,
@@ -48,7 +48,7 @@ pub struct Log {
     topic_id: Option<Uuid>,
     /// Whether `partition.metadata` is on disk.
     topic_id_written: bool,
-    /// Oldest first. The last one is the active one, unless the log never had a record: then there is none.
+    /// The segments, oldest first; the last one is active. Empty if the log has never had a record.
     segments: Arc<Vec<Arc<Segment>>>,
     manifest: Arc<Manifest>,
     log_start_offset: Offset,
@@ -56,29 +56,29 @@ pub struct Log {
     /// When the active segment was created or opened, in milliseconds.
     active_since_ms: i64,
     epochs: LeaderEpochs,
-    /// The file of the epochs has to change with the next record, and not before.
+    /// Whether an update of the leader epoch checkpoint is deferred until the next append.
     epochs_wait: bool,
     producers: ProducerState,
     sync: sync::SyncState,
-    /// Whether the active segment's files may be other than a stop in order leaves them.
+    /// Whether the active segment's files may differ from their state after a clean shutdown.
     unsettled: bool,
-    /// Recovery has set the active segment's length anew, which a stop in order has to sync.
+    /// Recovery has changed the active segment's length, which a clean shutdown must sync.
     length_is_new: bool,
-    /// Somebody replaces segments: none is taken out meanwhile.
+    /// A segment replacement is in progress, so no segment may be removed.
     claimed: bool,
-    /// What [`crate::names::COMPACTED`] says.
+    /// The offset stored in [`crate::names::COMPACTED`].
     compacted_to: Offset,
-    /// The folder could not be created yet.
+    /// The directory could not be created yet.
     folder_is_missing: bool,
-    /// Files with what recoveries and truncations took out, oldest first.
+    /// Files with data that recovery or truncation removed, oldest first.
     set_aside: Vec<SetAside>,
-    /// Damage was recorded since the log was opened. Until then no segment has to be asked for it.
+    /// Whether damage was recorded since the log was opened. If not, the segments need not be checked for it.
     may_be_damaged: bool,
     poisoned: Option<String>,
 }
 
 impl Log {
-    /// The folder, relative to the log directory.
+    /// The partition directory, relative to the log directory.
     #[must_use]
     pub fn dir_name(&self) -> &str {
         &self.dir
@@ -96,7 +96,7 @@ impl Log {
         &self.config
     }
 
-    /// Takes new settings; they hold from the next append on.
+    /// Replaces the settings. They apply from the next append.
     pub fn set_config(&mut self, config: LogConfig) {
         self.config = config;
     }
@@ -124,18 +124,18 @@ impl Log {
         unstable.map_or(high_watermark, |offset| offset.max(self.log_start_offset).min(high_watermark))
     }
 
-    /// Tells the high watermark, so that decided transactions below it can be forgotten.
+    /// Passes on the high watermark, so that completed transactions below it can be dropped from the producer state.
     pub fn on_high_watermark(&mut self, high_watermark: Offset) {
         self.producers.on_high_watermark(high_watermark);
     }
 
-    /// What is known of the producers.
+    /// The producer state.
     #[must_use]
     pub fn producers(&self) -> &ProducerState {
         &self.producers
     }
 
-    /// Forgets producers that have been silent for `producer_id_expiration_ms`.
+    /// Expires producers that have been idle for `producer_id_expiration_ms`.
     pub fn expire_producers(&mut self, now_ms: i64) {
         self.producers.remove_expired(now_ms, self.config.producer_id_expiration_ms);
     }
@@ -152,16 +152,16 @@ impl Log {
         self.epochs.latest().map(|entry| entry.epoch)
     }
 
-    /// What OffsetForLeaderEpoch answers; see [`LeaderEpochs::end_offset_for`].
+    /// The result for an OffsetForLeaderEpoch request; see [`LeaderEpochs::end_offset_for`].
     #[must_use]
     pub fn end_offset_for_epoch(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {
         self.epochs.end_offset_for(epoch, self.log_end_offset)
     }
 
-    /// Notes that a leader epoch starts at the end of the log: what a new leader does before it appends.
+    /// Records that a leader epoch starts at the log end offset. A new leader calls this before it appends.
     ///
-    /// No file changes for an epoch without records. It would say that the epoch starts where the log ends, which is where
-    /// the next start lets its own begin.
+    /// The checkpoint file is not written for an epoch without records: the first epoch after a restart would start at the same offset
+    /// and replace the entry.
     pub fn assign_epoch(&mut self, epoch: LeaderEpoch) {
         self.epochs_wait |= self.epochs.assign(epoch, self.log_end_offset);
     }
@@ -178,15 +178,15 @@ impl Log {
     /// Bytes of all segments.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn size_bytes(&self) -> Result<u64, LogError> {
         self.segments.iter().map(|segment| segment.size()).sum()
     }
 
-    /// Bytes from `offset` on: what a follower that has all before has still to get.
+    /// Size of the log from `offset` on: the lag in bytes of a follower at that offset.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn bytes_from(&self, offset: Offset) -> Result<u64, LogError> {
         let mut bytes = 0;
         for (index, segment) in self.segments.iter().enumerate().rev() {
@@ -232,7 +232,7 @@ impl Log {
         self.segments.last()
     }
 
-    /// Index of the segment that holds `offset`, if it is held at all; the first one for smaller offsets.
+    /// Index of the last segment with a base offset of at most `offset`, or 0 if there is none.
     fn segment_for(&self, offset: Offset) -> usize {
         self.segments.partition_point(|segment| segment.base() <= offset).saturating_sub(1)
     }

@@ -1,4 +1,4 @@
-//! Opening a log: sweeping what was left half-done, recovery, epochs, producers.
+//! Opening a log: cleans up interrupted operations, runs recovery, and loads leader epochs and producer state.
 
 use std::sync::Arc;
 
@@ -20,21 +20,21 @@ use crate::producer::ProducerState;
 use crate::segment::recover::{Cut, Task};
 use crate::sweep::{Swept, sweep};
 
-/// Text files of a partition's folder are not longer than this.
+/// Maximum size of a text file in a partition directory.
 const MAX_TEXT: u64 = 64 << 20;
 
-/// What a log's opening has to know from outside its folder.
+/// The inputs for opening a log that are not stored in its partition directory.
 #[derive(Clone, Copy, Debug)]
 pub struct OpenContext {
     /// The topic's id, if metadata are known.
     pub topic_id: Option<Uuid>,
-    /// Whether the process that used the directory last stopped in order.
+    /// Whether the last process that used the log directory shut down cleanly.
     pub clean_shutdown: bool,
-    /// Whether writes that were not synced may be missing: the machine was started since, or that is not known.
+    /// Whether unsynced writes may be missing: the machine has rebooted, or may have.
     pub power_lost: bool,
-    /// Whether each segment behind the recovery point is known to have begun where the one before it ended, because Apache Kafka
-    /// has not compacted there. Then records that are missing between two segments after a power loss were never synced, nor was what follows
-    /// them, and the log ends before them. Else such a gap is taken for compaction's, and nothing is dropped.
+    /// Whether the segments after the recovery point are known to be contiguous, because Apache Kafka has not compacted them. If so, a
+    /// gap between segments after a power loss marks the start of unsynced data, and the log is truncated there. Otherwise the gap is
+    /// attributed to compaction, and nothing is dropped.
     pub gapless: bool,
     /// From `recovery-point-offset-checkpoint`; 0 when it has no entry.
     pub recovery_point: Offset,
@@ -45,7 +45,7 @@ pub struct OpenContext {
 }
 
 impl OpenContext {
-    /// After an orderly stop, with nothing known from checkpoints.
+    /// The context after a clean shutdown, without checkpoint entries.
     #[must_use]
     pub fn clean(now_ms: i64) -> OpenContext {
         OpenContext {
@@ -59,29 +59,29 @@ impl OpenContext {
         }
     }
 
-    /// After anything else.
+    /// The context after an unclean shutdown.
     #[must_use]
     pub fn unclean(recovery_point: Offset, power_lost: bool, now_ms: i64) -> OpenContext {
         OpenContext { clean_shutdown: false, power_lost, recovery_point, ..OpenContext::clean(now_ms) }
     }
 }
 
-/// What was found and done while a log was opened.
+/// The problems found and the repairs made while opening a log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryReport {
     /// Bytes of batches that were read and verified.
     pub scanned_bytes: u64,
-    /// What was cut off.
+    /// The truncations that recovery made.
     pub cuts: Vec<Cut>,
-    /// Segments that have left the log because something before them was missing, by base offset.
+    /// Base offsets of the segments that were dropped because earlier data was missing.
     pub dropped_segments: Vec<Offset>,
-    /// Files with what was cut off or has left the log, and those that earlier recoveries have left.
+    /// Files that preserve the data removed by this recovery and earlier ones.
     pub set_aside: Vec<SetAside>,
-    /// Files that were built again.
+    /// Files that were rebuilt.
     pub rebuilt: Vec<String>,
     /// Files that were removed or renamed because an operation had been interrupted.
     pub swept: Vec<String>,
-    /// The recovery point, when the log ends before it: records that were durable are not there.
+    /// The recovery point, if the log ends below it, which means that durable records were lost.
     pub missing_before: Option<Offset>,
     /// The file of the last segment was missing.
     pub lost_active_segment: bool,
@@ -90,7 +90,7 @@ pub struct RecoveryReport {
 }
 
 impl RecoveryReport {
-    /// Whether anything was lost, cut or repaired.
+    /// Whether nothing was lost, truncated or rebuilt.
     #[must_use]
     pub fn is_quiet(&self) -> bool {
         self.cuts.is_empty()
@@ -99,7 +99,7 @@ impl RecoveryReport {
             && self.missing_before.is_none()
     }
 
-    /// A sentence for each thing that an operator should know.
+    /// One message for each finding that an operator should see.
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
@@ -145,12 +145,12 @@ impl RecoveryReport {
 }
 
 impl Log {
-    /// Creates the folder of a new, empty log; where there is no room for it, before the first append. No file is written before the first append, nothing is synced: the first
-    /// [`super::SyncPlan`] covers the folder, unless the caller syncs the log directory for many new logs at once and
-    /// says so by [`Log::folder_is_durable`].
+    /// Creates the directory of a new, empty log; on a full disk this is deferred to the first append. Writes no file and syncs
+    /// nothing: the first [`super::SyncPlan`] covers the directory, unless the caller syncs the log directory for many new logs at once
+    /// and calls [`Log::folder_is_durable`].
     ///
     /// # Errors
-    /// The disk's; `AlreadyExists` when there is such a folder.
+    /// I/O errors; `AlreadyExists` if the directory exists.
     pub fn create(
         disk: Arc<dyn Disk>,
         dir_name: &str,
@@ -162,13 +162,13 @@ impl Log {
         log.topic_id = topic_id;
         log.folder_is_missing = true;
         match log.create_folder() {
-            // The first append tries again: on a full disk a partition begins to work when there is room.
+            // The first append retries, so a partition created on a full disk starts working once space is freed.
             Err(error) if error.is_passing() => Ok(log),
             outcome => outcome.map(|()| log),
         }
     }
 
-    /// Creates the folder, if it is not there yet.
+    /// Creates the directory, if it is not there yet.
     pub(super) fn create_folder(&mut self) -> Result<(), LogError> {
         if self.folder_is_missing {
             self.disk.create_dir(&self.dir).map_err(LogError::io(&self.dir))?;
@@ -206,10 +206,10 @@ impl Log {
         }
     }
 
-    /// Opens the log in a folder.
+    /// Opens the log in a directory.
     ///
     /// # Errors
-    /// [`LogError::Corrupt`] when records that were durable are damaged; [`LogError::InconsistentTopicId`]; the disk's.
+    /// [`LogError::Corrupt`] if durable records are damaged; [`LogError::InconsistentTopicId`]; I/O errors.
     pub fn open(
         disk: Arc<dyn Disk>,
         dir_name: &str,
@@ -229,21 +229,21 @@ impl Log {
         log.find_end(context, trusted, inventory.synced_to(), &mut report)?;
         log.apply_inventory(&inventory, context)?;
         if log.topic_id_written {
-            // Neither a kill nor the closing of an empty log syncs it.
+            // `partition.metadata` may be unsynced if the process was killed, or closed the log while it was empty.
             log.sync.topic_id_found(!log.segments.is_empty());
         }
         if log.epochs.entries().is_empty() {
-            // An empty log, as the reference leaves it, has none to build.
+            // An empty log written by Apache Kafka has no leader epochs, so do not report a rebuild.
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));
         }
         log.settle_start(context, &mut report)?;
-        // The last epochs may have no records, which is so in every idle log of the reference.
+        // The last epochs may have no records, as in every idle log written by Apache Kafka.
         log.epochs_wait = log.epochs.truncate_from_end(log.log_end_offset);
         if log.epochs.truncate_from_start(log.log_start_offset) {
             log.sync.epochs_changed();
         }
         if log.segments.is_empty() && swept.has_snapshots() {
-            // Of records that a power loss has taken back.
+            // These producer snapshots describe records that were lost in a power failure.
             log.remove_snapshots(|_| true)?;
         }
         log.open_producers(context, &mut report)?;
@@ -255,7 +255,7 @@ impl Log {
         Ok((log, report))
     }
 
-    /// The folder's name is durable, because the log directory was synced after [`Log::create`].
+    /// Records that the partition directory is durable, because the log directory was synced after [`Log::create`].
     pub fn folder_is_durable(&mut self) {
         self.sync.folder_is_durable();
     }
@@ -281,14 +281,14 @@ impl Log {
         }
     }
 
-    /// Whether the folder does not say yet whose it is. A new log's does not: thousands may be created at once. Its
-    /// first checkpoint says it, since the reference sets folders aside that do not, and the first append.
+    /// Whether `partition.metadata` still has to be written. Creating a log skips it, because thousands may be created at once. The
+    /// first append or checkpoint writes it, since Apache Kafka treats a directory without it as stray.
     #[must_use]
     pub fn lacks_topic_id(&self) -> bool {
         self.topic_id.is_some() && !self.topic_id_written && !self.folder_is_missing
     }
 
-    /// Writes `partition.metadata` before the first record, so that whoever finds records knows whose they are.
+    /// Writes `partition.metadata` before the first record, so that records on disk always have a topic ID.
     pub(super) fn write_topic_id(&mut self) -> Result<(), LogError> {
         let Some(topic_id) = self.topic_id.filter(|_| !self.topic_id_written) else { return Ok(()) };
         let path = self.path(PARTITION_METADATA);
@@ -302,10 +302,10 @@ impl Log {
         Ok(())
     }
 
-    /// Takes the topic's id when it becomes known after the opening.
+    /// Sets the topic ID if it becomes known after the log was opened.
     ///
     /// # Errors
-    /// [`LogError::InconsistentTopicId`] when the folder belongs to another one.
+    /// [`LogError::InconsistentTopicId`] if the directory belongs to another topic ID.
     pub fn set_topic_id(&mut self, topic_id: Uuid) -> Result<(), LogError> {
         match self.topic_id {
             Some(found) if found != topic_id => {
@@ -333,14 +333,14 @@ impl Log {
         };
         let entries = bytes.and_then(|bytes| parse_epochs(&bytes).ok());
         if let Some(epochs) = entries.and_then(LeaderEpochs::from_entries) {
-            // An empty list beside batches is what is left of a file that was never written whole.
+            // An empty epoch checkpoint in a log with segments is the result of an incomplete write.
             let empty = epochs.entries().is_empty() && !self.segments.is_empty();
             self.epochs = epochs;
             if !empty {
                 return Ok(true);
             }
         }
-        // Recovery from the first batch on sees them all.
+        // A recovery that starts at the first batch collects all epochs anyway.
         let first = self.segments.first().map(|first| first.base());
         let walked = !context.clean_shutdown && first.is_some_and(|first| context.recovery_point <= first);
         if first.is_none() || walked {
@@ -350,7 +350,7 @@ impl Log {
         Ok(false)
     }
 
-    /// Finds the log's end: by the last batches after an orderly stop, else by recovery.
+    /// Finds the log end offset: from the last batches after a clean shutdown, otherwise by recovery.
     fn find_end(
         &mut self,
         context: &OpenContext,
@@ -362,7 +362,7 @@ impl Log {
         let Some(active) = self.active().cloned() else {
             self.log_end_offset = self.log_start_offset;
             self.sync = SyncState::starting_at(self.log_end_offset);
-            // Nothing was ever synced here, so the folder's own name may not have been either.
+            // This log was never synced, so the partition directory itself may not be durable either.
             self.sync.folder_may_be_new();
             return Ok(());
         };
@@ -378,7 +378,7 @@ impl Log {
         } else {
             let mut first = self.segment_for(recovery_point);
             if first > 0 && self.segments[first].base() == recovery_point {
-                // Its records were durable, but perhaps not what was done to the file when it was sealed.
+                // The previous segment's records are durable, but the changes made when it was sealed may not be.
                 first -= 1;
             }
             if epochs_trusted {
@@ -393,7 +393,7 @@ impl Log {
             self.sync.truncated(self.log_end_offset);
             let covered = active.base() < recovery_point && self.log_end_offset <= recovery_point;
             if !covered || !report.is_quiet() {
-                // What is behind the recovery point was perhaps never synced, names and epochs included.
+                // Data after the recovery point may never have been synced, including directory entries and leader epochs.
                 self.sync.folder_may_be_new();
                 self.sync.names_changed();
                 self.sync.epochs_changed();
@@ -445,7 +445,7 @@ impl Log {
             if next_base.is_some() {
                 segment.seal()?;
                 self.sync.sealed(segment.clone());
-                // There may be more of them than files may be open.
+                // The number of segments may exceed the open file limit.
                 segment.close()?;
             }
         }
@@ -453,7 +453,7 @@ impl Log {
         Ok(())
     }
 
-    /// A log whose start was moved behind all that is left begins anew there.
+    /// If the log start offset is above the log end offset, empties the log and restarts it at the log start offset.
     fn settle_start(&mut self, context: &OpenContext, report: &mut RecoveryReport) -> Result<(), LogError> {
         if self.log_end_offset >= self.log_start_offset {
             return Ok(());

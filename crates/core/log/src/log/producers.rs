@@ -1,4 +1,4 @@
-//! The producers' state on disk: snapshots, and replaying batches behind them.
+//! Persistence of producer state: snapshots, and the replay of the batches after them.
 
 use headwater_base::{Offset, PlantedBug};
 use headwater_records::{BatchHeader, BatchView};
@@ -14,11 +14,11 @@ use crate::producer::entry::{BATCHES_TO_RETAIN, BatchMetadata};
 use crate::producer::{AbortedTransaction, ProducerState, Update, snapshot};
 
 const MAX_SNAPSHOT: u64 = 1 << 30;
-/// Bytes before a producer's last batch that are searched for its batches before that.
+/// How many bytes before a producer's last batch are searched for its earlier batches.
 const LOOK_BACK_BYTES: u64 = 64 << 20;
 
 impl Log {
-    /// Offsets of the snapshots in the folder, newest first.
+    /// Offsets of the snapshots in the directory, newest first.
     fn snapshots(&self) -> Result<Vec<Offset>, LogError> {
         let entries = self.disk.list(&self.dir).map_err(LogError::io(&self.dir))?;
         let snapshot = |name: &str| match parse_file_name(name) {
@@ -30,7 +30,7 @@ impl Log {
         Ok(offsets)
     }
 
-    /// The newest state that a usable snapshot at or before `limit` has; an empty one at the first segment otherwise.
+    /// The producer state of the newest valid snapshot at or below `limit`, or else an empty state at the first segment.
     fn newest_snapshot(&self, limit: Offset, now_ms: i64) -> Result<ProducerState, LogError> {
         let first = self.segments.first().map_or(self.log_end_offset, |first| first.base());
         for offset in self.snapshots()? {
@@ -47,7 +47,7 @@ impl Log {
                     let expiration = self.config.producer_id_expiration_ms;
                     return Ok(ProducerState::from_snapshot(offset, entries, now_ms, expiration));
                 }
-                // Nobody will read it again, so nobody shall find it. Beside the log it may be one that is being written.
+                // Delete the corrupt snapshot, unless this is a read-only view: the live log may still be writing the file.
                 Err(_) if self.is_sound() => self.remove_if_there(&path)?,
                 Err(_) => {}
             }
@@ -60,13 +60,13 @@ impl Log {
         Ok(Some(self.newest_snapshot(offset, i64::MIN)?).filter(|state| state.map_end_offset() == offset))
     }
 
-    /// The state at `end`, from the newest snapshot and the batches behind it.
+    /// The producer state at `end`, from the newest snapshot and the batches after it.
     pub(super) fn load_producers(&self, end: Offset, now_ms: i64) -> Result<ProducerState, LogError> {
         let state = self.newest_snapshot(end, now_ms)?;
         Ok(self.replay(state, end)?.0)
     }
 
-    /// Takes the batches from the state's end up to `end` into it. Also gives the transactions that they abort.
+    /// Applies the batches from the state's end offset up to `end`. Also returns the transactions that they abort.
     pub(super) fn replay(
         &self,
         mut state: ProducerState,
@@ -85,7 +85,7 @@ impl Log {
                 if header.base_offset < from || header.base_offset >= end || !header.has_producer_id() {
                     return Ok(());
                 }
-                // Only markers have contents that count.
+                // Only control batches must be read in full; for the others the header is enough.
                 let whole = if header.is_control() { batch()? } else { Vec::new() };
                 aborted.append(&mut take_in(&mut state, header, &whole));
                 Ok(())
@@ -100,7 +100,7 @@ impl Log {
         Ok((state, aborted))
     }
 
-    /// Loads the producers at an opening, and puts the transaction indexes right that recovery could not trust.
+    /// Loads the producer state when the log is opened, and corrects the transaction indexes that recovery could not trust.
     pub(super) fn open_producers(
         &mut self,
         context: &OpenContext,
@@ -111,11 +111,11 @@ impl Log {
             return Ok(());
         }
         let end = self.log_end_offset;
-        // Snapshots up to the recovery point are durable, and the first segment's is since those before it went.
+        // Snapshots up to the recovery point are durable. So is the first segment's, synced before earlier segments were deleted.
         let first = self.segments[self.segment_for(self.log_start_offset)].base();
         let limit = if context.clean_shutdown { end } else { end.min(context.recovery_point.max(first)) };
         if !context.clean_shutdown {
-            // Later ones may be of a history that a power loss has taken back.
+            // Later snapshots may describe records that were lost in a power failure.
             self.remove_snapshots(|offset| offset > limit)?;
         }
         let mut state = self.newest_snapshot(limit, context.now_ms)?;
@@ -140,15 +140,15 @@ impl Log {
         self.remove_stray_snapshots()
     }
 
-    /// Replaces what the transaction indexes say about markers from `from` on. Where syncs cannot be trusted an index that
-    /// says the right thing may say it in memory alone.
+    /// Replaces the transaction index entries for markers from `from` on. If `power_lost`, an index that reads correctly may be correct
+    /// only in the page cache.
     fn settle_aborted(
         &self,
         from: Offset,
         replayed: &[AbortedTransaction],
         power_lost: bool,
     ) -> Result<(), LogError> {
-        // The segment that ends there too: it may have had markers that are cut now.
+        // Include the segment that ends at `from`: it may have had markers that are now truncated.
         for index in self.segment_for(from + -1)..self.segments.len() {
             let segment = &self.segments[index];
             let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
@@ -187,7 +187,7 @@ impl Log {
         Ok(aborted)
     }
 
-    /// Removes snapshots behind the end, and those that belong neither to a segment nor to the newest state.
+    /// Removes the snapshots above the log end offset, and those that are neither at a segment's base offset nor the newest.
     fn remove_stray_snapshots(&self) -> Result<(), LogError> {
         let snapshots = self.snapshots()?;
         let newest = snapshots.iter().find(|offset| **offset <= self.log_end_offset).copied();
@@ -222,8 +222,8 @@ impl Log {
         Ok(())
     }
 
-    /// Sees to a snapshot at a segment's base before the segments before it go: what they say about producers is from
-    /// then on only there. Gives its path; it has to be durable before their files go.
+    /// Ensures that a producer snapshot exists at `base` before the earlier segments are deleted, since it becomes the only record of
+    /// their producers. Returns its path; the caller must sync it before deleting their files.
     pub(super) fn keep_producers(&mut self, base: Offset) -> Result<Option<String>, LogError> {
         let mut state = self.newest_snapshot(base, i64::MIN)?;
         if state.map_end_offset() < base {
@@ -234,8 +234,8 @@ impl Log {
         Ok(self.disk.exists(&path).map_err(LogError::io(&path))?.then_some(path))
     }
 
-    /// Whether a batch that is out of order repeats one that a snapshot did not keep. A snapshot has only the last batch
-    /// of each producer; the others are looked up in the log, once for each producer.
+    /// Checks whether an out-of-order batch duplicates an earlier one. A snapshot holds only each producer's last batch, so the earlier
+    /// batches are looked up in the log, once per producer.
     pub(super) fn remember(&mut self, header: &BatchHeader) -> Option<Appended> {
         let entry = self.producers.get(header.producer_id)?;
         if entry.is_complete() || entry.epoch != header.producer_epoch {
@@ -283,7 +283,7 @@ impl Log {
     }
 }
 
-/// Takes one batch of the log into the state.
+/// Applies one batch of the log to the producer state.
 fn take_in(state: &mut ProducerState, header: &BatchHeader, whole: &[u8]) -> Vec<AbortedTransaction> {
     let mut update = Update::default();
     let checked = if header.is_control() {
@@ -294,7 +294,7 @@ fn take_in(state: &mut ProducerState, header: &BatchHeader, whole: &[u8]) -> Vec
     } else {
         state.check(&mut update, header, None, Origin::Replication, -1)
     };
-    // What is in the log was let in once; a state that does not like it now is still the state of the log.
+    // The batch was accepted when it was appended, so a failed check during replay is ignored.
     let _ = checked;
     state.commit(update, header.next_offset())
 }

@@ -1,4 +1,4 @@
-//! Reading: from an offset to a region of a file.
+//! The read path, which resolves an offset to a region of a segment file.
 
 use std::sync::Arc;
 
@@ -16,33 +16,33 @@ use crate::segment::{Located, Segment};
 /// A region of a segment's file that holds whole batches.
 #[derive(Clone)]
 pub struct LogSlice {
-    /// The file.
+    /// The segment's `.log` file.
     pub file: Arc<dyn DiskFile>,
-    /// First byte.
+    /// The byte position of the first batch.
     pub position: u64,
-    /// Bytes.
+    /// The region's length in bytes.
     pub len: u64,
-    /// Offset of the first record of the first batch; may be smaller than what was asked for.
+    /// Base offset of the first batch; may be below the requested offset.
     pub base_offset: Offset,
-    /// Base offset of the segment that it lies in.
+    /// Base offset of the segment that contains the slice.
     pub segment_base_offset: Offset,
     /// An offset that is larger than those of all records in the slice: where a search for aborted transactions ends.
     pub end_offset_bound: Offset,
 }
 
-/// What a read finds.
+/// The result of a read.
 #[derive(Clone, Default)]
 pub struct Found {
-    /// The batches that fit; none where not even the first does.
+    /// The batches that fit the size limit; `None` if the first one does not.
     pub slice: Option<LogSlice>,
-    /// Bytes between the first batch and the bound, or the end of its segment, whether they fit or not.
+    /// Bytes from the first batch to the read's upper bound or the end of the segment, ignoring the size limit.
     pub available: u64,
-    /// There is more before the bound, in a later segment. A read ends with its segment: to wait for new records would
-    /// not make it longer.
+    /// Whether a later segment has more data below the upper bound. A read never spans segments, so waiting for new records would not
+    /// make it larger.
     pub goes_on: bool,
 }
 
-/// A read that is decided but not yet looked up: it needs the log no more.
+/// A planned read, which can be resolved to a file region without the log's lock.
 #[derive(Clone)]
 pub struct ReadPlan {
     segments: Arc<Vec<Arc<Segment>>>,
@@ -58,8 +58,7 @@ pub struct ReadPlan {
 }
 
 impl Log {
-    /// Plans a read from `from` of what lies before `upper` (high watermark or last stable offset). `None` when there is
-    /// nothing between.
+    /// Plans a read from `from` up to `upper` (the high watermark or last stable offset). `None` if that range is empty.
     ///
     /// # Errors
     /// `OffsetOutOfRange` outside of log start and end offset.
@@ -89,8 +88,8 @@ impl Log {
         }))
     }
 
-    /// Whole batches from the one that holds `from` on, all before `upper`, of `max_bytes` at most. With `min_one`, the
-    /// first batch is given even if it is larger. `None` when there is nothing to give.
+    /// Reads up to `max_bytes` of whole batches below `upper`, starting with the one that contains `from`. With `min_one`, the first
+    /// batch is returned even if it is larger. `None` if there is no batch to return.
     ///
     /// # Errors
     /// See [`ReadError`].
@@ -107,11 +106,10 @@ impl Log {
         }
     }
 
-    /// The aborted transactions with records between `from` and `upper`, by first offset: what a `read_committed`
-    /// consumer has to be told with those records.
+    /// The aborted transactions with records between `from` and `upper`, by first offset, for a `read_committed` Fetch response.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn aborted_transactions(
         &self,
         from: Offset,
@@ -136,8 +134,8 @@ impl Log {
         Ok(found)
     }
 
-    /// The log without its active segment, to be read beside it: it refuses all changes. Where
-    /// [`Log::aborted_transactions`] has to read whole segments to build their indexes, the log goes on meanwhile.
+    /// A read-only view of the log without its active segment. It lets [`Log::aborted_transactions`] read whole segments to rebuild
+    /// their indexes without blocking the live log.
     #[must_use]
     pub fn sealed(&self) -> Log {
         let mut sealed = Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
@@ -151,13 +149,13 @@ impl Log {
 }
 
 impl ReadPlan {
-    /// The same read, which verifies the batches before it returns them.
+    /// Makes the read verify the batches before it returns them.
     #[must_use]
     pub fn verifying(self, verification: Verification) -> ReadPlan {
         ReadPlan { verification, ..self }
     }
 
-    /// The same read, which continues after missing batches if `skips_missing`, instead of failing.
+    /// Sets whether the read skips missing batches instead of failing.
     #[must_use]
     pub fn skipping_missing(self, skips_missing: bool) -> ReadPlan {
         ReadPlan { skips_missing, ..self }
@@ -185,8 +183,8 @@ impl ReadPlan {
         Ok(if index + 1 == self.segments.len() { size.min(self.active_size) } else { size })
     }
 
-    /// The aborted transactions of a slice that it gave; see [`Log::aborted_transactions`]. `None` when an index has to be
-    /// built for that, which is the log's to do.
+    /// The aborted transactions of a slice from this plan; see [`Log::aborted_transactions`]. `None` if a transaction index must be
+    /// rebuilt first, which only the log can do.
     ///
     /// # Errors
     /// As [`ReadPlan::resolve`].
@@ -208,18 +206,19 @@ impl ReadPlan {
         Ok(Some(found))
     }
 
-    /// Whether the segment of a slice that it gave has been replaced: what the log says of aborted transactions by now may
-    /// be less than belongs to the slice.
+    /// Whether the slice's segment has been replaced. If so, the log may no longer list all aborted transactions of the slice.
     #[must_use]
     pub fn is_outdated(&self, slice: &LogSlice) -> bool {
         let at = self.segments.binary_search_by_key(&slice.segment_base_offset, |segment| segment.base());
         at.is_ok_and(|at| self.segments[at].is_retired())
     }
 
-    /// Looks up the region; see [`Log::read`].
+    /// Resolves the read to a file region; see [`Log::read`].
     ///
     /// # Errors
-    /// The disk's; [`LogError::Damaged`] for known damage and [`LogError::Corrupt`] for new damage; one that [`LogError::is_not_cached`] in the mode [`ReadMode::CachedOnly`]. [`LogError::Replaced`] when the log has changed since: then it has to be planned again.
+    /// I/O errors; [`LogError::Damaged`] for known damage and [`LogError::Corrupt`] for new damage; a cache miss
+    /// ([`LogError::is_not_cached`]) in [`ReadMode::CachedOnly`]; [`LogError::Replaced`] if the log has changed and the read must be
+    /// planned again.
     pub fn resolve(&self, max_bytes: u64, min_one: bool, mode: ReadMode) -> Result<Found, LogError> {
         for index in self.first..self.segments.len() {
             let segment = &self.segments[index];
@@ -273,8 +272,8 @@ impl ReadPlan {
     }
 }
 
-/// Where the batches end that fit into `max_bytes`, `None` if not even the first does: to a client a piece of it is a
-/// record that its limits can never hold, and bytes that others do not get.
+/// The end position of the batches that fit into `max_bytes`; `None` if the first does not. A client would take a partial batch for an
+/// oversized record, and it would use response space that other partitions need.
 fn end(
     segment: &Segment,
     first: &Located,

@@ -1,8 +1,8 @@
-//! Taking segments out at the beginning of a log.
+//! Deletion of the oldest segments of a log.
 //!
-//! Under the log's lock they only leave the log ([`Log::delete_segments`]). Their files follow without the lock
-//! ([`Removal`]): first they are renamed, oldest first, then, when readers had their time, removed. Files that a crash
-//! leaves behind are segments again at the next start, and never with a hole behind them.
+//! Under the log's lock, segments are only removed from memory ([`Log::delete_segments`]). Their files are handled without the lock
+//! ([`Removal`]): renamed, oldest first, and deleted after a delay for readers. After a crash, files that were not yet renamed are
+//! loaded as segments again, and are never followed by a gap.
 
 use std::io;
 use std::sync::Arc;
@@ -23,23 +23,23 @@ pub struct Removal {
     /// `None` if no segment was removed.
     manifest: Option<Arc<Manifest>>,
     dir: String,
-    /// A snapshot of producers that stands for the segments from now on.
+    /// Path of the producer snapshot that preserves the producer state of the removed segments.
     keep: Option<String>,
     /// The files of each segment, oldest first.
     files: Vec<Vec<String>>,
     first_left: Offset,
-    /// Bytes of the segments that are gone.
+    /// Total size of the removed segments.
     pub bytes: u64,
-    /// How many segments are gone.
+    /// Number of removed segments.
     pub segments: usize,
 }
 
 impl Removal {
-    /// Renames the files to `.deleted`, so that no start takes them for segments, and removes what else belongs to them.
-    /// Waits for syncs: a segment that a power loss brings back must not come back before a hole.
+    /// Renames the segment files to `.deleted`, so that startup does not load them, and deletes their producer snapshots. Syncs after
+    /// each segment, so that a segment restored by a power loss is never followed by a gap.
     ///
     /// # Errors
-    /// The disk's first one. Segments that kept their names come back at the next start.
+    /// The first I/O error. Segments that were not renamed are loaded again at the next startup.
     pub fn rename(&self, disk: &dyn Disk) -> io::Result<()> {
         let Some(manifest) = &self.manifest else { return Ok(()) };
         if let Some(path) = &self.keep {
@@ -50,7 +50,7 @@ impl Removal {
         }
         manifest.remove(..self.first_left).map_err(LogError::into_io)?;
         for files in &self.files {
-            // Before the first one: the name of the segment that begins now where all were to go.
+            // If all segments are being deleted, the first sync makes the newly rolled segment's directory entry durable.
             disk.sync_dir(&self.dir)?;
             for path in files {
                 match disk.rename(path, &deleted(path)) {
@@ -73,7 +73,7 @@ impl Removal {
     /// Removes the renamed files.
     ///
     /// # Errors
-    /// The disk's first one; the others are tried all the same. What is not removed goes at the next start.
+    /// The first I/O error; the remaining files are still attempted. The next startup deletes any that are left.
     pub fn remove(&self, disk: &dyn Disk) -> io::Result<()> {
         let mut result = Ok(());
         for path in self.files.iter().flatten() {
@@ -85,7 +85,7 @@ impl Removal {
         result
     }
 
-    /// Both, one after the other.
+    /// Renames the files and deletes them immediately.
     ///
     /// # Errors
     /// As [`Removal::rename`] and [`Removal::remove`].
@@ -107,14 +107,14 @@ fn remove(disk: &dyn Disk, path: &str) -> io::Result<()> {
 }
 
 impl Log {
-    /// Takes the oldest segments out of the log, `count` of them, or as many as are durable: one that a power loss would
-    /// bring back torn would cut off what follows it. If the active one is among them, a new one is begun. The log's start
-    /// moves with them. Their files go with the [`Removal`], without the log; until they are renamed, the log must not be
-    /// truncated nor closed for a clean stop, or they might stand before a hole. Nothing goes while compaction puts new
-    /// segments into their places; readers that have planned with those that go have to look again.
+    /// Removes up to `count` of the oldest segments and advances the log start offset. Only durable segments are removed: if a power
+    /// loss restored a torn one, recovery would truncate everything after it. Rolls first if the active segment is included. The
+    /// [`Removal`] deletes the files without the log's lock; until they are renamed, the log must not be truncated or closed for a
+    /// clean shutdown, or a gap could follow them. Removes nothing while compaction is swapping segments. Reads that were planned on
+    /// removed segments must be retried.
     ///
     /// # Errors
-    /// The disk's; then no segment is gone.
+    /// I/O errors; no segment is removed in that case.
     pub fn delete_segments(&mut self, count: usize, now_ms: i64) -> Result<Removal, LogError> {
         self.check_poison()?;
         let durable = self.durable_offset();
@@ -144,8 +144,8 @@ impl Log {
         Ok(removal)
     }
 
-    /// Lets the log begin at `offset`, which must not lie behind the high watermark. True when it began before. No file
-    /// goes yet; see [`Log::delete_segments`]. The new start belongs into `log-start-offset-checkpoint`.
+    /// Advances the log start offset to `offset`, which must not exceed the high watermark, and returns whether it changed. Deletes no
+    /// file; see [`Log::delete_segments`]. The caller writes the new offset to `log-start-offset-checkpoint`.
     ///
     /// # Errors
     /// [`LogError::Poisoned`] after an earlier failure.

@@ -23,7 +23,7 @@ use crate::manifest::{Entry, Manifest, Size};
 use crate::names::FileKind;
 use crate::segment::Segment;
 
-/// Bytes that are copied at once.
+/// Size of the copy buffer in bytes.
 const CHUNK_BYTES: u64 = 1 << 20;
 
 /// The repair of one damaged range.
@@ -52,7 +52,7 @@ pub enum Repaired {
 /// The fetched batches that belong in a damaged range.
 struct Patch<'a> {
     bytes: &'a [u8],
-    /// The offset after them, if the other replica may have more in the range.
+    /// The offset after the fetched batches, if the other replica may have more in the range.
     continues_at: Option<Offset>,
 }
 
@@ -103,7 +103,7 @@ impl Log {
         })
     }
 
-    /// Gives the file `copy` the name of `old`. Readers of the old segment plan again.
+    /// Renames the file `copy` over the log file of `old`. Reads that were planned on the old segment must be retried.
     fn install_copy(&mut self, old: &Arc<Segment>, copy: &str, damage: Vec<Damage>) -> Result<(), LogError> {
         self.check_poison()?;
         old.retire();
@@ -130,11 +130,11 @@ impl Repair {
         &self.damage
     }
 
-    /// Repairs the range durably with what another replica returned for a fetch from its start. The caller keeps truncation,
-    /// retention, compaction and syncs away from the log since it planned the repair.
+    /// Durably repairs the range with the batches fetched from another replica at its first offset. The caller must have blocked
+    /// truncation, retention, compaction and syncs on the log since it planned the repair.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn run(&self, fetched: &[u8], with_log: WithLog<'_>) -> Result<Repaired, LogError> {
         let patch = match Patch::select(fetched, &self.damage.offsets) {
             Ok(patch) => patch,
@@ -203,12 +203,12 @@ impl Repair {
 
     fn replace(&self, patch: &Patch<'_>, end_offset: Offset, with_log: WithLog<'_>) -> Result<(), LogError> {
         if end_offset > self.compacted_to {
-            // The other replica may have left gaps.
+            // Compaction on the other replica may have left offset gaps.
             note_compacted(self.disk.as_ref(), &self.dir, end_offset)?;
             with_log(&mut |log| log.set_compacted_to(end_offset));
         }
         let Range { start, end } = self.damage.bytes;
-        // An incomplete patch goes before the damaged bytes, which continue to stand for the missing offsets.
+        // An incomplete patch is inserted before the damaged bytes, which remain to mark the missing offsets.
         let rest = if patch.continues_at.is_some() { start } else { end };
         let (source, size) = (self.segment.file()?, self.segment.size()?);
         let path = format!("{}.tmp", self.damage.file);
@@ -221,7 +221,7 @@ impl Repair {
             target.sync_data()
         });
         if let Err(source) = copied {
-            // The next start removes it if this fails.
+            // If this fails, the next startup removes the temporary file.
             let _ = self.disk.remove_file(&path);
             return Err(LogError::Io { path, source });
         }

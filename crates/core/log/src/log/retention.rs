@@ -1,42 +1,42 @@
-//! Which of the oldest segments may go (`UnifiedLog.deleteOldSegments`).
+//! Selects the oldest segments for deletion by retention (`UnifiedLog.deleteOldSegments`).
 
 use headwater_base::Offset;
 
 use super::Log;
 use crate::error::LogError;
 
-/// Why segments may go.
+/// The retention rule that makes segments deletable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// All their records are older than `retention.ms`.
+    /// All records of the segments are older than `retention.ms`.
     Time,
-    /// The log is as large as `retention.bytes` also without them.
+    /// The log has at least `retention.bytes` without the segments.
     Size,
-    /// They lie before the log's start.
+    /// The segments are entirely below the log start offset.
     Start,
 }
 
 impl Reason {
-    /// In the order in which the rules are applied; each sees what the ones before it left.
+    /// All rules in the order of application. Each applies to the segments that the previous ones left.
     pub const ALL: [Reason; 3] = [Reason::Start, Reason::Size, Reason::Time];
 }
 
-/// A segment that may go.
+/// A segment that retention may delete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DeletableSegment {
-    /// Its first offset.
+    /// The segment's base offset.
     pub base_offset: Offset,
-    /// Its bytes of batches.
+    /// The size of the segment's batches.
     pub bytes: u64,
-    /// Its age counts from here, in milliseconds: the largest timestamp of its records, or when it was last written.
+    /// The segment's largest record timestamp, or else its modification time, in milliseconds. Determines its age.
     pub largest_timestamp: i64,
 }
 
 impl Log {
-    /// How many of the oldest segments may be deleted now, and by the rule that takes most.
+    /// The largest number of oldest segments that any retention rule can delete now, and that rule.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn deletable_segments(
         &self,
         high_watermark: Offset,
@@ -52,11 +52,11 @@ impl Log {
         Ok(most)
     }
 
-    /// The oldest segments that one rule lets go now. Only those that end at or before `high_watermark` count, so that the
-    /// log never begins behind it. The active one counts by time and size, unless it is empty.
+    /// The oldest segments that one retention rule can delete now. They must end at or below `high_watermark`, so that the log start
+    /// offset never exceeds it. The time and size rules include the active segment, unless it is empty.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn breached(
         &self,
         reason: Reason,
@@ -87,7 +87,7 @@ impl Log {
             let largest_timestamp = segment.largest_timestamp()?;
             let goes = match reason {
                 Reason::Time if bytes == 0 && segment.missing().is_some() => true,
-                // One that compaction has emptied is as old as its file. Where no disk tells, it holds up nothing.
+                // A segment that compaction emptied is aged by its modification time. If that is unknown, it is deletable.
                 Reason::Time => largest_timestamp
                     .map_or(bytes == 0, |largest| now_ms.saturating_sub(largest) > self.config.retention_ms),
                 Reason::Size => bytes <= over,

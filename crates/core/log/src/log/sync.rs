@@ -1,10 +1,10 @@
-//! What has to be synced, and what has been.
+//! Tracks which parts of a log are durable, and plans syncs.
 //!
-//! The log itself never waits for the disk: it says what a committer must sync, and is told when that is done.
+//! The log itself never waits for a sync: it gives a committer a plan, and the committer reports its completion.
 //!
-//! - [`SyncKind::Data`] makes the records durable that were appended: the `.log` files, and the folder if a file is new.
-//! - [`SyncKind::Checkpoint`] makes all durable that a start may rely on without looking: also indexes, snapshots,
-//!   epochs. Only it moves the recovery point.
+//! - [`SyncKind::Data`] makes appended records durable: it syncs the `.log` files, and the directory if a file is new.
+//! - [`SyncKind::Checkpoint`] also syncs indexes, producer snapshots and leader epochs, which startup trusts without checking. Only
+//!   this kind advances the recovery point.
 
 use std::io;
 use std::sync::Arc;
@@ -23,9 +23,9 @@ use crate::segment::sync::for_good;
 /// How much a sync covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncKind {
-    /// The records.
+    /// Only the records.
     Data,
-    /// Everything.
+    /// Records, indexes, producer snapshots and leader epochs.
     Checkpoint,
 }
 
@@ -33,11 +33,11 @@ pub enum SyncKind {
 pub struct SyncPlan {
     kind: SyncKind,
     segments: Vec<Arc<Segment>>,
-    /// Other files, by their paths. One that is gone was not needed any more.
+    /// Paths of other files to sync. A file that no longer exists is skipped.
     files: Vec<String>,
     replace: Vec<(String, Vec<u8>)>,
     dirs: Vec<String>,
-    /// Stored last, when its segments and their names are durable.
+    /// The manifest update, written last, after its segments and their directory entries are durable.
     listing: Option<Listing>,
     end_offset: Offset,
     bytes: u64,
@@ -49,25 +49,25 @@ pub struct SyncPlan {
 }
 
 impl SyncPlan {
-    /// What it covers.
+    /// Whether this is a data sync or a checkpoint.
     #[must_use]
     pub fn kind(&self) -> SyncKind {
         self.kind
     }
 
-    /// All records before this offset are durable when it is done.
+    /// All records below this offset are durable once the plan has run.
     #[must_use]
     pub fn end_offset(&self) -> Offset {
         self.end_offset
     }
 
-    /// Bytes of records that were appended since the plan before; of a checkpoint none.
+    /// Bytes appended since the previous plan; 0 for a checkpoint.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// Covers all files of a segment, if it does not yet.
+    /// Adds all files of a segment to the plan, unless they are already included.
     pub(super) fn add_segment(&mut self, segment: &Arc<Segment>) {
         if !self.segments.iter().any(|known| Arc::ptr_eq(known, segment)) {
             self.segments.push(segment.clone());
@@ -80,11 +80,11 @@ impl SyncPlan {
         self.segments.is_empty() && self.files.is_empty() && self.dirs.is_empty() && self.replace.is_empty()
     }
 
-    /// Carries it out, one step after another; few files are open at a time.
+    /// Runs the syncs sequentially, with few files open at a time.
     ///
     /// # Errors
-    /// The first failure of the disk. Nothing of the plan counts as durable then. Unless it [passes](LogError::is_passing),
-    /// which a failed sync never does, it must not be tried again.
+    /// The first I/O error; no part of the plan then counts as durable. Retry only if the error is [transient](LogError::is_passing),
+    /// which a failed sync never is.
     pub fn run(&self, disk: &dyn Disk) -> io::Result<()> {
         self.segments.iter().try_for_each(|segment| segment.sync(self.kind))?;
         for path in &self.files {
@@ -97,49 +97,48 @@ impl SyncPlan {
         for (path, bytes) in &self.replace {
             replace_whole(disk, path, bytes)?;
         }
-        // A folder is opened to be synced, and for that alone a descriptor is wanted.
+        // A lack of descriptors can only come from opening the directory, not from the sync, so that error may be retried.
         let failed = |error| if lacks_descriptor(&error) { error } else { for_good(error) };
         self.dirs.iter().try_for_each(|dir| disk.sync_dir(dir).map_err(failed))?;
         self.listing.as_ref().map_or(Ok(()), Listing::store).map_err(LogError::into_io)
     }
 }
 
-/// What of a log is not durable yet.
+/// Tracks the unsynced changes of a log.
 #[derive(Default)]
 pub(super) struct SyncState {
-    /// Records before are durable.
+    /// Records below this offset are durable.
     durable: Offset,
-    /// Everything before is durable, indexes included.
+    /// Everything below this offset is durable, including indexes.
     recovery_point: Offset,
-    /// Changes of names in the folder, and how many of them are synced.
+    /// The number of directory entry changes, and how many of them are synced.
     names: u64,
     names_synced: u64,
     epochs: u64,
     epochs_synced: u64,
-    /// Whether the folder itself is new.
+    /// Whether the directory itself is new.
     folder_is_new: bool,
-    /// Counts truncations: a plan made before one says nothing about what came after it.
+    /// Number of truncations. A plan made before a truncation must not mark later appends as durable.
     truncations: u64,
     /// The snapshot of the last checkpoint, and those written since.
     snapshots: Vec<Offset>,
     topic_id_is_new: bool,
-    /// Segments that were sealed since the last sync, and since the last checkpoint: sealing may have cut reserved space
-    /// off and written index entries, also where all records were durable before.
+    /// Segments sealed since the last sync, and since the last checkpoint. Sealing may truncate preallocated space and write index
+    /// entries, so they need a sync even if all their records were durable.
     sealed: Vec<Sealed>,
     sealed_since_checkpoint: Vec<Sealed>,
     seals: u64,
-    /// Bytes since the last plan to sync records, and those of the plans before it on average.
+    /// Bytes appended since the last data sync was planned, and the moving average of bytes per data sync.
     appended: u64,
     usual_step: Option<u64>,
 }
 
-/// A sync of up to so many bytes is a small one: to write that much twice costs less than a commit of the file system's
-/// journal.
+/// The maximum size of a small sync. Writing this much twice (zeros, then data) costs less than a file system journal commit.
 const SMALL_STEP: u64 = 80 << 10;
-/// A sync counts for no more than this in the average, so that one large one is soon forgotten.
+/// Caps one sync's contribution to the moving average, so that a single large sync has no lasting effect.
 const LARGE_STEP: u64 = 8 * SMALL_STEP;
 
-/// A sealed segment, and how many were sealed before it and with it.
+/// A sealed segment with the value of the seal counter after it was sealed.
 type Sealed = (u64, Arc<Segment>);
 
 impl SyncState {
@@ -151,13 +150,13 @@ impl SyncState {
         self.appended += bytes;
     }
 
-    /// Whether the last syncs of records had few bytes to sync. One small sync among large ones does not count: the large ones behind
-    /// it would be written twice.
+    /// Whether recent data syncs were small on average. One small sync among large ones must not enable writing zeros ahead, which
+    /// would double the writes of the large ones after it.
     pub(super) fn is_in_small_steps(&self) -> bool {
         self.usual_step.is_some_and(|bytes| bytes <= SMALL_STEP)
     }
 
-    /// Gives the bytes that were appended since the last call.
+    /// Returns the bytes appended since the last call, and updates the moving average.
     fn take_step(&mut self) -> u64 {
         let bytes = std::mem::take(&mut self.appended);
         let step = bytes.min(LARGE_STEP);
@@ -173,7 +172,7 @@ impl SyncState {
         self.names != self.names_synced
     }
 
-    /// The folder was synced, but not the folder that it lies in.
+    /// Records a sync of the partition directory, but not of its parent.
     pub(super) fn names_synced(&mut self) {
         if !self.folder_is_new {
             self.names_synced = self.names;
@@ -189,7 +188,7 @@ impl SyncState {
         self.names += 1;
     }
 
-    /// The next sync of names covers the folder's own.
+    /// Makes the next directory sync include the parent directory.
     pub(super) fn folder_may_be_new(&mut self) {
         self.folder_is_new = true;
     }
@@ -203,7 +202,7 @@ impl SyncState {
         self.names += 1;
     }
 
-    /// The next sync covers the topic's id, if no checkpoint has.
+    /// Makes the next sync include `partition.metadata`, unless a checkpoint has synced it.
     pub(super) fn topic_id_found(&mut self, has_segments: bool) {
         self.topic_id_is_new = !has_segments || self.recovery_point == Offset::ZERO;
     }
@@ -234,7 +233,7 @@ impl SyncState {
         self.sealed_since_checkpoint.retain(|(_, segment)| segment.base() >= log_start);
     }
 
-    /// Segments that are gone, or whose place others have taken, which are durable, need no sync.
+    /// Drops the pending syncs of segments that were removed, or replaced by durable ones.
     pub(super) fn replaced(&mut self, old: &[Arc<Segment>]) {
         let stays = |(_, segment): &Sealed| !old.iter().any(|gone| Arc::ptr_eq(gone, segment));
         self.sealed.retain(stays);
@@ -247,7 +246,7 @@ impl SyncState {
     }
 }
 
-/// Both lists as one, without repetition.
+/// The union of `segments` and `sealed`, without duplicates.
 fn covered<'a>(segments: &'a [Arc<Segment>], sealed: &'a [Sealed]) -> impl Iterator<Item = &'a Arc<Segment>> {
     let first = segments.first().map_or(Offset(i64::MAX), |first| first.base());
     sealed.iter().map(|(_, segment)| segment).filter(move |segment| segment.base() < first).chain(segments)
@@ -260,7 +259,7 @@ impl Log {
         self.sync.durable
     }
 
-    /// A start has to look only at what lies behind: what belongs into `recovery-point-offset-checkpoint`.
+    /// The offset at which recovery starts, to be stored in `recovery-point-offset-checkpoint`.
     #[must_use]
     pub fn recovery_point(&self) -> Offset {
         self.sync.recovery_point
@@ -284,10 +283,11 @@ impl Log {
         }
     }
 
-    /// What has to be synced. For a checkpoint, a snapshot of the producers and the topic's id are written first. A checkpoint syncs several files, so it is for logs that have grown by much, not for every sync.
+    /// Plans a sync. For a checkpoint, first writes a producer snapshot and the topic ID. A checkpoint syncs several files, so use it
+    /// only after the log has grown substantially.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn dirty(&mut self, kind: SyncKind) -> Result<SyncPlan, LogError> {
         if kind == SyncKind::Checkpoint && self.sync.recovery_point < self.log_end_offset {
             self.write_snapshot()?;
@@ -322,7 +322,7 @@ impl Log {
             }
             SyncKind::Checkpoint => self.add_checkpoint(&mut plan),
         }
-        // With the first records: a replica that was away while its topic was deleted and made anew has to know whose they are.
+        // Sync the topic ID with the first records: a replica needs it to detect that its topic was recreated while it was offline.
         if sync.topic_id_is_new {
             plan.files.push(self.path(PARTITION_METADATA));
         }
@@ -351,7 +351,7 @@ impl Log {
         }
     }
 
-    /// Takes note that a plan was carried out.
+    /// Records that a sync plan has completed.
     pub fn mark_durable(&mut self, plan: &SyncPlan) {
         let sync = &mut self.sync;
         sync.names_synced = sync.names_synced.max(plan.names);
@@ -375,13 +375,13 @@ impl Log {
         }
     }
 
-    /// Of the snapshots since the last checkpoint only the newest is needed, and those of segments.
+    /// Deletes the producer snapshots since the last checkpoint, except the newest and those at segment base offsets.
     fn drop_old_snapshots(&mut self) {
         let keep = self.sync.snapshots.pop();
         for offset in std::mem::replace(&mut self.sync.snapshots, keep.into_iter().collect()) {
             let of_segment = self.segments.binary_search_by_key(&offset, |segment| segment.base()).is_ok();
             if !of_segment {
-                // One that stays is swept at the next start.
+                // If this fails, the next startup deletes the snapshot.
                 let _ = self.remove_if_there(&self.path(&file_name(offset, FileKind::Snapshot)));
             }
         }

@@ -8,21 +8,21 @@ use super::Log;
 use crate::error::LogError;
 use crate::segment::{Segment, TimestampOffset};
 
-/// A search by time: it needs the log no more, only its files.
+/// An offset lookup by timestamp, which runs without the log's lock.
 pub struct TimeSearch {
     segments: Arc<Vec<Arc<Segment>>>,
-    /// Where the log began.
+    /// The log start offset when the search was planned.
     from: Offset,
 }
 
 impl Log {
-    /// A search among the records that are there now.
+    /// Plans a timestamp search over the current segments.
     #[must_use]
     pub fn plan_time_search(&self) -> TimeSearch {
         TimeSearch { segments: Arc::clone(&self.segments), from: self.log_start_offset }
     }
 
-    /// The epoch of the record at the log's start, as ListOffsets(earliest) says it.
+    /// The leader epoch of the record at `offset`, as ListOffsets returns it for the earliest offset.
     #[must_use]
     pub fn epoch_for_offset(&self, offset: Offset) -> Option<LeaderEpoch> {
         self.epochs.epoch_for_offset(offset)
@@ -30,7 +30,7 @@ impl Log {
 }
 
 impl TimeSearch {
-    /// Where the log began.
+    /// The log start offset when the search was planned.
     #[must_use]
     pub fn from(&self) -> Offset {
         self.from
@@ -39,7 +39,7 @@ impl TimeSearch {
     /// The first record whose timestamp is not smaller than `timestamp` (milliseconds), and the epoch of its batch.
     ///
     /// # Errors
-    /// The disk's, or damage. [`LogError::Replaced`] when the log has changed since: then it has to be planned again.
+    /// I/O errors and corruption; [`LogError::Replaced`] if the log has changed and the search must be planned again.
     pub fn offset_for_timestamp(
         &self,
         timestamp: i64,

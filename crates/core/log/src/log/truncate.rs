@@ -1,4 +1,4 @@
-//! Cutting the log at its end or its beginning.
+//! Log truncation, partial or full.
 
 use std::sync::Arc;
 
@@ -14,8 +14,8 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 
 impl Log {
-    /// Gives the log away, to be truncated to `offset` where that holds nobody up. What stays in its place says where it will end at
-    /// most, has no records, and refuses changes.
+    /// Moves the log out, so that it can be truncated to `offset` without blocking other threads. The substitute left in `self` has no
+    /// records, rejects changes, and reports an upper bound of the new log end offset.
     #[must_use]
     pub fn lend(&mut self, offset: Offset) -> Log {
         let mut rest = Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
@@ -31,7 +31,7 @@ impl Log {
     /// The first offset from `offset` on at which a truncation cuts no batch in two.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn batch_boundary(&self, offset: Offset) -> Result<Offset, LogError> {
         if self.segments.is_empty() {
             return Ok(offset);
@@ -41,12 +41,11 @@ impl Log {
         Ok(around.map_or(offset, |header| header.last_offset() + 1))
     }
 
-    /// Cuts the log so that it ends before `offset`. A batch that holds `offset` goes as a whole, so the new end may be
-    /// smaller. What was cut is durably gone when this returns. Recovery point and log start may have become smaller, and
-    /// must be in their checkpoints before anything is appended.
+    /// Durably truncates the log to end before `offset`. A batch that contains `offset` is removed whole, so the new end may be lower.
+    /// The recovery point and log start offset may decrease, and must be checkpointed before the next append.
     ///
     /// # Errors
-    /// The disk's; then the log refuses further changes.
+    /// I/O errors; then the log refuses further changes.
     pub fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
         self.truncate(offset, None, now_ms)
     }
@@ -54,7 +53,7 @@ impl Log {
     /// As [`Log::truncate_to`], but the removed batches are first set aside in files of this kind; see [`Log::set_aside`].
     ///
     /// # Errors
-    /// The disk's. If there is no room to copy the cut part of a segment, the log is unchanged.
+    /// I/O errors. If there is no space to copy the truncated part of a segment, the log is unchanged.
     pub fn truncate_and_set_aside(
         &mut self,
         offset: Offset,
@@ -68,8 +67,8 @@ impl Log {
         self.check_poison()?;
         self.check_claim()?;
         if offset >= self.log_end_offset {
-            // Whoever has led here without a record has noted an epoch at the end. The next leader does not know it, and would say for
-            // ever that the logs part (`UnifiedLog.truncateTo`).
+            // A former leader that appended nothing has an epoch entry at the log end. The next leader does not know that epoch, and
+            // would report a diverging epoch forever (`UnifiedLog.truncateTo`).
             self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
             return Ok(());
         }
@@ -77,7 +76,7 @@ impl Log {
             return self.restart_at(offset, aside, now_ms);
         }
         let last = self.segment_for(offset);
-        // Before the first change: a lookup may find damage, and a copy may find no room.
+        // Do this before changing anything: the lookup may find damage, and the copy may run out of space.
         let keep = match (self.segments[last].cut_point(offset)?, aside) {
             // A whole segment is renamed instead of copied.
             (Some((0, _)), Some(_)) if last == 0 => {
@@ -105,7 +104,7 @@ impl Log {
         result
     }
 
-    /// Keeps the first `keep` segments, and cuts the last of them.
+    /// Keeps the first `keep` segments, and truncates the last of them.
     fn truncate_within(
         &mut self,
         offset: Offset,
@@ -114,7 +113,7 @@ impl Log {
         now_ms: i64,
     ) -> Result<(), LogError> {
         self.manifest.remove(self.segments[keep - 1].base()..)?;
-        // From the end on, so that a crash in between leaves no hole.
+        // Remove the newest segment first, so that a crash leaves no gap.
         let cut: Vec<Arc<Segment>> = self.segments[keep..].iter().rev().cloned().collect();
         for segment in &cut {
             self.discard_segment(segment, aside, now_ms)?;
@@ -156,11 +155,11 @@ impl Log {
         Ok(())
     }
 
-    /// Drops everything and lets the log begin, and end, at `offset`: what a follower does whose leader's log begins
-    /// behind its own end. As with [`Log::truncate_to`], the recovery point has to be written afterwards.
+    /// Deletes all segments and restarts the log at `offset`, as a follower does when the leader's log start offset is above its own
+    /// log end offset. As with [`Log::truncate_to`], the recovery point must be checkpointed afterwards.
     ///
     /// # Errors
-    /// The disk's; then the log refuses further changes.
+    /// I/O errors; then the log refuses further changes.
     pub fn truncate_fully_and_start_at(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
         self.restart_at(offset, None, now_ms)
     }
@@ -196,16 +195,16 @@ impl Log {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
     }
 
-    /// Removes a segment's files, the batches first and durably, so that segments go one after another whatever
-    /// happens: indexes without batches are swept at the next start.
+    /// Deletes a segment's files. The `.log` is deleted first and durably, so that segments disappear in order even in a crash; the
+    /// next startup removes orphaned indexes.
     fn remove_segment(&self, segment: &Segment) -> Result<(), LogError> {
-        // Its names may soon be another one's.
+        // A new segment may soon reuse these file names.
         segment.retire();
         self.remove_if_there(&segment.path(FileKind::Log))?;
         self.remove_indexes(segment)
     }
 
-    /// The same, but its batches get another name, if it has any.
+    /// Removes a segment from disk, but keeps its `.log` as a set-aside file unless it is empty.
     pub(super) fn set_segment_aside(
         &mut self,
         segment: &Segment,
@@ -240,7 +239,7 @@ impl Log {
         &self.set_aside
     }
 
-    /// Gives the files that were set aside and have been there long enough, to be removed.
+    /// Returns the expired set-aside files, which the caller must delete.
     pub fn take_old_set_aside(&mut self, now_ms: i64) -> Vec<SetAside> {
         let (over, left) = self.set_aside.drain(..).partition(|aside| aside.is_over(now_ms));
         self.set_aside = left;

@@ -15,11 +15,11 @@ const HEADER: &str = "headwater segment manifest 1\n";
 /// Segments by base offset.
 pub(crate) type Entries = BTreeMap<Offset, Entry>;
 
-/// What a segment's files must contain.
+/// The expected contents of a segment's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) size: Size,
-    /// −1 if it is unknown.
+    /// The segment's largest timestamp; −1 if unknown.
     pub(crate) max_timestamp: i64,
     pub(crate) transaction_index: Checksum,
 }

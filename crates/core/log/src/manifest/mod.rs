@@ -23,7 +23,7 @@ use crate::segment::sync::for_good;
 
 pub(crate) use format::{Entries, Entry, Size};
 
-/// Enough for a million segments.
+/// Maximum size of a manifest, enough for a million segments.
 const MAX_BYTES: u64 = 64 << 20;
 
 pub(crate) struct Manifest {
@@ -86,7 +86,7 @@ impl Manifest {
         Ok(Some(stored.entries.clone()))
     }
 
-    /// Has the next sync list the segments again.
+    /// Makes the next sync update the manifest.
     pub(crate) fn segments_changed(&self) {
         self.version.fetch_add(1, Ordering::AcqRel);
     }
@@ -149,7 +149,7 @@ impl Manifest {
         self.disk.sync_dir(&self.dir).map_err(failed).map_err(LogError::io(&self.dir))
     }
 
-    /// The caller syncs the directory: unlike these steps, that must not be retried.
+    /// Atomically replaces the file. The caller syncs the directory: unlike these steps, that must not be retried.
     fn replace(&self, path: &str, bytes: &[u8]) -> io::Result<()> {
         let temporary = format!("{path}.tmp");
         let file = self.disk.open(&temporary, OpenMode::Create)?;

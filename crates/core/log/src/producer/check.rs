@@ -1,8 +1,7 @@
-//! May this producer append this batch now? (`ProducerAppendInfo`)
+//! Validates a batch against its producer's state (`ProducerAppendInfo`).
 //!
-//! | batch against the producer's state               | answer                                             |
-//! |--------------------------------------------------|----------------------------------------------------|
-//! | same sequence range as one of the last five      | duplicate, with the offsets of then                |
+//! | batch against the producer's state               | result                                             |
+//! | same sequence range as one of the last five      | duplicate, with the original offsets               |
 //! | epoch smaller than the newest                    | INVALID_PRODUCER_EPOCH                             |
 //! | epoch newer, sequence 0, or producer unknown     | append                                             |
 //! | epoch newer, sequence not 0                      | OUT_OF_ORDER_SEQUENCE_NUMBER                       |
@@ -11,8 +10,8 @@
 //! | not transactional inside an open transaction     | INVALID_TXN_STATE                                  |
 //! | marker of an older coordinator                   | TRANSACTION_COORDINATOR_FENCED                     |
 //!
-//! Kafka 4.3 no longer answers DUPLICATE_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID to a produce request: a producer that
-//! is not known may start with any sequence.
+//! Kafka 4.3 no longer returns DUPLICATE_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID for a Produce request: an unknown producer may start
+//! with any sequence.
 
 use std::fmt;
 
@@ -24,24 +23,24 @@ use super::entry::{BatchMetadata, ProducerEntry};
 /// Where an append comes from, which decides what is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// A produce request: epochs, sequences, transactions.
+    /// A Produce request: epochs, sequences and transactions are checked.
     Client,
-    /// A coordinator of this node, or a transaction marker: epochs, no sequences.
+    /// A coordinator of this node, or a transaction marker: epochs are checked, sequences are not.
     Coordinator,
     /// The leader of the partition or of the quorum: it has checked everything.
     Replication,
 }
 
-/// A refusal of the producer state.
+/// Why a batch failed validation against the producer state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProducerError {
     /// INVALID_PRODUCER_EPOCH.
     InvalidProducerEpoch {
-        /// Who.
+        /// The producer of the batch.
         producer_id: ProducerId,
-        /// Where the batch would have come.
+        /// The offset that the batch would have had.
         offset: Offset,
-        /// What the batch says.
+        /// The producer epoch in the batch.
         epoch: ProducerEpoch,
         /// The newest epoch that was seen.
         current: ProducerEpoch,
@@ -50,9 +49,9 @@ pub enum ProducerError {
     },
     /// OUT_OF_ORDER_SEQUENCE_NUMBER.
     OutOfOrderSequence {
-        /// Who.
+        /// The producer of the batch.
         producer_id: ProducerId,
-        /// Where the batch would have come.
+        /// The offset that the batch would have had.
         offset: Offset,
         /// First sequence number of the batch.
         sequence: i32,
@@ -63,33 +62,33 @@ pub enum ProducerError {
     },
     /// INVALID_TXN_STATE.
     InvalidTransactionState {
-        /// Who.
+        /// The producer of the batch.
         producer_id: ProducerId,
-        /// Where the batch would have come.
+        /// The offset that the batch would have had.
         offset: Offset,
     },
     /// TRANSACTION_COORDINATOR_FENCED.
     CoordinatorFenced {
-        /// Who.
+        /// The producer of the transaction.
         producer_id: ProducerId,
-        /// Where the marker would have come.
+        /// The offset that the marker would have had.
         offset: Offset,
-        /// What the marker says.
+        /// The coordinator epoch in the marker.
         coordinator_epoch: i32,
-        /// The newest that was seen.
+        /// The highest coordinator epoch seen so far.
         current: i32,
     },
-    /// A control batch that holds no end of a transaction where one must be.
+    /// A control batch lacks the required transaction marker.
     MalformedMarker {
-        /// Who.
+        /// The producer of the batch.
         producer_id: ProducerId,
-        /// Where the batch would have come.
+        /// The offset that the batch would have had.
         offset: Offset,
     },
 }
 
 impl ProducerError {
-    /// Kafka's words for it, for the partition `name` (`topic-0`).
+    /// Kafka's message for this error, for the partition `name` (`topic-0`).
     #[must_use]
     pub fn message(&self, name: &str) -> String {
         match self {
@@ -139,12 +138,12 @@ impl fmt::Display for ProducerError {
 
 impl std::error::Error for ProducerError {}
 
-/// The end of a transaction, as a control record says it.
+/// The contents of a transaction marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Marker {
-    /// Committed, or aborted.
+    /// True for a commit, false for an abort.
     pub commit: bool,
-    /// Epoch of the coordinator that wrote it.
+    /// Epoch of the coordinator that wrote the marker.
     pub coordinator_epoch: i32,
     /// The record's timestamp in milliseconds.
     pub timestamp: i64,
@@ -153,17 +152,17 @@ pub struct Marker {
 /// A transaction that a marker has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CompletedTransaction {
-    /// Who.
+    /// The producer of the transaction.
     pub producer_id: ProducerId,
-    /// Its first record.
+    /// Offset of the transaction's first record.
     pub first_offset: Offset,
-    /// Its marker.
+    /// Offset of the transaction's marker.
     pub last_offset: Offset,
-    /// Whether it was aborted.
+    /// Whether the transaction was aborted.
     pub aborted: bool,
 }
 
-/// One producer's state while the batches of one append are checked; becomes its state when the append was made.
+/// A producer's tentative state while an append is validated. It replaces the current state if the append succeeds.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Pending {
     pub(super) producer_id: ProducerId,
@@ -182,7 +181,7 @@ impl Pending {
     fn check_epoch(&self, epoch: ProducerEpoch, offset: Offset, version: i16) -> Result<(), ProducerError> {
         let current = self.entry.epoch;
         let fenced = if version >= 2 { epoch <= current } else { epoch < current };
-        // A marker of version 2 that comes again after its transaction has ended is written again, harmlessly.
+        // With transaction version 2, a marker that is retried after its transaction has ended is harmlessly written again.
         let repeated = version >= 2 && epoch == current && self.entry.transaction_first_offset.is_none();
         if !fenced || repeated || self.origin == Origin::Replication {
             return Ok(());
@@ -217,7 +216,7 @@ impl Pending {
         })
     }
 
-    /// Checks a data batch and takes it in. True when it begins a transaction.
+    /// Validates and applies a data batch. Returns true if it begins a transaction.
     pub(super) fn append_data(&mut self, batch: &BatchHeader) -> Result<bool, ProducerError> {
         self.check_epoch(batch.producer_epoch, batch.base_offset, -1)?;
         if self.origin == Origin::Client {
@@ -237,7 +236,7 @@ impl Pending {
         }
     }
 
-    /// Checks a marker and takes it in. `None` when no transaction was open: then it ends nothing.
+    /// Validates and applies a marker. Returns `None` if no transaction was open.
     pub(super) fn append_marker(
         &mut self,
         batch: &BatchHeader,

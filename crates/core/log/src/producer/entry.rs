@@ -1,26 +1,26 @@
-//! What is remembered of one producer (`ProducerStateEntry`).
+//! The state of one producer (`ProducerStateEntry`).
 
 use headwater_base::{Offset, ProducerEpoch};
 use headwater_records::BatchHeader;
 
-/// How many batches of a producer are remembered to recognize a repeated one.
+/// Number of recent batches that are retained per producer for duplicate detection.
 pub const BATCHES_TO_RETAIN: usize = 5;
 
-/// One remembered batch.
+/// The metadata of a batch, retained for duplicate detection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchMetadata {
-    /// Sequence number of its last record.
+    /// Sequence number of the batch's last record.
     pub last_sequence: i32,
-    /// Offset of its last record.
+    /// Offset of the batch's last record.
     pub last_offset: Offset,
     /// Last offset minus first offset.
     pub offset_delta: i32,
-    /// Its largest timestamp, in milliseconds.
+    /// The batch's largest timestamp, in milliseconds.
     pub timestamp: i64,
 }
 
 impl BatchMetadata {
-    /// What is remembered of a batch.
+    /// Extracts the metadata from a batch header.
     #[must_use]
     pub fn of(batch: &BatchHeader) -> BatchMetadata {
         BatchMetadata {
@@ -31,18 +31,18 @@ impl BatchMetadata {
         }
     }
 
-    /// Offset of its first record.
+    /// Offset of the batch's first record.
     #[must_use]
     pub fn first_offset(&self) -> Offset {
         Offset(self.last_offset.0 - i64::from(self.offset_delta))
     }
 
-    /// Sequence number of its first record; counts down from 0 to 2³¹−1.
+    /// Sequence number of the batch's first record, allowing for the wraparound from 2³¹−1 to 0.
     #[must_use]
     pub fn first_sequence(&self) -> i32 {
         let first = self.last_sequence.wrapping_sub(self.offset_delta);
         if self.last_sequence < self.offset_delta {
-            // Wraps in the space of 2³¹ numbers, not of 2³².
+            // Sequence numbers wrap modulo 2³¹, not 2³².
             i32::MAX.wrapping_sub(self.offset_delta.wrapping_sub(self.last_sequence)).wrapping_add(1)
         } else {
             first
@@ -57,13 +57,13 @@ pub struct ProducerEntry {
     pub epoch: ProducerEpoch,
     /// Epoch of the transaction coordinator that wrote the last marker; −1 when there was none.
     pub coordinator_epoch: i32,
-    /// Timestamp of its last batch or marker, in milliseconds.
+    /// Timestamp of the producer's last batch or marker, in milliseconds.
     pub last_timestamp: i64,
-    /// Where its open transaction began.
+    /// First offset of the producer's open transaction.
     pub transaction_first_offset: Option<Offset>,
     pub(super) batches: [BatchMetadata; BATCHES_TO_RETAIN],
     pub(super) count: u8,
-    /// False after a snapshot: it keeps only the last batch, and the log may have others.
+    /// False if loaded from a snapshot, which holds only the last batch; the log may have earlier ones.
     pub(super) complete: bool,
 }
 
@@ -85,13 +85,13 @@ impl Default for ProducerEntry {
 }
 
 impl ProducerEntry {
-    /// The remembered batches of the current epoch, oldest first.
+    /// The retained batches of the current epoch, oldest first.
     #[must_use]
     pub fn batches(&self) -> &[BatchMetadata] {
         &self.batches[..usize::from(self.count)]
     }
 
-    /// The newest remembered batch.
+    /// The producer's most recent batch.
     #[must_use]
     pub fn last_batch(&self) -> Option<&BatchMetadata> {
         self.batches().last()
@@ -103,7 +103,7 @@ impl ProducerEntry {
         self.last_batch().map_or(-1, |batch| batch.last_sequence)
     }
 
-    /// Takes a new epoch, which forgets the batches of the old one.
+    /// Sets the producer epoch. A change discards the batches of the old epoch.
     pub(super) fn set_epoch(&mut self, epoch: ProducerEpoch) {
         if self.epoch != epoch {
             self.epoch = epoch;
@@ -112,18 +112,18 @@ impl ProducerEntry {
         }
     }
 
-    /// Says that the log may have batches of the current epoch that are not remembered.
+    /// Records that the log may have batches of the current epoch that this entry lacks.
     pub(super) fn set_incomplete(&mut self) {
         self.complete = false;
     }
 
-    /// Whether all that can be remembered is.
+    /// Whether the entry holds all recent batches needed for duplicate detection.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.complete || usize::from(self.count) == BATCHES_TO_RETAIN
     }
 
-    /// Adds batches, oldest first, that lie before the remembered ones.
+    /// Adds batches, oldest first, that precede the retained ones.
     pub(super) fn complete(&mut self, before: &[BatchMetadata]) {
         self.complete = true;
         let room = BATCHES_TO_RETAIN - usize::from(self.count);
@@ -133,7 +133,7 @@ impl ProducerEntry {
         self.count += before.len() as u8;
     }
 
-    /// Remembers a batch of an epoch.
+    /// Adds a batch, and evicts the oldest one if the entry is full.
     pub(super) fn add_batch(&mut self, epoch: ProducerEpoch, batch: BatchMetadata) {
         self.set_epoch(epoch);
         if usize::from(self.count) == BATCHES_TO_RETAIN {
@@ -145,7 +145,7 @@ impl ProducerEntry {
         self.last_timestamp = batch.timestamp;
     }
 
-    /// The remembered batch that has exactly the sequence numbers of `batch`, if its epoch is the current one.
+    /// The retained batch with exactly the sequence numbers of `batch`, if `batch` has the current epoch.
     #[must_use]
     pub fn find_duplicate(&self, batch: &BatchHeader) -> Option<BatchMetadata> {
         if batch.producer_epoch != self.epoch {
@@ -156,7 +156,7 @@ impl ProducerEntry {
         self.batches().iter().find(same).copied()
     }
 
-    /// Whether it has been silent for so long that it is forgotten; never with an open transaction.
+    /// Whether the producer has been idle for `expiration_ms`. A producer with an open transaction never expires.
     #[must_use]
     pub fn is_expired(&self, now_ms: i64, expiration_ms: i64) -> bool {
         self.transaction_first_offset.is_none() && now_ms.saturating_sub(self.last_timestamp) >= expiration_ms

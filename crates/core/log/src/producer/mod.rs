@@ -1,4 +1,4 @@
-//! What a log remembers of its producers: sequences, epochs, open transactions (`ProducerStateManager`).
+//! A log's producer state: sequences, epochs and open transactions (`ProducerStateManager`).
 
 pub mod check;
 pub mod entry;
@@ -27,7 +27,7 @@ pub struct ProducerState {
     snapshot_offset: Offset,
 }
 
-/// What an append would change in the state, if it is made.
+/// The changes to the producer state that are applied if an append succeeds.
 #[derive(Debug, Default)]
 pub(crate) struct Update {
     /// The new states. One append has batches of few producers, most often of one.
@@ -37,7 +37,7 @@ pub(crate) struct Update {
 }
 
 impl ProducerState {
-    /// A state that begins at `offset` with nothing known.
+    /// An empty producer state at `offset`.
     #[must_use]
     pub fn starting_at(offset: Offset) -> ProducerState {
         ProducerState { map_end_offset: offset, snapshot_offset: offset, ..ProducerState::default() }
@@ -72,12 +72,12 @@ impl ProducerState {
         self.map_end_offset
     }
 
-    /// Whether there is something that no snapshot holds.
+    /// Whether the state has advanced since the last snapshot.
     pub(crate) fn needs_snapshot(&self) -> bool {
         self.map_end_offset > self.snapshot_offset
     }
 
-    /// Where the open transactions began, and whose they are; the oldest first.
+    /// The first offset and producer ID of each open transaction, oldest first.
     pub fn open_transactions(&self) -> impl ExactSizeIterator<Item = (Offset, ProducerId)> {
         self.ongoing.iter().map(|(first, id)| (*first, *id))
     }
@@ -99,7 +99,7 @@ impl ProducerState {
         }
     }
 
-    /// Forgets the ended transactions whose markers lie below the high watermark.
+    /// Drops the completed transactions whose markers are below the high watermark.
     pub fn on_high_watermark(&mut self, high_watermark: Offset) {
         if !self.unreplicated.is_empty() {
             self.unreplicated.retain(|_, marker| *marker >= high_watermark);
@@ -130,7 +130,7 @@ impl ProducerState {
         };
         let pending = &mut update.pending[slot];
         if batch.is_control() {
-            // A control batch that compaction has emptied says nothing any more.
+            // A control batch that compaction has emptied has no marker and is ignored.
             if let Some(marker) = marker
                 && let Some(completed) = pending.append_marker(batch, marker, transaction_version)?
             {
@@ -142,8 +142,7 @@ impl ProducerState {
         Ok(())
     }
 
-    /// Takes over what an append has changed, and gives the aborted transactions with their last stable offsets, which
-    /// belong into the transaction index.
+    /// Applies the changes of an append. Returns the aborted transactions with their last stable offsets, for the transaction index.
     pub(crate) fn commit(&mut self, update: Update, next_offset: Offset) -> Vec<AbortedTransaction> {
         for pending in update.pending {
             self.producers.insert(pending.producer_id, pending.entry);
@@ -170,7 +169,7 @@ impl ProducerState {
     }
 
     fn last_stable_offset_after(&self, completed: &CompletedTransaction) -> Offset {
-        // A follower appends many batches at once: transactions that begin behind the marker are among the open ones then.
+        // A follower appends many batches at once, so the open transactions can include some that start after this marker.
         let mut before = self.ongoing.range(..completed.last_offset).map(|(first, _)| *first);
         before.find(|first| *first != completed.first_offset).unwrap_or(completed.last_offset + 1)
     }
@@ -208,19 +207,19 @@ impl ProducerState {
             && recent.all(|(id, entry)| self.get(id).and_then(last_offset) == last_offset(entry))
     }
 
-    /// Adds batches that were looked up in the log, oldest first, to what is remembered of a producer.
+    /// Adds earlier batches that were looked up in the log, oldest first, to a producer's entry.
     pub(crate) fn complete(&mut self, id: ProducerId, before: &[BatchMetadata]) -> Option<&ProducerEntry> {
         let entry = self.producers.get_mut(&id)?;
         entry.complete(before);
         Some(entry)
     }
 
-    /// Forgets producers that were silent for `expiration_ms`.
+    /// Removes producers that have been idle for `expiration_ms`.
     pub fn remove_expired(&mut self, now_ms: i64, expiration_ms: i64) {
         self.producers.retain(|_, entry| !entry.is_expired(now_ms, expiration_ms));
     }
 
-    /// The bytes of a snapshot of the state as it is; it belongs to [`ProducerState::map_end_offset`].
+    /// Encodes a snapshot of the state, which is valid at [`ProducerState::map_end_offset`].
     #[must_use]
     pub fn snapshot(&self) -> Vec<u8> {
         snapshot::encode(self.iter())
@@ -230,7 +229,7 @@ impl ProducerState {
         self.snapshot_offset = self.map_end_offset;
     }
 
-    /// A state as a snapshot at `offset` has it, without the producers that have expired since.
+    /// Builds the state from a snapshot at `offset`, omitting producers that have expired since.
     #[must_use]
     pub fn from_snapshot(
         offset: Offset,
@@ -251,13 +250,13 @@ impl ProducerState {
         state
     }
 
-    /// The log now begins at `offset`.
+    /// Updates the state for a new log start offset.
     pub(crate) fn on_log_start_offset(&mut self, offset: Offset) {
         self.unreplicated.retain(|_, marker| *marker >= offset);
         self.map_end_offset = self.map_end_offset.max(offset);
     }
 
-    /// The timestamp of the producer with the oldest open transaction, −1 without one: tells hanging transactions.
+    /// The last timestamp of the producer with the oldest open transaction, or −1. Used to detect hanging transactions.
     #[must_use]
     pub fn oldest_transaction_timestamp(&self) -> i64 {
         let id = self.ongoing.values().next();
@@ -268,11 +267,11 @@ impl ProducerState {
 /// An aborted transaction, as the transaction index keeps it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AbortedTransaction {
-    /// Who.
+    /// The producer of the transaction.
     pub producer_id: ProducerId,
-    /// Its first record.
+    /// Offset of the transaction's first record.
     pub first_offset: Offset,
-    /// Its marker.
+    /// Offset of the abort marker.
     pub last_offset: Offset,
     /// The last stable offset when the marker was written.
     pub last_stable_offset: Offset,

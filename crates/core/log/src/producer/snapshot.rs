@@ -14,15 +14,15 @@ const ENTRY_SIZE: usize = 46;
 /// Why a snapshot cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SnapshotError {
-    /// Fewer bytes than its fields need, or more.
+    /// The file's length does not match its entries.
     Length(usize),
-    /// Another version than 1.
+    /// The version is not 1.
     Version(i16),
-    /// The checksum does not fit.
+    /// The checksum does not match.
     Crc {
-        /// What the file says.
+        /// The checksum stored in the file.
         stored: u32,
-        /// What its bytes give.
+        /// The checksum computed from the entries.
         computed: u32,
     },
 }
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn there_and_back_and_d11_garbage() {
+    fn round_trip_and_d11_garbage() {
         let mut some = ProducerEntry { coordinator_epoch: 4, ..ProducerEntry::default() };
         let batch =
             BatchMetadata { last_sequence: 9, last_offset: Offset(99), offset_delta: 9, timestamp: 1_000 };

@@ -1,12 +1,11 @@
-//! Room behind the end of the active segment, for the appends to come.
+//! Preallocation of space after the end of the active segment.
 //!
-//! | made ready | for whom | what a reader of the file sees |
-//! |---|---|---|
-//! | blocks and length | topics with `preallocate` | zeros behind the records |
-//! | written zeros | logs with small syncs, which then find only contents to write | the same |
-//! | blocks alone | all others: neither they nor the write-back then wait until the file system has found some | nothing |
+//! | method | used for | visible in the file |
+//! | allocate blocks and extend the length | topics with `preallocate` | zeros after the records |
+//! | write zeros | logs with small syncs, which then write no metadata | the same |
+//! | reserve blocks only | all other logs, so that appends and writeback do not wait for block allocation | nothing |
 //!
-//! All of it is given back when the segment is sealed; blocks alone also when the log comes to rest, and after a crash.
+//! All unused space is released when the segment is sealed. Reserved blocks are also released when the log is idle, and after a crash.
 
 use std::io::{self, IoSlice};
 use std::sync::Arc;
@@ -16,36 +15,36 @@ use crate::disk::DiskFile;
 use crate::error::LogError;
 use crate::names::FileKind;
 
-/// What an append does for those that follow.
+/// The preallocation settings of an append.
 #[derive(Clone, Copy)]
 pub(crate) struct Ahead {
-    /// Blocks and length are made ready in steps of so many bytes; 0 for none.
+    /// Step size in bytes for allocating blocks and extending the file; 0 disables it.
     pub(crate) preallocate: u64,
-    /// Zeros are written ahead in steps of up to so many bytes; 0 for none.
+    /// Maximum step size in bytes for writing zeros ahead; 0 disables it.
     pub(crate) zeros: u64,
-    /// Blocks alone are made ready in steps of up to so many bytes; 0 for none.
+    /// Maximum step size in bytes for reserving blocks; 0 disables it.
     pub(crate) reserve: u64,
-    /// Nothing is made ready from here on, but by `preallocate`.
+    /// The file position beyond which only `preallocate` allocates space.
     pub(crate) limit: u64,
 }
 
 impl Ahead {
-    /// Nothing is done.
+    /// No preallocation.
     pub(crate) const NOTHING: Ahead = Ahead { preallocate: 0, zeros: 0, reserve: 0, limit: 0 };
 }
 
-/// The fewest zeros that are written ahead.
+/// Minimum number of zero bytes that are written ahead.
 const LEAST_HEADROOM: u64 = 32 << 10;
-/// The least that is reserved.
+/// Minimum size of a block reservation, in bytes.
 const LEAST_RESERVED: u64 = 1 << 20;
-/// Of what is free on the disk, a log reserves one of so many shares at most.
+/// A log reserves at most the free disk space divided by this number.
 const SHARES: u64 = 1024;
 const PAGE: u64 = 4 << 10;
 static ZEROS: [u8; 16 << 10] = [0; 16 << 10];
 
 impl Segment {
-    /// Sees to room behind `end`, where an append that begins at `position` will end. On failure the second value says
-    /// whether the file could not be cut back.
+    /// Preallocates space after an append that spans `position..end`. On failure, the flag is true if the file could not be truncated
+    /// back.
     pub(super) fn make_room(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -70,13 +69,13 @@ impl Segment {
         if made.is_ok() {
             return Ok(());
         }
-        // The records may have room where this had none. Not tried again: a full disk would be asked at every append.
+        // The records may still fit even though the preallocation did not. Disable it, or every append would retry on a full disk.
         state.no_headroom = true;
         (state.allocated, state.reserved) = (position, 0);
         file.truncate(position).map_err(|source| (self.failed(FileKind::Log)(source), true))
     }
 
-    /// Reserves half as much as there is, and little of what the disk has left: a thousand logs may do so at once.
+    /// Reserves half the segment's current size, capped at a small share of the free space: a thousand logs may reserve at once.
     fn reserve(&self, file: &Arc<dyn DiskFile>, state: &mut State, end: u64, ahead: Ahead) -> io::Result<()> {
         let least = LEAST_RESERVED.min(ahead.reserve).max(1);
         let step = (end / 2).min(ahead.reserve);
@@ -88,15 +87,14 @@ impl Segment {
         if share >= least {
             file.reserve(wanted)?;
         }
-        // Also where it was not: asked again after as many bytes.
+        // Advance even if nothing was reserved, so that the free space is checked again only after this many bytes.
         state.reserved = wanted;
         Ok(())
     }
 }
 
 impl State {
-    /// As many zeros as there are records already: a log that gets a few takes little, and no byte is written more than
-    /// twice.
+    /// Writes as many zeros ahead as the segment has data, so that a small log uses little space. No byte is written more than twice.
     fn write_zeros(
         &mut self,
         file: &Arc<dyn DiskFile>,
@@ -113,8 +111,7 @@ impl State {
         Ok(())
     }
 
-    /// Gives back the blocks behind the end of the file. If the disk refuses, others miss them until the segment is
-    /// deleted; the records miss nothing.
+    /// Releases the blocks reserved past the end of the file. A failure only wastes space until the segment is deleted.
     pub(super) fn give_back(&mut self) {
         if let Some(file) = &self.log
             && self.reserved > self.allocated
@@ -124,7 +121,7 @@ impl State {
         self.reserved = 0;
     }
 
-    /// The same for a file that a process which is no more may have reserved blocks for; not for those too short for it.
+    /// Releases blocks that a previous process may have reserved. Skips files too short to have had a reservation.
     pub(super) fn give_back_unknown(&mut self) {
         if self.allocated >= 2 * LEAST_RESERVED {
             self.reserved = u64::MAX;

@@ -16,8 +16,8 @@ use crate::names::FileKind;
 use crate::producer::AbortedTransaction;
 
 impl Segment {
-    /// Writes `bytes`, which are the batches `headers`, behind what is there. On failure nothing has changed, except
-    /// that the file may have to be cut back, which was tried: the second value says whether that failed too.
+    /// Appends `bytes`, the batches described by `headers`. A failed write is rolled back by truncating the file; the error's flag is
+    /// true if that failed too.
     pub(crate) fn append(
         &self,
         bytes: &[u8],
@@ -34,7 +34,7 @@ impl Segment {
             self.make_room(&file, &mut state, position, end, ahead)?;
         }
         if let Err(source) = file.write_at(bytes, position) {
-            // What was cut must not come back between later bytes, so the cut is made durable.
+            // Sync the truncation, so that the discarded bytes cannot reappear among later writes after a power loss.
             let cut = file.truncate(position).and_then(|()| file.sync_data());
             (state.allocated, state.reserved) = (position, 0);
             return Err((self.failed(FileKind::Log)(source), cut.is_err()));
@@ -55,7 +55,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Takes a batch that lies in the file into the indexes.
+    /// Updates the indexes for a batch that has been written to the file.
     pub(super) fn note(&self, state: &mut State, located: Located) {
         let header = &located.header;
         let max = state.max_timestamp.get_or_insert(TimestampOffset { timestamp: -1, offset: self.base });
@@ -114,8 +114,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Takes aborted transactions into the index. One that cannot be written now waits in memory, like other entries. False
-    /// when the index is missing or damaged, as for [`Segment::aborted`]: a new one with these alone would deny the others.
+    /// Adds aborted transactions to the index; entries that cannot be written now stay buffered. Returns false if the index is missing
+    /// or corrupt (see [`Segment::aborted`]), because a new index with only these entries would hide earlier aborts.
     pub(crate) fn add_aborted(&self, entries: &[AbortedTransaction]) -> Result<bool, LogError> {
         let mut state = self.lock();
         if !self.knows_aborted(&mut state, ReadMode::MayWait)? {
@@ -126,7 +126,7 @@ impl Segment {
         Ok(true)
     }
 
-    /// Whether the segment cannot take `size` more bytes up to `last_offset`, by offsets and index sizes.
+    /// Whether an index is full, or `last_offset` is too far from the base offset to be indexed.
     pub(crate) fn is_full(&self, last_offset: Offset, max_index_bytes: u32) -> Result<bool, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
@@ -136,8 +136,7 @@ impl Segment {
         Ok(full || last_offset - self.base > i64::from(i32::MAX))
     }
 
-    /// Writes everything that waits in memory, so that the files are complete and Kafka finds nothing missing. True when
-    /// a file has changed.
+    /// Flushes all buffered state, so that the segment's files are complete and valid for Kafka. Returns whether a file changed.
     pub(crate) fn seal(&self) -> Result<bool, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
@@ -160,14 +159,14 @@ impl Segment {
         Ok(padded || waiting)
     }
 
-    /// The file of the transaction index. One that exists says that there are no other aborted transactions; one that
-    /// is missing says nothing.
+    /// Opens or creates the transaction index. An existing file lists all aborted transactions; a missing file means that they are
+    /// unknown.
     fn transaction_index(&self) -> Result<Arc<dyn DiskFile>, LogError> {
         let path = self.path(FileKind::TransactionIndex);
         self.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))
     }
 
-    /// The same; one that is missing is made only where it is known what belongs into it.
+    /// Opens the transaction index. A missing file is created only if the aborted transactions are known.
     fn known_transaction_index(&self, state: &State) -> Result<Option<Arc<dyn DiskFile>>, LogError> {
         if state.aborted.is_some() {
             return self.transaction_index().map(Some);
@@ -179,8 +178,8 @@ impl Segment {
         }
     }
 
-    /// The files of the segment, for a sync of all of it. The handles of the indexes are given back: many thousands of
-    /// logs are checkpointed in turn, and each would keep three. That of the batches comes first.
+    /// All files of the segment for a sync, the `.log` first. The segment drops its index handles, because thousands of logs are
+    /// checkpointed in turn and each would keep three open.
     pub(crate) fn files(&self) -> Result<Vec<Arc<dyn DiskFile>>, LogError> {
         let mut state = self.lock();
         let was_open = state.log.is_some();

@@ -1,4 +1,4 @@
-//! What the manifest says about one segment, and a segment that lacks its last batches.
+//! Checks a segment against its manifest entry, and handles a segment whose last batches are missing.
 
 use std::ops::Range;
 
@@ -52,7 +52,7 @@ impl State {
 }
 
 impl Segment {
-    /// Has the indexes compared with `entry` when they are read.
+    /// Sets the manifest entry against which the indexes are checked when they are read.
     pub(crate) fn expect(&self, entry: &Entry, recovered_from: Option<Offset>) {
         let mut state = self.lock();
         let max_timestamp = Some(entry.max_timestamp);

@@ -37,7 +37,7 @@ pub enum Verification {
     Full,
 }
 
-/// What a read has to know about the state of a segment's bytes.
+/// The known damage and the recently appended range of a segment, which decide what a read verifies.
 pub(crate) struct Integrity {
     /// The first known damage that the read would reach.
     pub(crate) damage: Option<Damage>,
@@ -85,7 +85,7 @@ impl Segment {
         self.lock().set_damage(damage);
     }
 
-    /// Has the indexes rebuilt at their next use.
+    /// Marks the indexes to be rebuilt at their next use.
     pub(crate) fn distrust_indexes(&self) {
         self.lock().distrust_indexes();
     }

@@ -1,4 +1,4 @@
-//! From offsets to batches.
+//! Looks up batches in a segment by offset.
 
 use headwater_base::Offset;
 use headwater_records::BatchHeader;
@@ -10,12 +10,12 @@ use crate::error::LogError;
 use crate::index::offset::OffsetEntry;
 use crate::names::FileKind;
 
-/// What a walk calls: with a header, and a way to the whole batch.
+/// The callback of a segment scan. It receives each batch header and a function that reads the whole batch.
 pub(crate) type See<'a> =
     &'a mut dyn FnMut(&BatchHeader, &mut dyn FnMut() -> Result<Vec<u8>, LogError>) -> Result<(), LogError>;
 
 impl Segment {
-    /// The batch that holds `target`, or the first behind it; `None` when none begins before byte `end`.
+    /// The batch that contains `target`, or else the next one. `None` if no such batch starts before byte `end`.
     pub(crate) fn locate(
         &self,
         target: Offset,
@@ -60,7 +60,7 @@ impl Segment {
         }
     }
 
-    /// The batch of `target` by index and walk. The outer `None`: the index does not fit the batches.
+    /// Finds the batch for `target` by index lookup and scan. The outer `None` means that the index does not match the batches.
     #[allow(clippy::option_option)]
     fn search(
         &self,
@@ -115,10 +115,10 @@ impl Segment {
         floor().map_err(self.failed(FileKind::Index))
     }
 
-    /// The largest position up to `limit` at which a batch is known to end. One ends at `start`.
+    /// The largest known batch boundary up to position `limit`. `start` must be a batch boundary.
     ///
-    /// Between two entries of the index the last of them counts, which is little less than what would fit; where there is
-    /// none behind `start`, the headers are walked.
+    /// Uses the last offset index entry within the limit, which may be slightly less than would fit. If there is no entry after
+    /// `start`, scans the batch headers.
     pub(crate) fn aligned_end(&self, start: u64, limit: u64, mode: ReadMode) -> Result<u64, LogError> {
         let (file, indexed) = {
             let mut state = self.lock();
@@ -136,7 +136,7 @@ impl Segment {
         Ok(scan.position())
     }
 
-    /// Where the last batch begins, up to `limit`, that the index knows.
+    /// The position of the last indexed batch that starts at or before `limit`.
     fn last_indexed(&self, state: &mut State, limit: u64, mode: ReadMode) -> Result<Option<u64>, LogError> {
         self.load_tail(state, mode)?;
         let Some(offsets) = &mut state.offsets else { return Ok(None) };
@@ -168,7 +168,7 @@ impl Segment {
         let mode = ReadMode::MayWait;
         self.load_tail(&mut state, mode)?;
         if state.recent.is_empty() && end > 0 && !self.walk_tail(&mut state, mode)? {
-            // Closed since its indexes were loaded, and they do not fit any more.
+            // The segment was closed after its indexes were loaded, and they no longer match the batches.
             self.rebuild_indexes(&mut state, mode)?;
         }
         Ok(state.recent.back().map_or(self.base, |last| last.header.next_offset())).inspect(|_| {
@@ -178,7 +178,7 @@ impl Segment {
         })
     }
 
-    /// Calls `see` for every batch that ends behind `from`, with a way to its bytes.
+    /// Calls `see` for each batch from offset `from` on, with a function that reads the batch's bytes.
     pub(crate) fn walk(&self, from: Offset, see: See<'_>) -> Result<(), LogError> {
         let start = if from <= self.base {
             0

@@ -1,7 +1,7 @@
 //! One segment: a `.log` file and its indexes.
 //!
-//! A segment is shared between the log, which appends to the newest one, and readers, which may look batches up without
-//! holding the log. Files are opened at first use and given back by [`Segment::close`].
+//! A segment is shared between the log, which appends to the newest one, and readers, which may look up batches without the log's lock.
+//! Files are opened at first use and closed by [`Segment::close`].
 
 mod ahead;
 mod append;
@@ -39,14 +39,13 @@ pub(crate) use scan::Located;
 /// A timestamp and the offset that has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimestampOffset {
-    /// Milliseconds.
+    /// The timestamp in milliseconds.
     pub timestamp: i64,
     /// The offset.
     pub offset: Offset,
 }
 
-/// How many of the newest batches a segment remembers, so that readers at the end need not search; and of those that lie
-/// where one looked last.
+/// Number of batch positions that are cached at the segment's end, so that tail reads need no search, and at the last lookup.
 const RECENT_BATCHES: usize = 32;
 
 pub(crate) struct Segment {
@@ -54,7 +53,7 @@ pub(crate) struct Segment {
     dir: Arc<str>,
     base: Offset,
     index_interval_bytes: u32,
-    /// What its files' names end in; see `replace.rs`.
+    /// The [`Stage`], which determines the suffix of the file names; see `replace.rs`.
     stage: AtomicU8,
     state: Mutex<State>,
 }
@@ -62,19 +61,19 @@ pub(crate) struct Segment {
 #[derive(Default)]
 pub(crate) struct State {
     log: Option<Arc<dyn DiskFile>>,
-    /// Bytes of valid batches; the file may be longer when space is preallocated. `None` until the file was asked.
+    /// Size of the valid batches; a preallocated file may be longer. `None` until the file's length has been read.
     size: Option<u64>,
     /// Bytes that the file is known to have.
     allocated: u64,
-    /// Blocks are reserved up to here; less than `allocated` when there are none behind the file's end.
+    /// End of the reserved blocks; less than `allocated` if none are reserved past the end of the file.
     reserved: u64,
-    /// Room ahead could not be had once.
+    /// Writing zeros ahead or reserving blocks failed once, and is not retried.
     no_headroom: bool,
     offsets: Option<IndexFile<OffsetEntry>>,
     times: Option<IndexFile<TimeEntry>>,
     /// Aborted transactions, once read.
     aborted: Option<Vec<AbortedTransaction>>,
-    /// How many of them the file has.
+    /// Number of aborted transactions that have been written to the index file.
     aborted_stored: usize,
     /// Largest timestamp so far and the last offset of its batch, once known.
     max_timestamp: Option<TimestampOffset>,
@@ -83,9 +82,9 @@ pub(crate) struct State {
     /// The largest timestamp of the first batch, once known.
     first_timestamp: Option<i64>,
     recent: VecDeque<Located>,
-    /// Batches that lie one behind the other where a reader last looked: he will want the next.
+    /// Consecutive batches at the last lookup, cached because a reader usually fetches the next ones.
     seen: Vec<Located>,
-    /// What the index files must contain when they are read.
+    /// The manifest's values, against which the index files are checked when they are read.
     expected: expected::Expected,
     /// Ranges that failed verification, in file order.
     damage: Vec<Damage>,
@@ -95,7 +94,7 @@ pub(crate) struct State {
     is_own: bool,
     /// Where the bytes start that were appended since the file was opened; `None` once the segment is closed.
     fresh_from: Option<u64>,
-    /// The names of its files belong to others, or will: nothing is opened any more.
+    /// The segment was removed or replaced. Its file names may be reused, so it must not open them again.
     retired: bool,
 }
 
@@ -110,7 +109,7 @@ impl Segment {
         Segment { disk, dir, base, index_interval_bytes, stage, state: Mutex::default() }
     }
 
-    /// A new, empty segment with its `.log` file. One that is made beside the log is [`Stage::Cleaned`].
+    /// Creates an empty segment and its `.log` file. Compaction creates its output with [`Stage::Cleaned`].
     pub(crate) fn create(
         disk: Arc<dyn Disk>,
         dir: Arc<str>,
@@ -125,7 +124,7 @@ impl Segment {
             let path = segment.path(FileKind::Log);
             let file = segment.disk.open(&path, OpenMode::Create).map_err(LogError::io(&path))?;
             if !file.is_empty().map_err(LogError::io(&path))? {
-                // Left by an attempt that failed half-way, or by a power loss: nothing refers to it.
+                // The contents are left over from a failed attempt or a power loss, and nothing refers to them.
                 file.truncate(0).map_err(LogError::io(&path))?;
             }
             state.log = Some(file);
@@ -143,7 +142,7 @@ impl Segment {
         self.base
     }
 
-    /// The path of one of its files.
+    /// The path of one of the segment's files.
     pub(crate) fn path(&self, kind: FileKind) -> String {
         format!("{}/{}{}", self.dir, file_name(self.base, kind), stage_suffix(self.stage()))
     }
@@ -181,7 +180,7 @@ impl Segment {
         Ok(file)
     }
 
-    /// Bytes of valid batches. Whoever only asks for sizes leaves no file open behind him.
+    /// Size of the valid batches. Does not leave the file open if it was closed.
     pub(crate) fn size(&self) -> Result<u64, LogError> {
         let mut state = self.lock();
         let was_open = state.log.is_some();
@@ -202,9 +201,8 @@ impl Segment {
         Ok(size)
     }
 
-    /// Gives the file handles back, and what only saves reading. Waiting index entries are written first; those that
-    /// cannot be stay in memory. Never more than one file is opened for that, after one was closed: a process that has
-    /// no handle left gets them back this way.
+    /// Closes the files and drops the read caches. Buffered index entries are flushed, or stay in memory if that fails. The flush opens
+    /// at most one file, after closing another, so this works even when the process has run out of descriptors.
     pub(crate) fn close(&self) -> Result<(), LogError> {
         let mut state = self.lock();
         state.give_back();
@@ -223,7 +221,7 @@ impl Segment {
         offsets.map_err(self.failed(FileKind::Index))
     }
 
-    /// Gives back the files that `work` opens: a log may have more segments than files may be open.
+    /// Runs `work`, then closes the segment unless it was already open: the number of segments may exceed the open file limit.
     pub(crate) fn for_a_moment<T>(&self, work: impl FnOnce() -> Result<T, LogError>) -> Result<T, LogError> {
         let was_open = self.is_open();
         let done = work()?;
@@ -233,12 +231,12 @@ impl Segment {
         Ok(done)
     }
 
-    /// Whether its `.log` file is open.
+    /// Whether the segment's `.log` file is open.
     pub(crate) fn is_at_hand(&self) -> bool {
         self.lock().log.is_some()
     }
 
-    /// Whether any of its files is open.
+    /// Whether any of the segment's files is open.
     pub(crate) fn is_open(&self) -> bool {
         let state = self.lock();
         state.log.is_some()

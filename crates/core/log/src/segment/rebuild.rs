@@ -1,4 +1,4 @@
-//! Loading a segment's indexes, and building them again when they are missing or cannot be right.
+//! Loads a segment's indexes, and rebuilds them if they are missing or invalid.
 
 use std::collections::VecDeque;
 use std::io;
@@ -15,11 +15,11 @@ use crate::index::{IndexFile, transaction};
 use crate::names::FileKind;
 use crate::producer::AbortedTransaction;
 
-/// A transaction index longer than this is taken for garbage.
+/// A transaction index larger than this is treated as corrupt.
 const MAX_TRANSACTION_INDEX: u64 = 1 << 30;
 
 impl Segment {
-    /// Loads the indexes and what follows from the last batches, if that has not been done.
+    /// Loads the indexes and the state derived from the last batches, unless they are already loaded.
     pub(super) fn load_tail(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
         if state.offsets.is_some() && state.times.is_some() && state.max_timestamp.is_some() {
             return Ok(());
@@ -35,7 +35,7 @@ impl Segment {
         }
     }
 
-    /// Whether the indexes are there and say what the last batches say.
+    /// Loads the indexes, and returns whether they exist and match the last batches.
     fn load_what_fits(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         Ok(!state.indexes_outdated
             && self.load_indexes(state, mode)?
@@ -44,7 +44,7 @@ impl Segment {
             && self.last_time_fits(state, mode)?)
     }
 
-    /// Whether the last entry of the time index says what its batch says.
+    /// Whether the last time index entry matches its batch.
     fn last_time_fits(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         let Some(entry) = state.times.as_ref().and_then(IndexFile::last) else { return Ok(true) };
         let size = self.valid_size(state)?;
@@ -53,7 +53,7 @@ impl Segment {
         Ok(located.is_some_and(|located| located.header.max_timestamp == entry.timestamp))
     }
 
-    /// Opens both index files; false when one is missing or cannot be right.
+    /// Opens the offset and time indexes. Returns false if one is missing or invalid.
     fn load_indexes(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         let size = self.valid_size(state)?;
         let offsets = IndexFile::<OffsetEntry>::load(self.disk.clone(), self.path(FileKind::Index), mode);
@@ -67,7 +67,7 @@ impl Segment {
         Ok(sane)
     }
 
-    /// Walks from the last index entry to the end; false when the entry does not fit the batches there.
+    /// Scans from the last index entry to the end of the segment. Returns false if the entry does not match the batches.
     pub(super) fn walk_tail(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         let size = self.valid_size(state)?;
         let last = state.offsets.as_ref().and_then(IndexFile::last);
@@ -92,7 +92,7 @@ impl Segment {
             };
             let header = &located.header;
             let fits = match entry.take() {
-                // With the entry of this batch the time index got the largest timestamp up to it.
+                // When this batch was indexed, the time index received the largest timestamp up to and including it.
                 Some(entry) => {
                     header.last_offset() == self.base + i64::from(entry.relative_offset)
                         && header.max_timestamp <= max.timestamp
@@ -111,7 +111,7 @@ impl Segment {
             }
             recent.push_back(located);
         }
-        // The time index must not speak of offsets that are not there.
+        // The time index must not refer to offsets beyond the last batch.
         if max.offset >= expected && max.timestamp >= 0 {
             return Ok(false);
         }
@@ -121,7 +121,7 @@ impl Segment {
         Ok(true)
     }
 
-    /// Builds both indexes from the batches. Half an index is none: it would hide the batches behind it.
+    /// Rebuilds the offset and time indexes. A partial index is discarded on failure, because it would hide the later batches.
     pub(super) fn rebuild_indexes(&self, state: &mut State, mode: ReadMode) -> Result<(), LogError> {
         self.build_indexes(state, mode).inspect_err(|_| state.forget_indexes())?;
         state.indexes_outdated = false;
@@ -143,8 +143,8 @@ impl Segment {
         Ok(())
     }
 
-    /// The aborted transactions of the segment, read at first use. A file that cannot be right is an error of kind
-    /// `InvalidData`, which the log answers by building the index again.
+    /// The segment's aborted transactions, read at first use. An invalid file fails with `InvalidData`, which makes the log rebuild the
+    /// index.
     pub(super) fn load_aborted<'a>(
         &self,
         state: &'a mut State,
@@ -195,7 +195,7 @@ impl Segment {
         Ok(Some(false))
     }
 
-    /// Whether the transaction index is there and can be right.
+    /// Whether the transaction index exists and is valid.
     pub(super) fn knows_aborted(&self, state: &mut State, mode: ReadMode) -> Result<bool, LogError> {
         if state.aborted.is_some() {
             return Ok(true);
@@ -212,8 +212,8 @@ impl Segment {
         }
     }
 
-    /// The aborted transactions of the segment; `None` when the index cannot be right or is missing: then nobody knows
-    /// whether there are some. (Kafka writes no file where there are none; it is written once they were looked for.)
+    /// The segment's aborted transactions; `None` if they are unknown because the index is invalid or missing. Kafka writes no index
+    /// for a segment without aborts; this log writes one after scanning the segment.
     pub(crate) fn aborted(&self) -> Result<Option<Vec<AbortedTransaction>>, LogError> {
         let mut state = self.lock();
         if !self.knows_aborted(&mut state, ReadMode::MayWait)? {
@@ -222,7 +222,7 @@ impl Segment {
         self.load_aborted(&mut state, ReadMode::MayWait).map(|aborted| Some(aborted.clone()))
     }
 
-    /// Replaces the transaction index, durably: an entry that was taken back must not come back.
+    /// Replaces the transaction index durably, so that a removed entry cannot reappear.
     pub(crate) fn set_aborted(&self, entries: Vec<AbortedTransaction>) -> Result<(), LogError> {
         let mut state = self.lock();
         self.check_retired(&state)?;
@@ -239,7 +239,7 @@ impl Segment {
     }
 }
 
-/// Whether the entries of both indexes grow, and lie within a file of `size` bytes.
+/// Whether the entries of both indexes are ascending and point into a file of `size` bytes.
 pub(super) fn are_sane(
     offsets: &mut IndexFile<OffsetEntry>,
     times: &mut IndexFile<TimeEntry>,
@@ -258,7 +258,7 @@ pub(super) fn are_sane(
 }
 
 impl State {
-    /// The next use loads them anew.
+    /// Drops the in-memory indexes, so that the next use reloads them.
     pub(super) fn forget_indexes(&mut self) {
         self.offsets = None;
         self.times = None;

@@ -1,18 +1,17 @@
-//! Recovery of one segment after a stop that was not clean.
+//! Recovery of one segment after an unclean shutdown.
 //!
-//! The walk begins at the last index entry before the recovery point that fits the batches, and verifies checksums and
-//! offsets from there. Where it breaks there are two cases:
+//! The scan starts at the last valid index entry before the recovery point, and verifies checksums and offsets from there. An invalid
+//! batch is one of two cases:
 //!
-//! - *A torn tail:* nothing valid follows. The segment is cut there; zeros at the end of the last one stay, as room for
-//!   what comes. What is cut is set aside (`aside.rs`).
-//! - *Damage:* valid batches follow, here or in a later segment. When the machine kept running (only the process died)
-//!   no write can be missing in the middle, so this is damage, and cutting would lose what was promised: an error.
-//!   When the power may have been lost (or a sync failed), unsynced writes may be missing in the middle. They leave sectors of zeros: then
-//!   nothing behind was promised and the segment is cut; without a sector of zeros, or where one flipped bit explains all,
-//!   it is damage again.
+//! - *A torn tail:* no valid batch follows. The segment is truncated there, and the removed bytes are set aside (`aside.rs`). Trailing
+//!   zeros in the last segment stay as preallocated space.
+//! - *Damage:* valid batches follow, in this or a later segment. If only the process crashed, no write can be missing in the middle,
+//!   and truncation would lose acknowledged records, so recovery fails. After a possible power loss or a failed sync, unsynced writes
+//!   may be missing in the middle and leave zeroed sectors. No later data was then acknowledged as durable, and the segment is
+//!   truncated. Without a zeroed sector, or if one flipped bit explains the invalid batch, it is still damage.
 //!
-//! Offsets that are missing between two segments are neither: compaction leaves such gaps, and nothing says up to where it
-//! has come. Only in a log that was never compacted are they lost writes.
+//! An offset gap between two segments is neither: compaction leaves such gaps, and its progress may be unknown. Gaps count as lost
+//! writes only in a log that was never compacted.
 
 use std::io;
 use std::ops::Range;
@@ -32,34 +31,34 @@ use crate::index::offset::OffsetEntry;
 use crate::index::time::TimeEntry;
 use crate::names::FileKind;
 
-/// What recovery cut off a segment.
+/// A truncation of a segment by recovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cut {
     /// The file, relative to the log directory.
     pub file: String,
-    /// Byte position of the cut: the end of the last whole batch.
+    /// Byte position of the truncation: the end of the last complete batch.
     pub position: u64,
-    /// Bytes that were cut.
+    /// Number of bytes removed.
     pub bytes: u64,
     /// The offset after the last whole batch.
     pub end_offset: Offset,
-    /// What was found there.
+    /// Describes the invalid data at the truncation point.
     pub found: String,
-    /// Whether valid batches behind a hole that a power loss left were dropped too.
+    /// Whether valid batches were dropped too, because they followed a write lost in a power failure.
     pub beyond_hole: bool,
-    /// The disk had no room to keep what was cut, which held no valid batch.
+    /// The disk had no space to set aside the removed bytes, which contained no valid batch.
     pub no_room: bool,
 }
 
-/// What a recovery is told.
+/// The parameters of a segment's recovery.
 pub(crate) struct Task {
-    /// Everything before was synced, indexes included.
+    /// Everything below this offset was synced, including indexes.
     pub(crate) recovery_point: Offset,
     /// All records before this offset were synced, so a gap there is not a lost write.
     pub(crate) synced_to: Offset,
     /// Whether unsynced writes may be missing.
     pub(crate) power_lost: bool,
-    /// Whether compaction never took anything out; see [`crate::OpenContext::gapless`].
+    /// Whether compaction is known to have left no gaps between segments; see [`crate::OpenContext::gapless`].
     pub(crate) gapless: bool,
     /// Base offset of the next segment, if there is one.
     pub(crate) next_base: Option<Offset>,
@@ -82,23 +81,23 @@ impl Task {
     }
 }
 
-/// What a recovery found.
+/// The result of a segment's recovery.
 pub(crate) struct Recovered {
     /// The offset after the last batch.
     pub(crate) end_offset: Offset,
     pub(crate) cut: Option<Cut>,
-    /// Where what was cut is kept.
+    /// The file that preserves the truncated bytes.
     pub(crate) set_aside: Option<SetAside>,
     /// Bytes that were read and verified.
     pub(crate) scanned: u64,
-    /// Whether an index was missing or did not fit.
+    /// Whether an index was rebuilt because it was missing or did not match the batches.
     pub(crate) rebuilt: bool,
-    /// Whether segments behind must go because something between is missing.
+    /// Whether the later segments must be dropped because records before them are missing.
     pub(crate) gap: bool,
 }
 
 impl Segment {
-    /// See the module. `see` is called for every batch that was walked.
+    /// Recovers the segment as described in the module docs. Calls `see` for every scanned batch.
     pub(crate) fn recover(
         &self,
         task: &Task,
@@ -135,11 +134,11 @@ impl Segment {
         let mut set_aside = None;
         let (cut, room) = match broken {
             Some(broken) => {
-                // Space that was reserved and not used, or a length that came to the disk before its bytes. It may be a
-                // gigabyte, and zeros are told much faster than the absence of batches.
+                // The tail may be unused preallocated space, or the file length may have reached the disk before the data. It can be a
+                // gigabyte, and checking for zeros is much faster than searching for batches.
                 let padding = is_zero(&file, position, len).map_err(self.failed(FileKind::Log))?;
                 if padding && task.next_base.is_none() && !ends_inside_batch(&broken) {
-                    // Nothing was lost, and nothing can come back between the batches that will be written there.
+                    // Keep the zeros: no data was lost, and no stale bytes can reappear among later appends.
                     (None, len)
                 } else {
                     let mut cut = self.judge(&file, task, position..len, padding, end_offset, &broken)?;
@@ -159,12 +158,12 @@ impl Segment {
             cut,
             set_aside,
             scanned: position - start,
-            // The indexes of a short segment have no entries: walking it built nothing.
+            // The indexes of a short segment have no entries, so its scan does not count as a rebuild.
             rebuilt: rebuilt && state.offsets.as_ref().is_some_and(|offsets| offsets.len() > 0),
         })
     }
 
-    /// Forgets all that was known of the files. Gives the one of the batches and its length.
+    /// Resets the segment's in-memory state. Returns the `.log` file and its length.
     fn begin_anew(&self, state: &mut State) -> Result<(Arc<dyn DiskFile>, u64), LogError> {
         *state = State::default();
         let file = self.log_file(state)?;
@@ -176,8 +175,8 @@ impl Segment {
         Ok((file, len))
     }
 
-    /// The batch of the last index entry before the recovery point, with the indexes cut to it; `None` when the whole
-    /// segment has to be walked.
+    /// Returns the batch of the last index entry before the recovery point, and truncates the indexes to it. `None` if the whole
+    /// segment must be scanned.
     fn trusted_start(
         &self,
         state: &mut State,
@@ -224,7 +223,7 @@ impl Segment {
             },
             None => TimestampOffset { timestamp: -1, offset: self.base },
         };
-        // With the entry of this batch the time index got the largest timestamp up to it. One of blanks has none.
+        // The time index must cover the timestamp of every indexed batch. A zero-filled time index does not.
         if located.header.max_timestamp > max.timestamp {
             return Ok(None);
         }
@@ -234,8 +233,8 @@ impl Segment {
         Ok(Some(located))
     }
 
-    /// The base offset is not covered by the checksum. Where offsets have jumped ahead, and a later batch has the offset
-    /// that should have come, or the next segment `overlaps`, it was the jump that is damaged.
+    /// Detects a corrupt base offset, which the CRC does not cover. A forward jump in offsets is corruption if a later batch returns to
+    /// the skipped offsets, or if the next segment `overlaps`.
     fn check_jump(
         &self,
         jump: Option<(Located, Offset)>,
@@ -252,7 +251,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Tells a torn tail from damage; `padding` says that the tail is zeros.
+    /// Distinguishes a torn tail from damage. `padding` means that the tail is all zeros.
     fn judge(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -266,7 +265,7 @@ impl Segment {
         let Range { start: position, end: len } = tail;
         let follows =
             if padding { None } else { next_valid(file, position + 1, len, expected).map_err(failed())? };
-        // Of zeros nobody can say whether they were records. What they leave is a gap between segments.
+        // Trailing zeros may be padding or lost records. Lost records show only as an offset gap before the next segment.
         let may_end_here = task.is_settled() || (task.power_lost && !task.gapless);
         let complete = padding && (task.next_base == Some(expected) || may_end_here);
         let beyond_hole = follows.is_some() || (task.next_base.is_some() && !complete);
@@ -275,7 +274,7 @@ impl Segment {
             let zeros = task.power_lost
                 && !task.is_settled()
                 && has_hole(file, position..hole_end, follows.is_none(), expected).map_err(failed())?;
-            // A file that ends too early has lost the length with the bytes.
+            // A file that ends inside a batch lost its length update together with the unsynced data.
             let shortened =
                 task.power_lost && !task.is_settled() && follows.is_none() && ends_inside_batch(broken);
             if !zeros && !shortened {
@@ -297,7 +296,7 @@ impl Segment {
         })
     }
 
-    /// Keeps what is to be cut. A full disk does not stop a log for a torn write, but for valid batches.
+    /// Sets aside the bytes that will be truncated. A full disk fails recovery only if valid batches would be lost.
     fn keep(
         &self,
         file: &Arc<dyn DiskFile>,
@@ -328,7 +327,7 @@ impl Segment {
         room: u64,
     ) -> Result<(), LogError> {
         if room < state.allocated {
-            // Made durable, so that nothing of it can come back between bytes that are written there later.
+            // Sync the truncation, so that the discarded bytes cannot reappear among later writes after a power loss.
             file.truncate(room).and_then(|()| file.sync_data()).map_err(self.failed(FileKind::Log))?;
         }
         state.size = Some(end);
@@ -338,8 +337,8 @@ impl Segment {
 
     /// Where a truncation to `offset` cuts the file, and the first offset that it removes. `None` if it removes nothing.
     ///
-    /// A batch or a damaged range that holds `offset` goes as a whole. So does a damaged range that would end the segment: the end
-    /// offset of a log is read from its last batch.
+    /// A batch or damaged range that contains `offset` is removed whole. So is a damaged range that would end the segment, because the
+    /// log end offset is read from the last batch.
     pub(crate) fn cut_point(&self, offset: Offset) -> Result<Option<(u64, Offset)>, LogError> {
         self.cut_point_in(&mut self.lock(), offset)
     }
@@ -357,7 +356,7 @@ impl Segment {
         Ok(cut)
     }
 
-    /// Cuts the segment durably at its [`Segment::cut_point`].
+    /// Durably truncates the segment at its [`Segment::cut_point`].
     pub(crate) fn truncate(&self, offset: Offset) -> Result<(), LogError> {
         let mut state = self.lock();
         let Some((position, first_cut)) = self.cut_point_in(&mut state, offset)? else { return Ok(()) };
@@ -393,9 +392,8 @@ fn ends_inside_batch(broken: &Break) -> bool {
     matches!(broken, Break::NoBatch(headwater_records::BatchError::Truncated { .. }))
 }
 
-/// Writes what is there once more, and sets the length anew. After a sync that failed the page cache holds bytes that are on
-/// no disk and count as clean: the next sync would say that all is well and write nothing. So it may be with a length that
-/// was cut.
+/// Rewrites the byte range and sets the file's length again. After a failed sync, the page cache can hold data that is marked clean but
+/// is not on disk, so the next sync would succeed without writing it. The same can apply to a truncated length.
 fn rewrite(file: &Arc<dyn DiskFile>, Range { start, end }: Range<u64>, len: u64) -> io::Result<()> {
     let mut position = start;
     let mut chunk = vec![0; (end - start).min(CHUNK as u64) as usize];

@@ -1,4 +1,4 @@
-//! A segment that takes the place of others, and those whose place is taken.
+//! Segment replacement: renaming the new segment and retiring the old ones.
 
 use std::io;
 use std::sync::atomic::Ordering;
@@ -9,7 +9,7 @@ use crate::error::LogError;
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 
 impl Segment {
-    /// Gives its files the names of another stage, the `.log` last. Who reads it waits meanwhile.
+    /// Renames the segment's files to the suffix of `stage`, the `.log` last. Blocks readers meanwhile.
     pub(crate) fn rename(&self, stage: Stage) -> Result<(), LogError> {
         let mut state = self.lock();
         self.flush_indexes(&mut state)?;
@@ -19,13 +19,13 @@ impl Segment {
             self.disk.rename(&from, &to).map_err(LogError::io(&from))?;
         }
         self.stage.store(stage as u8, Ordering::Release);
-        // They know their files by name, and are loaded again at the next use.
+        // The indexes store their old paths, so reload them at the next use.
         state.offsets = None;
         state.times = None;
         Ok(())
     }
 
-    /// Opens nothing any more. Who holds a file may read it to its end.
+    /// Prevents the segment from opening files. Readers that already hold a file handle can finish.
     pub(crate) fn retire(&self) {
         *self.lock() = State { retired: true, ..State::default() };
     }
@@ -34,12 +34,12 @@ impl Segment {
         if state.retired { Err(LogError::Replaced(self.path(FileKind::Log))) } else { Ok(()) }
     }
 
-    /// Whether another segment has its place.
+    /// Whether the segment was replaced or removed from the log.
     pub(crate) fn is_retired(&self) -> bool {
         self.lock().retired
     }
 
-    /// Bytes of both indexes: offsets, timestamps.
+    /// The sizes of the offset index and the time index, in bytes.
     pub(crate) fn index_bytes(&self) -> Result<(u64, u64), LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
@@ -48,7 +48,7 @@ impl Segment {
         Ok((offsets, bytes(state.times.as_ref().map(|index| index.len()), 12)))
     }
 
-    /// A failure of the disk while the batches were read.
+    /// Wraps an I/O error from reading the `.log` file.
     pub(crate) fn read_failed(&self, source: io::Error) -> LogError {
         LogError::Io { path: self.path(FileKind::Log), source }
     }

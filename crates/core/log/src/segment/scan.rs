@@ -1,4 +1,4 @@
-//! Walking a segment's batches from the file, header by header or batch by batch.
+//! Scans a segment file, reading either batch headers only or whole batches.
 
 use std::io;
 use std::ops::Range;
@@ -10,7 +10,7 @@ use headwater_records::{BatchError, BatchHeader, BatchView, HEADER_SIZE};
 use crate::damage::Damage;
 use crate::disk::{DiskFile, ReadMode};
 
-/// Why a walk cannot go on at a position.
+/// Why a scan cannot continue at a position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Break {
     /// No batch begins here, or it does not end before the end of the region.
@@ -38,7 +38,7 @@ pub(crate) fn check_offsets(header: &BatchHeader, expected: Offset) -> Result<()
     Ok(())
 }
 
-/// A batch and where it lies.
+/// A batch header and its position in the file.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Located {
     pub(crate) position: u64,
@@ -51,12 +51,12 @@ impl Located {
     }
 }
 
-/// A window of a file that moves forward.
+/// A read buffer that slides forward over a file.
 struct Window {
     file: Arc<dyn DiskFile>,
     start: u64,
     bytes: Vec<u8>,
-    /// Bytes to read at once, at least.
+    /// Minimum number of bytes per read.
     chunk: usize,
     mode: ReadMode,
 }
@@ -81,36 +81,36 @@ impl Window {
     }
 }
 
-/// Walks headers without looking at the records.
+/// Scans batch headers without parsing the records.
 pub(crate) struct HeaderScan {
     window: Window,
     position: u64,
     end: u64,
-    /// Byte ranges that the walk passes over, in file order.
+    /// Byte ranges that the scan skips, in file order.
     skips: Vec<Range<u64>>,
     /// After a batch of this size or more, only the next header is read.
     sparse_from: usize,
-    /// Bytes that are read at once otherwise.
+    /// Bytes per read after smaller batches.
     chunk: usize,
 }
 
-/// Bytes that a lookup reads at once: about what lies between two index entries.
+/// Bytes per read in a lookup: about the distance between two index entries.
 const LOOKUP_CHUNK: usize = 4096;
-/// Bytes that a walk over a whole segment reads at once.
+/// Bytes per read in a scan of a whole segment.
 const WALK_CHUNK: usize = 256 * 1024;
 
 impl HeaderScan {
-    /// A walk over a few batches.
+    /// A scan with small reads, for a few batches.
     pub(crate) fn lookup(file: Arc<dyn DiskFile>, position: u64, end: u64) -> HeaderScan {
         HeaderScan::new(file, position, end, LOOKUP_CHUNK)
     }
 
-    /// A walk over many.
+    /// A scan with large reads, for many batches.
     pub(crate) fn walk(file: Arc<dyn DiskFile>, position: u64, end: u64) -> HeaderScan {
         HeaderScan::new(file, position, end, WALK_CHUNK)
     }
 
-    /// A walk that reads `chunk` bytes at once.
+    /// A scan that reads `chunk` bytes at a time.
     pub(crate) fn new(file: Arc<dyn DiskFile>, position: u64, end: u64, chunk: usize) -> HeaderScan {
         HeaderScan {
             window: Window { file, start: 0, bytes: Vec::new(), chunk, mode: ReadMode::MayWait },
@@ -122,13 +122,13 @@ impl HeaderScan {
         }
     }
 
-    /// The same walk, passing over damaged ranges.
+    /// Makes the scan skip damaged ranges.
     pub(crate) fn skipping(mut self, damage: &[Damage]) -> HeaderScan {
         self.skips.extend(damage.iter().map(|damage| damage.bytes.clone()));
         self
     }
 
-    /// The same walk, without reading the records of batches of `bytes` or more.
+    /// Makes the scan avoid reading the records of batches of `bytes` or more.
     pub(crate) fn sparse_from(mut self, bytes: usize) -> HeaderScan {
         (self.sparse_from, self.window.chunk) = (bytes, HEADER_SIZE);
         self
@@ -156,7 +156,7 @@ impl HeaderScan {
         next
     }
 
-    /// The same walk, reading in this mode.
+    /// Sets whether the scan may block on disk I/O.
     pub(crate) fn reading(mut self, mode: ReadMode) -> HeaderScan {
         self.window.mode = mode;
         self
@@ -192,7 +192,7 @@ impl HeaderScan {
         Ok(Some(Ok(located)))
     }
 
-    /// The batches that follow, as far as their headers have been read already.
+    /// The following batches whose headers are already in the read buffer.
     pub(crate) fn at_hand(&mut self) -> impl Iterator<Item = Located> {
         std::iter::from_fn(|| {
             let is_read = self.window.holds(self.position, HEADER_SIZE);
@@ -200,7 +200,7 @@ impl HeaderScan {
         })
     }
 
-    /// The whole batch that `next` gave last.
+    /// The bytes of the batch that `next` returned last.
     pub(crate) fn batch(&mut self, located: &Located) -> io::Result<&[u8]> {
         self.window.get(located.position, located.header.size(), self.end)
     }
@@ -217,7 +217,7 @@ impl BatchScan {
         BatchScan { headers: HeaderScan::new(file, position, end, 4 * WALK_CHUNK), expected }
     }
 
-    /// Where the next batch begins: behind all valid ones so far.
+    /// The position after the last valid batch scanned so far.
     pub(crate) fn position(&self) -> u64 {
         self.headers.position
     }
@@ -227,7 +227,7 @@ impl BatchScan {
         self.expected
     }
 
-    /// The next valid batch. After a break the walk stays where it is.
+    /// The next valid batch. The scan does not advance past an invalid one.
     pub(crate) fn next(&mut self) -> io::Result<Option<Result<Located, Break>>> {
         let before = self.headers.position;
         let located = match self.headers.next()? {

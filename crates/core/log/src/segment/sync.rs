@@ -9,19 +9,18 @@ use crate::error::LogError;
 use crate::log::SyncKind;
 use crate::names::FileKind;
 
-/// Whatever the disk calls it, a failed sync is not one of the failures that pass.
+/// Drops the error's kind and code, so that a failed sync is never classified as transient.
 pub(crate) fn for_good(error: io::Error) -> io::Error {
     io::Error::other(error.to_string())
 }
 
 impl Segment {
-    /// Syncs its batches, for a checkpoint its indexes too, without its lock. Files that were not open are not left open:
-    /// a start behind a kill may have more segments to sync than a process may have files. One that has left the log
-    /// needs no sync.
+    /// Syncs the `.log`, and for a checkpoint the indexes too, without the segment's lock. Files that were closed are closed again,
+    /// because after a crash the segments to sync may exceed the open file limit. Skips a segment that has left the log.
     ///
     /// # Errors
-    /// The disk's; also when its `.log` is not to be found under its name any more: what is synced of a file without a name
-    /// is gone with the process.
+    /// I/O errors. Also fails if the `.log` no longer exists under its name: an unlinked file's data is lost when the process exits,
+    /// even if it was synced.
     pub(crate) fn sync(&self, kind: SyncKind) -> io::Result<()> {
         let files = match kind {
             SyncKind::Data => self.batches_file().map(|file| vec![file]),
@@ -36,7 +35,7 @@ impl Segment {
         files.first().map_or(Ok(()), |file| self.check_name(&**file))
     }
 
-    /// The `.log` file, which is not left open for this.
+    /// The `.log` file. If it was closed, the segment does not keep the handle.
     pub(crate) fn batches_file(&self) -> Result<Arc<dyn DiskFile>, LogError> {
         let mut state = self.lock();
         let was_open = state.log.is_some();
@@ -45,8 +44,8 @@ impl Segment {
         Ok(file)
     }
 
-    /// Whether the `.log` file is where it belongs. Names that the log itself changes change under the segment's lock, or
-    /// behind its retirement.
+    /// Checks that the segment's path still refers to the open `.log` file. The log's own renames cannot race with this: they hold the
+    /// segment's lock or follow its retirement.
     fn check_name(&self, file: &dyn DiskFile) -> io::Result<()> {
         let state = self.lock();
         let path = self.path(FileKind::Log);
@@ -59,7 +58,7 @@ impl Segment {
 }
 
 impl State {
-    /// Gives the `.log` file back that was opened for a moment.
+    /// Closes the `.log` file unless it was open before.
     pub(super) fn keep_open(&mut self, was_open: bool) {
         if !was_open {
             self.log = None;

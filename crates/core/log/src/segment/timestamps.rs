@@ -1,4 +1,4 @@
-//! From timestamps to offsets.
+//! Looks up offsets in a segment by timestamp.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_records::{BatchView, Scratch};
@@ -9,19 +9,18 @@ use crate::disk::{DiskFile, ReadMode};
 use crate::error::LogError;
 use crate::names::FileKind;
 
-/// Bytes that the records of one batch may have uncompressed when they are searched for a timestamp.
+/// Maximum uncompressed size of one batch's records in a timestamp search.
 const RECORDS_LIMIT: usize = 256 << 20;
 
 impl Segment {
-    /// The largest timestamp of the segment, −1 when none has one.
+    /// The segment's largest timestamp; −1 if no record has one.
     pub(crate) fn max_timestamp(&self) -> Result<TimestampOffset, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, ReadMode::MayWait)?;
         Ok(state.max_timestamp.unwrap_or(TimestampOffset { timestamp: -1, offset: self.base }))
     }
 
-    /// What the segment's age counts from: the largest timestamp, or where no record has one the time of the last write,
-    /// if the disk knows it.
+    /// The time that determines the segment's age: the largest record timestamp, or else the file's modification time, if known.
     pub(crate) fn largest_timestamp(&self) -> Result<Option<i64>, LogError> {
         let max = self.max_timestamp()?.timestamp;
         if max >= 0 {
@@ -31,14 +30,14 @@ impl Segment {
         self.log_file(&mut state)?.modified_ms().map_err(self.failed(FileKind::Log))
     }
 
-    /// Makes it as old as another one, whose records it has now.
+    /// Copies the modification time of `other`, whose records this segment now holds.
     pub(crate) fn age_as(&self, other: &Segment) -> Result<(), LogError> {
         let modified_ms = other.file()?.modified_ms().map_err(other.failed(FileKind::Log))?;
         let Some(modified_ms) = modified_ms else { return Ok(()) };
         self.file()?.set_modified_ms(modified_ms).map_err(self.failed(FileKind::Log))
     }
 
-    /// The largest timestamp of the first batch: how long a segment lives counts from it.
+    /// The largest timestamp of the first batch, from which `segment.ms` is measured.
     pub(crate) fn first_timestamp(&self) -> Result<Option<i64>, LogError> {
         let mut state = self.lock();
         if state.first_timestamp.is_none() {
@@ -52,8 +51,8 @@ impl Segment {
 
     /// The first record from `from` on whose timestamp is not smaller than `timestamp`.
     ///
-    /// Where the search begins is looked up with the segment's lock. The batches are walked without it: where timestamps
-    /// do not grow that may be the whole segment, and appends would wait.
+    /// The start position is looked up under the segment's lock. The batches are scanned without it, because with out-of-order
+    /// timestamps the scan may cover the whole segment and would block appends.
     pub(crate) fn find_by_timestamp(
         &self,
         timestamp: i64,

@@ -1,4 +1,4 @@
-//! What lies behind a place where the batches of a file break.
+//! Examines the bytes after an invalid batch, to distinguish a torn write from corruption.
 
 use std::io;
 use std::ops::Range;
@@ -10,11 +10,11 @@ use headwater_records::{BatchHeader, BatchView, HEADER_SIZE, LOG_OVERHEAD, is_fl
 
 use crate::disk::DiskFile;
 
-/// Bytes that a disk writes at once.
+/// The disk's atomic write unit, in bytes.
 const SECTOR: u64 = 512;
-/// Bytes that are read at once.
+/// Bytes per read.
 pub(super) const CHUNK: usize = 1 << 20;
-/// Bytes of the offset at the beginning of a batch. The first of them are zeros in any batch, but not all.
+/// Size of the base offset field that starts a batch. Its leading bytes are zero in any batch, but not all eight.
 const OFFSET_BYTES: u64 = 8;
 
 /// Whether the region holds only zeros.
@@ -33,9 +33,8 @@ pub(super) fn is_zero(file: &Arc<dyn DiskFile>, start: u64, end: u64) -> io::Res
     Ok(true)
 }
 
-/// Whether the region between a batch and the next valid one, or the end of the file, has lost a write: a sector of it is
-/// zeros, as the file had them before. Zeros that records hold look the same when something else of their batch is damaged;
-/// but one that is whole but for a single bit has lost nothing.
+/// Whether a write was lost between an invalid batch and the next valid one (or the end of the file), which shows as a zeroed sector.
+/// Record data in a corrupt batch can contain such zeros too, so a batch that is valid except for one bit does not count.
 pub(super) fn has_hole(
     file: &Arc<dyn DiskFile>,
     region: Range<u64>,
@@ -47,15 +46,15 @@ pub(super) fn has_hole(
     let mut sector = [0; SECTOR as usize];
     while position < end {
         let next = ((position / SECTOR + 1) * SECTOR).min(end);
-        // A disk writes a sector or does not: where a valid batch begins in the last one, that was written, unless the sector
-        // has no more of it than zeros. The first one may begin with what was synced before.
+        // Sector writes are atomic: if a valid batch starts in the last sector, that sector was written, unless it holds only the
+        // batch's leading zeros. The first sector may start with previously synced data.
         let left = next.next_multiple_of(SECTOR) - next;
         let is_whole = left < OFFSET_BYTES || ends_file;
         if is_whole && (position > start || next - position >= OFFSET_BYTES) {
             let bytes = &mut sector[..(next - position) as usize];
             let read = file.read_at(bytes, position)?;
             if bytes[..read].iter().all(|byte| *byte == 0) {
-                // No batch begins with so many zeros.
+                // Zeros at the start of the region are a lost write, because no batch begins with this many.
                 return Ok(position == start || !is_one_bit_off(file, start..end, expected)?);
             }
         }
@@ -69,7 +68,7 @@ fn is_one_bit_off(file: &Arc<dyn DiskFile>, region: Range<u64>, expected: Offset
     let mut length = [0; 4];
     file.read_at(&mut length, region.start + OFFSET_BYTES)?;
     if (u64::from(u32::from_be_bytes(length)) ^ size.saturating_sub(LOG_OVERHEAD as u64)).count_ones() > 1 {
-        // No batch of this size, which may be a gigabyte.
+        // The length field does not match the region, so avoid reading it: it may be a gigabyte.
         return Ok(false);
     }
     let mut bytes = vec![0; size as usize];
@@ -90,7 +89,7 @@ pub(super) fn next_valid(
         window.resize((end - position).min(CHUNK as u64) as usize, 0);
         let read = file.read_at(&mut window, position)?;
         window.truncate(read);
-        // A header that the window cuts comes again with the next one.
+        // A header that crosses the end of the buffer is read again with the next buffer.
         let ends_here = position + read as u64 == end;
         let least = if ends_here { MIN_BATCH_SIZE } else { HEADER_SIZE };
         let Some(last) = window.len().checked_sub(least) else { return Ok(None) };
@@ -110,7 +109,7 @@ pub(super) fn next_valid(
     Ok(None)
 }
 
-/// Whether a header is worth the checksum of its batch.
+/// Whether a header is plausible enough to justify verifying its batch's CRC.
 fn may_follow(bytes: &[u8], left: u64, expected: Offset) -> bool {
     BatchHeader::parse(bytes).is_ok_and(|header| {
         header.size() as u64 <= left

@@ -24,7 +24,7 @@ use crate::epochs::LeaderEpochs;
 /// A larger batch is read only if a header follows it: a damaged length may claim most of the segment.
 const LARGE_BATCH_BYTES: usize = 4 << 20;
 
-/// What the log knows about a segment without reading it.
+/// A segment's size, end offset and leader epochs, which the log knows without reading it.
 #[derive(Clone)]
 pub(crate) struct Bounds {
     /// Bytes of the segment.
@@ -94,7 +94,7 @@ impl Verifier {
         self.scan.batch(batch)
     }
 
-    /// What is wrong with a batch, and from where a valid one may follow.
+    /// Returns a batch's defect, if any, and the first position at which a valid batch may follow.
     fn find_fault(&mut self, batch: &Located, with_crc: bool) -> io::Result<Option<(String, u64)>> {
         let header = &batch.header;
         if (with_crc || header.magic != 2)
@@ -114,7 +114,7 @@ impl Verifier {
             && let Some(next) = self.scan.peek()?
             && next.header.base_offset < header.next_offset()
         {
-            // Either this batch moved up or the next one moved down. Only an exact fit after the previous batch clears the next one.
+            // Either this base offset is too high or the next is too low. Trust the next only if this batch fits exactly before it.
             let fits = expected + i64::from(header.last_offset_delta) + 1 == next.header.base_offset;
             let cause = format!("base offset {base} overlaps the next batch at {}", next.header.base_offset);
             return Ok(Some((cause, if fits { batch.end() } else { next.end() })));
@@ -148,7 +148,7 @@ impl Verifier {
         (header.leader_epoch != LeaderEpoch::NONE && header.leader_epoch != cached).then_some(cached)
     }
 
-    /// Continues at the next valid batch, and returns what lies before it.
+    /// Continues at the next valid batch, and returns the damaged range before it.
     pub(crate) fn skip(
         &mut self,
         fault: Fault,

@@ -1,4 +1,4 @@
-//! What recovery takes out of a log is kept beside it, told, and gone after a week.
+//! Data that recovery removes from a log is set aside, reported, and deleted after a week.
 
 use std::io::ErrorKind;
 
@@ -41,7 +41,7 @@ fn with_gap(disk: &MemDisk) -> Vec<(i64, i32)> {
 }
 
 #[test]
-fn gaps_between_segments_are_compactions_whatever_the_recovery_point_says() {
+fn gaps_between_segments_are_attributed_to_compaction_at_any_recovery_point() {
     for clean_shutdown in [true, false] {
         for power_lost in [false, true] {
             let disk = MemDisk::new();
@@ -71,7 +71,7 @@ fn a_follower_of_a_compacted_log_leaves_no_gap_between_segments() {
 }
 
 #[test]
-fn a_gap_in_a_log_that_nothing_compacts_is_a_loss_and_what_follows_is_kept_beside_it() {
+fn a_gap_in_an_uncompacted_log_is_a_loss_and_later_segments_are_set_aside() {
     let disk = MemDisk::new();
     let left = with_gap(&disk);
     let before: Vec<(String, Vec<u8>)> = files(&disk)
@@ -93,14 +93,14 @@ fn a_gap_in_a_log_that_nothing_compacts_is_a_loss_and_what_follows_is_kept_besid
     }
 }
 
-/// A log with a torn batch at its end, opened; and what was cut.
+/// Recovers a log that ends in a torn batch. Also returns the set-aside file and the torn bytes.
 fn torn(disk: &MemDisk) -> (Log, SetAside, Vec<u8>) {
     drop(filled(disk, LogConfig::default(), 5));
     disk.sync_dir("").unwrap();
     cut_end(disk, FIRST, 7);
     let size = records(2).bytes().len();
     let tail = whole(disk, FIRST)[4 * size..].to_vec();
-    // Room ahead of it that was never used.
+    // Add unused preallocated space after the torn batch.
     let file = disk.open(FIRST, OpenMode::Existing).unwrap();
     file.truncate(file.len().unwrap() + 5000).unwrap();
     let (log, report) = open(disk, LogConfig::default(), OpenContext::unclean(Offset(0), true, NOW));
@@ -109,12 +109,12 @@ fn torn(disk: &MemDisk) -> (Log, SetAside, Vec<u8>) {
 }
 
 #[test]
-fn a_torn_tail_is_kept_without_the_zeros_behind_it() {
+fn a_torn_tail_is_set_aside_without_trailing_zeros() {
     let disk = MemDisk::new();
     let (log, kept, tail) = torn(&disk);
     assert_eq!((log.log_end_offset(), kept.offset), (Offset(8), Offset(8)));
     assert_eq!(whole(&disk, &kept.file), tail);
-    // The cut is on the disk, and so is what was cut.
+    // Both the truncation and the set-aside file are durable.
     drop(log);
     for seed in 0..20 {
         let dark = disk.fork();
@@ -124,7 +124,7 @@ fn a_torn_tail_is_kept_without_the_zeros_behind_it() {
 }
 
 #[test]
-fn what_was_set_aside_is_told_at_each_start_and_goes_after_a_week() {
+fn set_aside_files_are_reported_at_each_startup_and_deleted_after_a_week() {
     let disk = MemDisk::new();
     let (mut log, kept, _) = torn(&disk);
     log.close().unwrap();
@@ -133,7 +133,7 @@ fn what_was_set_aside_is_told_at_each_start_and_goes_after_a_week() {
     let (mut log, report) = at(NOW + KEPT_MS - 1);
     assert_eq!(report.set_aside, std::slice::from_ref(&kept));
     assert_eq!((report.is_quiet(), report.lines().len()), (true, 1));
-    // A node that runs on is told when it looks for old segments.
+    // A running broker finds the expired file during its retention check.
     assert_eq!(log.take_old_set_aside(NOW + KEPT_MS - 1), []);
     assert_eq!(log.take_old_set_aside(NOW + KEPT_MS), std::slice::from_ref(&kept));
     let (_, report) = open(&disk, LogConfig::default(), OpenContext::clean(NOW + KEPT_MS));
@@ -161,12 +161,12 @@ fn a_full_disk_does_not_keep_a_log_with_a_torn_write_from_opening() {
 }
 
 #[test]
-fn damage_in_what_compaction_wrote_does_not_cost_what_it_was_made_from() {
+fn a_corrupt_swap_file_does_not_delete_its_source_segments() {
     let disk = MemDisk::new();
     let log = filled(&disk, small(), 40);
     let second = log.segment_bases().nth(1).unwrap();
     drop(log);
-    // Killed while the first two segments were replaced: the first has its new name already.
+    // Simulate a kill while the first two segments are being replaced: the first is already renamed to `.deleted`.
     let swap = format!("{FIRST}.swap");
     let copy = disk.open(&swap, OpenMode::CreateNew).unwrap();
     let old = format!("{DIR}/{:020}.log", second.0);

@@ -17,12 +17,12 @@ use crate::reference::{Folder, jars, oracle, quiet, run};
 use crate::std_disk::StdDisk;
 use crate::support::{Rng, marker};
 
-/// When the first round happens; each later one half a retention of tombstones later.
+/// The time of the first round. Rounds are half of `delete.retention.ms` apart.
 const START: i64 = 1_700_000_000_000;
 const DELETE_RETENTION_MS: i64 = 60_000;
 const ROUNDS: usize = 5;
 
-/// A history that both compact.
+/// A generated log that both cleaners compact.
 struct Case {
     seed: u64,
     config: LogConfig,
@@ -88,7 +88,7 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
     let keys = 5 + rng.below(40);
     for step in 0..60 {
         let who = rng.below(8) as usize;
-        // The last two have transactions.
+        // The last two producers are transactional.
         let transactional = who == 3 || who == 4;
         if transactional && rng.below(3) == 0 {
             let (id, producer_epoch, _) = sequences[who];
@@ -98,7 +98,7 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
                 transaction_version: 0,
                 ..AppendContext::client(epoch, now)
             };
-            // Without a transaction there is nothing to end.
+            // Ignore an error: the producer may have no open transaction.
             let _ = log.append_as_leader(&mut bytes, &context);
             continue;
         }
@@ -154,7 +154,7 @@ fn batch(
     builder.build()
 }
 
-/// Every batch and record, without what depends on how a compressor works.
+/// Lists every batch and record, omitting details that depend on the compression library.
 fn listing(log: &Log) -> String {
     let mut text = String::new();
     for batch in batches(&read_all_sparse(log)) {
@@ -215,7 +215,7 @@ fn aborted(root: &Path, side: &str, case: &Case) -> Vec<(String, Vec<u8>)> {
     read.filter(|(_, bytes)| !bytes.is_empty()).collect()
 }
 
-/// Compacts all folders of one side with the reference; its lines.
+/// Compacts all partition directories of one side with Apache Kafka's cleaner, and returns its output lines.
 fn compact_with_reference(jars: &Path, root: &Path, side: &str, cases: &[Case], now: i64) -> Vec<String> {
     let mut jobs = String::new();
     for case in cases {
@@ -231,7 +231,7 @@ fn compact_with_reference(jars: &Path, root: &Path, side: &str, cases: &[Case], 
     lines.lines().map(str::to_owned).collect()
 }
 
-/// Compacts with ours, and tells the same.
+/// Compacts with Headwater's cleaner, and returns a line in the format of `Compact.java`.
 fn compact_with_ours(case: &Case, disk: &StdDisk, log: &mut Log, now: i64) -> String {
     durable(log, disk);
     let end = log.log_end_offset();
@@ -251,12 +251,12 @@ fn compact_with_ours(case: &Case, disk: &StdDisk, log: &mut Log, now: i64) -> St
     )
 }
 
-/// What a line says but for the bytes, which depend on the compressors.
+/// The fields of an output line, without the byte counts, which depend on the compression library.
 fn offsets(line: &str) -> Vec<&str> {
     line.split(' ').enumerate().filter(|(at, _)| !(3..5).contains(at)).map(|(_, word)| word).collect()
 }
 
-/// The rounds of all cases; `cases` have where they stand afterwards.
+/// Runs all rounds of all cases, and updates their cleaner checkpoints.
 fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
     for round in 0..ROUNDS {
         let now = START + round as i64 * DELETE_RETENTION_MS / 2;
@@ -293,7 +293,7 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
 }
 
 #[test]
-fn what_stays_is_what_the_reference_keeps() {
+fn compaction_retains_the_same_records_as_the_reference() {
     let Some(jars) = jars() else { return };
     let folder = Folder::new("compact");
     let count = headwater_testkit::seed_count(8);
@@ -311,7 +311,7 @@ fn what_stays_is_what_the_reference_keeps() {
     assert!(logs.contains("deleteHorizonMs: OptionalLong["), "tombstones that wait");
 }
 
-/// One more round, in which each opens and compacts what the other has left.
+/// One more round, in which each cleaner opens and compacts the other's output.
 fn go_on_crosswise(jars: &Path, root: &Path, cases: &[Case]) {
     let now = START + ROUNDS as i64 * DELETE_RETENTION_MS / 2;
     for case in cases {
@@ -333,7 +333,7 @@ fn go_on_crosswise(jars: &Path, root: &Path, cases: &[Case]) {
     }
 }
 
-/// What the reference's tool says of all segments and indexes.
+/// The output of Kafka's `DumpLogSegments` for all segments and indexes.
 fn dumped(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
     let mut paths = Vec::new();
     for case in cases {

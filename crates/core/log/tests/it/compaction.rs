@@ -57,7 +57,7 @@ pub fn put(log: &mut Log, records: &[(&str, &str)], at: i64) {
     log.append_as_leader(&mut builder.build(), &context).unwrap();
 }
 
-/// What a consumer sees: offset, key, value.
+/// The offset, key and value of each record that a consumer would read.
 pub fn seen(log: &Log) -> Vec<(i64, String, Option<String>)> {
     let mut seen = Vec::new();
     for batch in batches(&read_all_sparse(log)) {
@@ -125,7 +125,7 @@ fn pairs(seen: &[(i64, String, Option<String>)]) -> Vec<String> {
 }
 
 #[test]
-fn of_each_key_the_last_record_stays_and_a_tombstone_until_its_horizon() {
+fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());
     put(&mut log, &[("a", "1"), ("b", "1"), ("c", "1")], NOW);
@@ -160,7 +160,7 @@ fn of_each_key_the_last_record_stays_and_a_tombstone_until_its_horizon() {
 }
 
 #[test]
-fn readers_that_began_before_read_to_the_end_or_look_again() {
+fn reads_that_started_before_a_swap_finish_or_must_retry() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());
     (0..20).for_each(|round| put(&mut log, &[("a", "long value of a"), ("b", &format!("{round}"))], NOW));
@@ -205,7 +205,7 @@ fn nothing_is_replaced_that_has_changed_or_is_not_durable() {
     assert!(!files(&disk).iter().any(|name| name.contains(".cleaned") || name.contains(".swap")));
 }
 
-/// A log in which every kind of record is dropped by a compaction at 10_000, and the checkpoint of the one before.
+/// A log from which a compaction at time 10_000 drops every kind of record, and the checkpoint of the previous compaction.
 pub fn prepared(disk: &MemDisk) -> (Log, Offset) {
     let mut log = create(disk, config());
     disk.sync_dir("").unwrap();
@@ -244,14 +244,14 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let result = compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000);
             finished = result.is_ok();
             drop(log);
-            // Half of them lose the power, half only the process.
+            // Half of the seeds simulate a power loss, the others a process crash.
             let power_lost = seed % 2 == 0;
             if power_lost {
                 disk.power_loss(seed)
             } else {
                 disk.process_crash()
             }
-            // Every third one finds no recovery point either: its checkpoint was damaged.
+            // Every third seed also loses the recovery point, as if its checkpoint were corrupt.
             let recovery_point = if seed % 3 == 0 { Offset(0) } else { recovery_point };
             let context = OpenContext::unclean(recovery_point, power_lost, NOW);
             let (mut log, report) = open(&disk, config(), context);
@@ -263,7 +263,7 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let left = pairs(&seen(&log));
             assert!(left.iter().all(|record| before.contains(record)), "{what}");
             assert!(left.len() < before.len() || !finished, "{what}");
-            // It goes on, and another compaction brings it to the same end.
+            // The log accepts appends, and another compaction reaches the same result.
             put(&mut log, &[("after", "1")], NOW);
             durable(&mut log, &disk);
             compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000).unwrap();
@@ -284,9 +284,9 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
     assert!(points > 30, "{points} crash points");
 }
 
-/// Retention by time looks at it where no record is left that says how old the segment is.
+/// Time-based retention uses the modification time if a segment has no record timestamps left.
 #[test]
-fn what_is_left_of_a_segment_is_as_old_as_the_last_one_that_went_into_it() {
+fn a_compacted_segment_keeps_the_modification_time_of_its_last_source() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());
     for (at, base) in [(7_000, 0), (8_000, 1), (9_000, 2)] {
@@ -304,7 +304,7 @@ fn what_is_left_of_a_segment_is_as_old_as_the_last_one_that_went_into_it() {
 }
 
 #[test]
-fn a_map_that_may_be_filled_to_its_last_place_and_beyond_still_has_an_end() {
+fn compaction_terminates_with_a_load_factor_of_one_or_more() {
     for load_factor in [1.0, 5.0] {
         let disk = MemDisk::new();
         let mut log = create(&disk, config());
@@ -325,9 +325,9 @@ fn a_map_that_may_be_filled_to_its_last_place_and_beyond_still_has_an_end() {
     }
 }
 
-/// A log at rest has closed its files and forgotten where its last batches lie.
+/// An idle log has closed its files and dropped the cached positions of its last batches.
 #[test]
-fn no_record_of_an_aborted_transaction_is_left_of_a_log_that_was_at_rest() {
+fn compacting_an_idle_log_removes_all_aborted_records() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());
     put(&mut log, &[("a", "before")], NOW);

@@ -1,16 +1,16 @@
-//! The power goes after every single change that an operation makes to the disk.
+//! Simulates a power loss after each individual disk change of an operation.
 
 use headwater_base::Offset;
 use headwater_log::{Log, LogConfig, MemDisk, OpenContext, SyncKind};
 
 use crate::support::*;
 
-/// Several segments for a few batches.
+/// Settings under which a few batches fill several segments.
 fn small() -> LogConfig {
     LogConfig { segment_bytes: 500, index_interval_bytes: 150, ..LogConfig::default() }
 }
 
-/// Batches that were in the log when it was last synced as a whole, and those after.
+/// The batches of a test log, and how many of them are durable.
 struct Case {
     durable: usize,
     batches: Vec<(i64, i32)>,
@@ -38,8 +38,8 @@ fn disk_sync_root(disk: &MemDisk) {
     headwater_log::Disk::sync_dir(disk, "").unwrap();
 }
 
-/// Runs `operation` with the power going after 0, 1, 2, … changes, and checks what is found with several outcomes of
-/// the unsynced operations. `kept` is how many of the durable batches must be there whatever happens.
+/// Runs `operation` with a power loss after 0, 1, 2, … disk changes, and checks recovery for several outcomes of the unsynced changes.
+/// `kept` is the number of durable batches that must always survive.
 fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case) -> usize) {
     let mut points = 0;
     for changes in 0.. {
@@ -71,7 +71,7 @@ fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case
     assert!(points > 3, "{points} crash points");
 }
 
-/// The producer goes on where its last record is.
+/// Checks that the producer's sequence continues after its last record in the log.
 fn check_producer(log: &mut Log, what: &str) {
     let last = log.producers().get(1.into()).map_or(-1, |entry| entry.last_sequence());
     assert_eq!(i64::from(last) + 1, log.log_end_offset().0, "{what}");
@@ -121,7 +121,7 @@ fn d16_roll_and_close() {
 
 #[test]
 fn d16_truncate() {
-    // To an end behind the recovery point and one before it: whatever was not to be cut is there.
+    // Truncate above and below the recovery point. All batches before the target offset must survive.
     for end in [28, 9] {
         enumerate(|log, _| log.truncate_to(Offset(end), NOW).is_ok(), |_| end as usize / 2);
     }
@@ -171,7 +171,7 @@ fn d16_retention() {
             let context =
                 OpenContext { gapless: true, ..OpenContext::unclean(case.recovery_point, true, NOW) };
             let (mut log, report) = open(&disk, small(), context);
-            // Names that are not synced may come back, but never with a hole between them.
+            // Segments whose deletion was not synced may reappear, but never with a gap between them.
             let found = contents(&log);
             let tail = &case.batches[case.batches.len() - found.len()..];
             assert_eq!(found, tail, "{changes} {seed}: {report:?}");
@@ -185,7 +185,7 @@ fn d16_retention() {
 }
 
 #[test]
-fn d3_a_new_partition_whose_names_are_not_synced() {
+fn d3_a_new_partition_whose_directory_is_not_synced() {
     for seed in 0..200 {
         let disk = MemDisk::new();
         let mut log = create(&disk, LogConfig::default());
@@ -199,7 +199,7 @@ fn d3_a_new_partition_whose_names_are_not_synced() {
 }
 
 #[test]
-fn d3_a_name_that_a_killed_process_did_not_sync_is_synced_by_the_next() {
+fn d3_a_directory_entry_left_unsynced_by_a_kill_is_synced_after_restart() {
     for seed in 0..50 {
         let disk = MemDisk::new();
         let (mut log, _) = prepared(&disk);
@@ -220,7 +220,7 @@ fn d3_a_name_that_a_killed_process_did_not_sync_is_synced_by_the_next() {
 }
 
 #[test]
-fn d3_a_folder_that_no_process_has_synced_is_synced_with_its_first_records() {
+fn d3_an_unsynced_directory_is_synced_with_its_first_records() {
     for seed in 0..50 {
         for clean in [true, false] {
             for early in [true, false] {

@@ -1,4 +1,4 @@
-//! Torn tails and damage in the middle.
+//! Recovery from torn tails, and from corruption in the middle of a log.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ fn ten(disk: &MemDisk) -> (Log, u64) {
 }
 
 #[test]
-fn d1_a_torn_tail_is_cut_and_told() {
+fn d1_a_torn_tail_is_truncated_and_reported() {
     let disk = MemDisk::new();
     let (_, size) = ten(&disk);
     for cut in [1, 11, 12, 20, 60, 61, 62, size - 1] {
@@ -120,8 +120,7 @@ fn d9_a_sector_that_a_power_loss_left_out_is_a_torn_tail() {
     );
 }
 
-/// A log of three records whose end lies `shift` bytes further than without, and three batches behind it with `value`s; and
-/// where those begin.
+/// A log with a first batch whose size depends on `shift`, followed by three batches with `value`. Also returns their positions.
 fn at_alignment(shift: usize, value: &[u8]) -> (MemDisk, Vec<u64>) {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
@@ -144,7 +143,7 @@ fn d9_a_flipped_bit_is_no_hole_at_any_alignment_whatever_the_values_hold() {
         for value in [&[0; 30][..], &[9; 30], &mixed] {
             let (disk, begins) = at_alignment(shift, value);
             let size = begins[1] - begins[0];
-            // Offset, length, checksum, timestamp, value, last byte.
+            // Flip a bit in the offset, length, checksum, timestamp, value and last byte.
             for at in [7, 11, 18, 34, 75, size - 1] {
                 let copy = disk.fork();
                 flip(&copy, FIRST, begins[0] + at);
@@ -164,7 +163,7 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
         let whole = contents(&open(&disk.fork(), LogConfig::default(), OpenContext::clean(NOW)).0);
         for sector in begins[0] / 512..begins[3] / 512 {
             let copy = disk.fork();
-            // What was synced before stays.
+            // Data that was synced earlier survives.
             let start = (sector * 512).max(begins[0]);
             let zeros = vec![0; (sector * 512 + 512 - start) as usize];
             copy.open(FIRST, OpenMode::Existing).unwrap().write_at(&zeros, start).unwrap();
@@ -173,7 +172,7 @@ fn d9_a_lost_sector_is_a_hole_at_any_alignment() {
             let left = contents(&log);
             assert_eq!(left, whole[..left.len()], "shift {shift}, sector {sector}: {report:?}");
             assert_eq!(left.len() < whole.len(), !report.cuts.is_empty(), "shift {shift}, sector {sector}");
-            // Seven bytes of an offset are zeros anyway.
+            // Zeroing up to seven leading bytes of a base offset changes nothing.
             assert!(left.len() < whole.len() || zeros.len() < 8, "shift {shift}, sector {sector}");
         }
     }
@@ -196,7 +195,7 @@ fn gaps_that_compaction_left_before_the_recovery_point_lose_nothing() {
     first.truncate(first.len().unwrap() - 2 * size).unwrap();
     first.sync_data().unwrap();
     disk.remove_file(&FIRST.replace(".log", ".index")).unwrap();
-    // Where the gap lies behind the recovery point nobody can tell it from a lost write.
+    // Only recovery points after the gap are tested: a gap above the recovery point looks like a lost write.
     for recovery_point in bases[1..].iter().copied().chain([Offset(60)]) {
         let context = OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
         let (log, report) = open(&disk.fork(), small(), context);
@@ -206,7 +205,7 @@ fn gaps_that_compaction_left_before_the_recovery_point_lose_nothing() {
 }
 
 #[test]
-fn recovery_looks_only_behind_the_recovery_point() {
+fn recovery_scans_only_after_the_recovery_point() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig { index_interval_bytes: 1000, ..LogConfig::default() });
     for _ in 0..100 {
@@ -226,7 +225,7 @@ fn recovery_looks_only_behind_the_recovery_point() {
 }
 
 #[test]
-fn an_end_before_the_recovery_point_is_told() {
+fn a_log_end_below_the_recovery_point_is_reported() {
     let disk = MemDisk::new();
     let (mut log, size) = ten(&disk);
     sync(&mut log, &disk, SyncKind::Checkpoint);
@@ -237,7 +236,7 @@ fn an_end_before_the_recovery_point_is_told() {
 }
 
 #[test]
-fn another_topics_folder_is_refused() {
+fn a_directory_with_another_topic_id_is_rejected() {
     let disk = MemDisk::new();
     ten(&disk);
     let context = OpenContext {
@@ -248,14 +247,14 @@ fn another_topics_folder_is_refused() {
     assert!(matches!(error, LogError::InconsistentTopicId { .. }));
 }
 
-/// The next sync of a file `.log` fails, and nothing that is pending there comes to the disk.
+/// Makes the next sync of a `.log` file fail, so that its pending writes never reach the disk.
 fn fail_a_sync(disk: &MemDisk) {
     let (kind, error) = (FaultKind::Sync, std::io::ErrorKind::Other);
     disk.inject(Fault { kind, path: ".log".to_owned(), after: 0, times: 1, error });
 }
 
-/// A sealed segment has given its room ahead back. Behind a failed sync that may be so in memory alone, and no later
-/// recovery looks at the segment again.
+/// Sealing truncates a segment's preallocated space. After a failed sync the truncation may exist only in memory, and no later recovery
+/// checks the segment again.
 #[test]
 fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
     let disk = MemDisk::new();
@@ -281,11 +280,11 @@ fn d4_a_length_that_a_failed_sync_left_in_memory_is_set_again() {
     }
 }
 
-/// The same of a stop in order that failed, and of one that did not, with nothing appended between them.
+/// A shutdown whose sync fails is followed by a clean one, with no append in between. The truncated length must be durable.
 #[test]
 fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     let disk = MemDisk::new();
-    // With an entry for the last batch a stop has nothing to write into the indexes.
+    // If the last batch is already indexed, the shutdown has no index entry to write.
     let indexed = LogConfig { index_interval_bytes: 0, ..LogConfig::default() };
     let mut log = create(&disk, LogConfig { preallocate_bytes: 100_000, ..indexed.clone() });
     append(&mut log, records(2));
@@ -308,7 +307,7 @@ fn d4_a_length_that_a_failed_stop_left_in_memory_is_synced_by_the_next() {
     }
 }
 
-/// Without its entry readers of committed records alone would be given what was aborted.
+/// Without the transaction index entry, `read_committed` consumers would receive aborted records.
 #[test]
 fn d4_an_aborted_transaction_that_a_failed_sync_left_in_memory_is_written_again() {
     let disk = MemDisk::new();
@@ -336,7 +335,7 @@ fn d4_an_aborted_transaction_that_a_failed_sync_left_in_memory_is_written_again(
 }
 
 #[test]
-fn d11_a_marker_that_meets_a_damaged_or_missing_transaction_index_has_it_built_again() {
+fn d11_a_marker_rebuilds_a_damaged_or_missing_transaction_index() {
     let path = "t-0/00000000000000000000.txnindex";
     let damaged = |disk: &MemDisk| disk.open(path, OpenMode::Existing).unwrap().write_at(&[0x5a; 34], 0);
     let missing = |disk: &MemDisk| disk.remove_file(path);
@@ -358,7 +357,7 @@ fn d11_a_marker_that_meets_a_damaged_or_missing_transaction_index_has_it_built_a
     }
 }
 
-/// Neither a checkpoint nor a new segment nor a clean stop says of a segment that nothing was aborted there, unless it is known.
+/// A checkpoint, roll or clean shutdown must not write an empty transaction index unless the segment is known to have no aborts.
 #[test]
 fn d11_a_missing_transaction_index_is_not_replaced_by_an_empty_one() {
     let path = "t-0/00000000000000000000.txnindex";
@@ -382,7 +381,7 @@ fn d11_a_missing_transaction_index_is_not_replaced_by_an_empty_one() {
     }
 }
 
-/// The next start of the process finds all batches in the page cache, and none of the last ones is on the disk.
+/// After a restart all batches are in the page cache, but the last ones are not on disk.
 #[test]
 fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     let disk = MemDisk::new();

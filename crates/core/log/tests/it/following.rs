@@ -1,4 +1,4 @@
-//! What only a follower does with its log.
+//! Log operations that only followers use.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::aside::KEPT_MS;

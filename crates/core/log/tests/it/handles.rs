@@ -1,4 +1,4 @@
-//! A process has only so many file handles: logs at rest give theirs back, also when there is none left to do it with.
+//! File descriptor limits: idle logs close their files, even when the process has no descriptor left.
 
 use std::any::Any;
 use std::io::{self, IoSlice};
@@ -15,7 +15,7 @@ use crate::support::{DIR, NOW, contents, create, open, records, small, sync, try
 
 const EMFILE: i32 = 24;
 
-/// A disk of whose files only so many may be open.
+/// A disk with a limit on open files.
 struct Limited {
     disk: MemDisk,
     most: usize,
@@ -110,7 +110,7 @@ impl DiskFile for Counted {
     }
 }
 
-/// So many logs on a disk that lets `most` of their files be open.
+/// Creates `count` logs on a disk that allows `most` open files.
 fn logs(count: usize, most: usize, config: &LogConfig) -> (Vec<Log>, Arc<AtomicUsize>, Arc<Limited>) {
     let open = Arc::new(AtomicUsize::new(0));
     let disk = Arc::new(Limited { disk: MemDisk::new(), most, open: Arc::clone(&open) });
@@ -134,7 +134,7 @@ fn e5_new_logs_that_hold_every_handle_give_them_back() {
     let (mut logs, open, _) = logs(8, 5, &LogConfig::default());
     let taken: Vec<bool> = logs.iter_mut().map(append).collect();
     assert_eq!(taken.iter().filter(|taken| **taken).count(), 5, "the others have no handle");
-    // Their indexes have no files yet, and there is no handle to make one.
+    // The index files do not exist yet, and no descriptor is left to create one.
     for log in &logs {
         log.close_idle().unwrap();
     }
@@ -152,7 +152,7 @@ fn e5_index_entries_that_cannot_be_written_wait_in_memory() {
     for _ in 0..4 {
         assert!(append(&mut logs[0]));
     }
-    // Nothing is left, not even for one index.
+    // Use up all descriptors, so that not even one index can be opened.
     let taken: Vec<_> =
         (0..).map_while(|number| disk.open(&format!("other-{number}"), OpenMode::Create).ok()).collect();
     disk.open.fetch_add(1, Ordering::Relaxed);
@@ -171,7 +171,7 @@ fn e5_index_entries_that_cannot_be_written_wait_in_memory() {
 }
 
 #[test]
-fn an_empty_log_says_whose_it_is_from_its_first_checkpoint_on() {
+fn an_empty_log_writes_its_topic_id_at_the_first_checkpoint() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     let metadata = || disk.exists("t-0/partition.metadata").unwrap();
@@ -207,7 +207,7 @@ fn a_short_log_has_no_index_to_build_after_a_kill() {
     assert_eq!(contents(&log), [(0, 2)]);
 }
 
-/// What a kill leaves of a log with many small segments.
+/// Recovers a log with many small segments after a kill.
 #[test]
 fn e5_a_log_may_have_more_segments_than_files_may_be_open() {
     let (mut logs, open, disk) = logs(1, usize::MAX, &small());

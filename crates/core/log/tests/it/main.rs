@@ -1,4 +1,4 @@
-//! The log as a whole, over a disk in memory that forgets and fails.
+//! Integration tests of the log, on an in-memory disk that simulates power loss and I/O errors.
 #![allow(clippy::unwrap_used)]
 
 mod aside;

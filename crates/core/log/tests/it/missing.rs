@@ -34,7 +34,7 @@ fn filled(disk: &MemDisk) -> Log {
     log
 }
 
-/// A stopped log, a healthy replica of it, and how to open the first.
+/// The disk of a stopped log, a healthy replica of that log, and the context for reopening it.
 fn stopped(is_clean: bool) -> (MemDisk, Log, OpenContext) {
     let disk = MemDisk::new();
     let mut log = filled(&disk);
@@ -188,7 +188,7 @@ fn a_changed_transaction_index_is_rebuilt() {
             assert_same(&open(&disk.fork(), config(), crashed).0, &healthy);
             assert_same(&open(&disk.fork(), config(), clean).0, &healthy);
             if position > 0 {
-                // As after an upgrade.
+                // There is no manifest after an upgrade from a release without manifests.
                 disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
                 assert_same(&open(&disk, config(), clean).0, &healthy);
             }

@@ -1,4 +1,4 @@
-//! Random histories against a model: what was durable is never lost, what is found is a prefix, all answers are right.
+//! Random operations checked against a model: durable records are never lost, recovery yields a prefix, and all lookups are correct.
 //!
 //! `HEADWATER_SEEDS` says how many histories (default 1000); `HEADWATER_SEED` runs a single one.
 
@@ -30,7 +30,7 @@ struct Model {
     log_start_checkpoint: i64,
 }
 
-/// What may fail when the disk does.
+/// The result of an operation that an injected disk fault may fail.
 type Attempt = Result<(), Box<dyn std::error::Error>>;
 
 struct World {
@@ -42,7 +42,7 @@ struct World {
     epoch: i32,
     clock: i64,
     trail: Vec<String>,
-    /// Segments that left the log, whose files have their names still.
+    /// Segments that were removed from the log, but whose files are not renamed yet.
     leaving: Option<Removal>,
 }
 
@@ -130,7 +130,7 @@ impl World {
         let plan = self.log.dirty(kind)?;
         let end = self.end();
         if self.rng.below(3) == 0 {
-            // What comes while a sync is under way is not covered by it.
+            // A sync does not cover records that are appended while it runs.
             self.append()?;
         }
         plan.run(&self.disk)?;
@@ -143,7 +143,7 @@ impl World {
         Ok(())
     }
 
-    /// The power goes, or the process dies, in the middle of something.
+    /// Simulates a power loss or process crash in the middle of an operation.
     fn interrupt(&mut self) {
         let changes = self.rng.below(15);
         self.disk.fail_after_changes(changes);
@@ -159,7 +159,7 @@ impl World {
                 break;
             }
         }
-        // What was done before the disk failed counts.
+        // Syncs that completed before the disk failed count as durable.
         self.model.durable = self.log.durable_offset().0;
         let kind = 1 + self.rng.below(2);
         self.restart(kind);
@@ -210,7 +210,7 @@ impl World {
         self.model.log_start_checkpoint = to;
     }
 
-    /// 0: in order, 1: the power is lost, 2: the process is killed.
+    /// Restarts after `kind` 0: a clean shutdown, 1: a power loss, 2: a kill.
     fn restart(&mut self, kind: u64) {
         let clean = kind == 0;
         if clean {
@@ -247,7 +247,7 @@ impl World {
         assert!(end <= self.end() && report.missing_before.is_none(), "{report:?}");
         self.model.batches.retain(|batch| batch.next <= end);
         if self.log.segment_count() == 0 {
-            // The log's start lay behind all that was found: it began anew there, and nothing is known of before.
+            // The log start offset was above all recovered records, so the log restarted empty at that offset.
             self.model.batches.retain(|batch| batch.first >= self.model.start);
         }
         assert_eq!(end, self.end(), "{report:?}");
@@ -338,7 +338,7 @@ impl World {
         }
         let end = Offset(self.end());
         for (id, (epoch, sequence)) in last {
-            // What lies before the log's start may be forgotten, but nothing else may be said of it.
+            // A producer whose batches are all below the log start offset may be missing, but its state must never be wrong.
             match self.log.producers().get(ProducerId(id)) {
                 Some(entry) => {
                     assert_eq!((entry.epoch.0, entry.last_sequence()), (epoch, sequence), "producer {id}");
@@ -376,7 +376,7 @@ impl World {
         let expected = readable.find(|(at, _)| *at >= wanted);
         let found = self.log.plan_time_search().offset_for_timestamp(wanted).unwrap();
         let found = found.map(|(found, _)| (found.timestamp, found.offset.0));
-        // Markers have the time of the test, which is in this search too.
+        // The search also covers markers, whose timestamp is the test's current time.
         assert_eq!(found, expected, "at {wanted}");
     }
 

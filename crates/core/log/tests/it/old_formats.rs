@@ -1,4 +1,4 @@
-//! Segments of message formats 0 and 1, which the reference wrote (`conformance/oracles/records/OldFormats.java`).
+//! Segments of message formats 0 and 1, which Apache Kafka wrote (`conformance/oracles/records/OldFormats.java`).
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,7 +14,7 @@ use headwater_records::{BatchError, Scratch, batches};
 use crate::support::*;
 
 const FIRST: &str = "t-0/00000000000000000000.log";
-/// Behind the records of each file.
+/// The end offset of each fixture file.
 const END: Offset = Offset(60);
 
 fn fixture(name: &str) -> Vec<u8> {
@@ -34,7 +34,7 @@ fn disk(magic: i8) -> (MemDisk, Vec<u8>) {
     (disk, segment)
 }
 
-/// Offset, timestamp, key and value of all records, as the file that the reference wrote has them.
+/// Offset, timestamp, key and value of all records, as the file that Apache Kafka wrote has them.
 fn lines(log: &Log) -> Vec<String> {
     let text = |bytes: Option<&[u8]>| {
         bytes.map_or("null".into(), |it| format!("\"{}\"", String::from_utf8_lossy(it)))
@@ -60,7 +60,7 @@ fn expected(magic: i8) -> Vec<String> {
 }
 
 #[test]
-fn they_are_opened_read_as_they_are_and_continued() {
+fn legacy_segments_are_opened_read_unchanged_and_appended_to() {
     for magic in [0, 1] {
         for context in [
             OpenContext::clean(NOW),
@@ -122,7 +122,7 @@ fn each_offset_and_timestamp_is_found() {
 }
 
 #[test]
-fn damage_in_them_is_told_from_a_torn_tail() {
+fn damage_in_legacy_segments_is_distinguished_from_a_torn_tail() {
     for magic in [0, 1] {
         let (disk, segment) = disk(magic);
         let context = OpenContext::unclean(Offset(0), false, NOW);
@@ -143,7 +143,7 @@ fn damage_in_them_is_told_from_a_torn_tail() {
 }
 
 #[test]
-fn a_copy_has_the_same_bytes_and_a_leader_takes_none() {
+fn followers_copy_legacy_batches_unchanged_and_leaders_reject_them() {
     for magic in [0, 1] {
         let segment = fixture(&format!("format-{magic}.log"));
         let disk = MemDisk::new();

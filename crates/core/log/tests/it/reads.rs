@@ -59,8 +59,8 @@ fn limits_by_bytes_and_upper_offset() {
 }
 
 #[test]
-fn a_read_ends_with_a_batch_wherever_its_limit_lies() {
-    // Entries of the index are far apart: most limits lie where it knows no batch.
+fn a_read_ends_at_a_batch_boundary_for_any_limit() {
+    // Index entries are far apart, so most limits fall between two of them.
     let interval = 900;
     let config = LogConfig { segment_bytes: 1 << 20, index_interval_bytes: interval, ..LogConfig::default() };
     let mut log = create(&MemDisk::new(), config);
@@ -86,7 +86,7 @@ fn a_read_ends_with_a_batch_wherever_its_limit_lies() {
 }
 
 #[test]
-fn what_a_limit_leaves_out_is_there() {
+fn a_read_reports_the_bytes_available_beyond_its_limit() {
     let (_disk, log) = filled(60);
     let size = records(2).bytes().len() as u64;
     let found = |from, max, upper| {
@@ -181,7 +181,7 @@ fn aborted_transactions_come_in_offset_order() {
             append(&mut log, records(1).of(id, 0, round).transactional());
         }
         append(&mut log, records(2));
-        // The one that began later ends first.
+        // The transaction that began later ends first.
         append_marker(&mut log, 2, 0, false);
         append_marker(&mut log, 1, 0, round % 2 == 0);
     }
@@ -208,7 +208,7 @@ fn aborted_transactions_come_in_offset_order() {
 }
 
 #[test]
-fn missing_indexes_of_aborted_transactions_are_built_beside_the_log() {
+fn missing_transaction_indexes_are_rebuilt_from_a_read_only_view() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig { segment_bytes: 500, ..small() });
     for round in 0..10 {
@@ -240,7 +240,7 @@ fn missing_indexes_of_aborted_transactions_are_built_beside_the_log() {
     assert_eq!(log.aborted_transactions(Offset(0), log.log_end_offset()).unwrap().len(), all.len() + 1);
 }
 
-/// Its index said that all was stable up to the other producer's transaction, and readers stopped looking there.
+/// Guards against index entries with too high a last stable offset, which make readers stop searching for aborts too early.
 #[test]
 fn a_follower_that_copies_all_at_once_knows_each_aborted_transaction() {
     let mut leader = create(&MemDisk::new(), LogConfig::default());

@@ -1,4 +1,4 @@
-//! Folders cross between this log and Apache Kafka's; see `conformance/oracles/log/README.md`.
+//! Exchanges partition directories between this log and Apache Kafka; see `conformance/oracles/log/README.md`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ use crate::support::{NOW, Rng, marker};
 
 pub const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
 
-/// The reference's jars; a failure when they are required and absent.
+/// Apache Kafka's jars; a failure when they are required and absent.
 pub fn jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),
@@ -47,7 +47,7 @@ pub fn oracle(jars: &Path, directory: &Path, args: &[&str]) -> String {
     java(jars, &[&["-cp", &class_path], args].concat())
 }
 
-/// What a class prints, on both streams.
+/// Runs a Java class, and returns its stdout and stderr.
 pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
     let output = Command::new("java")
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
@@ -60,7 +60,7 @@ pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
     (out.into_owned(), err.into_owned())
 }
 
-/// A folder that goes when it is dropped.
+/// A temporary directory that is deleted on drop.
 pub struct Folder(pub PathBuf);
 
 impl Folder {
@@ -82,7 +82,7 @@ fn config() -> LogConfig {
     LogConfig { segment_bytes: 64 * 1024, segment_ms: i64::MAX, has_manifest: true, ..LogConfig::default() }
 }
 
-/// Appends batches of every kind; gives how many records that a consumer sees there are.
+/// Appends batches of every kind, and returns the number of records visible to a consumer.
 fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
     let mut rng = Rng(rounds as u64);
     let mut count = 0;
@@ -209,14 +209,14 @@ fn kafka_dump_log_finds_nothing_wrong() {
     quiet(&run(&jars, &[tool, "--verify-index-only", "--files", &only]).1);
 }
 
-/// The tool says what it finds wrong on the other stream, where else only the logger speaks.
+/// Asserts that `DumpLogSegments` reported no problem on stderr, which otherwise has only logger output.
 pub fn quiet(errors: &str) {
     let words = ["ismatch", "Found", "Exception", "corrupt", "Non consecutive", "Unexpected"];
     let bad: Vec<&str> = errors.lines().filter(|line| words.iter().any(|word| line.contains(word))).collect();
     assert!(bad.is_empty(), "{errors}");
 }
 
-/// An Apache Kafka broker on a folder; stopped in order by [`Broker::stop`], killed when dropped.
+/// An Apache Kafka broker in a directory. [`Broker::stop`] shuts it down cleanly; dropping it kills it.
 struct Broker {
     folder: PathBuf,
     port: String,
@@ -275,7 +275,7 @@ fn texts(output: &str) -> Vec<String> {
     output.lines().map(str::to_owned).collect()
 }
 
-/// Opens a partition of a broker that has stopped in order, as a broker would.
+/// Opens a partition of a cleanly stopped broker, as a broker would.
 fn open_stopped(data: &Path, folder: &str) -> Log {
     let disk = StdDisk(data.to_owned());
     let clean = dir::read_clean_shutdown(&disk).unwrap().expect("a clean shutdown");
@@ -294,7 +294,7 @@ fn open_stopped(data: &Path, folder: &str) -> Log {
     log
 }
 
-/// Closes it as a broker would.
+/// Closes the log and checkpoints its recovery point, as a broker would.
 fn close_in_order(mut log: Log, data: &Path) {
     log.close().unwrap();
     let disk = StdDisk(data.to_owned());
@@ -308,7 +308,7 @@ fn close_in_order(mut log: Log, data: &Path) {
 }
 
 #[test]
-fn folders_go_to_apache_kafka_and_back() {
+fn partition_directories_round_trip_through_apache_kafka() {
     let Some(jars) = jars() else { return };
     let folder = Folder::new("crossing");
     let data = folder.0.join("data");
@@ -369,7 +369,7 @@ fn folders_go_to_apache_kafka_and_back() {
     assert_eq!(lines(&open_stopped(&data, "ours-0"), true), committed);
 }
 
-/// An open transaction would hold back consumers for ever: nobody would end it.
+/// Ends all open transactions, which would block consumers forever because no coordinator knows them.
 fn end_transactions(log: &mut Log, epoch: i32) {
     let open: Vec<(i64, i16)> = log
         .producers()
@@ -388,7 +388,7 @@ fn end_transactions(log: &mut Log, epoch: i32) {
     }
 }
 
-/// Puts a log of ours where the broker has an empty topic; gives what consumers must see.
+/// Replaces the Kafka broker's empty partition with a Headwater log. Returns the records that consumers must see.
 fn replace_folder(data: &Path) -> (Vec<String>, Vec<String>) {
     let topic_id = open_stopped(data, "ours-0").topic_id().expect("the broker has written it");
     let disk = Arc::new(StdDisk(data.to_owned()));

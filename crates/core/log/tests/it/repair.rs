@@ -1,4 +1,4 @@
-//! D11: whatever can be derived from the batches is derived again when it is missing or garbage.
+//! D11: files that are derived from the batches are rebuilt if they are missing or corrupt.
 
 use headwater_base::Offset;
 use headwater_log::disk::{Fault, FaultKind};
@@ -30,12 +30,12 @@ fn rich(disk: &MemDisk) -> Log {
     log
 }
 
-/// Everything that a reader could ask.
+/// The results of every kind of lookup on the log, as text.
 fn answers(log: &Log) -> String {
     let end = log.log_end_offset();
     let mut text = format!("{:?}\n{:?}\n", contents(log), log.epochs());
     for (id, entry) in log.producers().iter() {
-        // The timestamp of the last batch is not in a snapshot: there it is that of the last marker.
+        // Omit the last batch's timestamp: a snapshot stores that of the last marker instead.
         let last = entry.last_batch().map(|batch| (batch.first_offset(), batch.last_offset));
         text +=
             &format!("{id} {} {} {} {last:?}\n", entry.epoch, entry.last_sequence(), entry.last_timestamp);
@@ -105,7 +105,7 @@ fn d11_missing_and_garbage_files_are_built_again() {
         assert!(!victims.is_empty(), "{kind}");
         for (what, damage) in DAMAGES {
             for (how, context) in contexts(recovery_point) {
-                // An index that has lost whole entries at its end is a valid one with fewer: only a walk tells.
+                // An index that lost whole entries at its end still looks valid; only a full scan detects the loss.
                 let shorter = match kind {
                     ".txnindex" => matches!(what, "empty" | "short"),
                     ".timeindex" => what == "short",
@@ -123,11 +123,11 @@ fn d11_missing_and_garbage_files_are_built_again() {
     }
 }
 
-/// Reads that would wait for the disk may fail at any point of a look-up, which then is taken again.
+/// A non-blocking lookup may fail with a cache miss at any point, and is then retried.
 #[test]
-fn a_look_up_that_fails_half_way_leaves_no_half_of_an_index() {
+fn a_failed_lookup_leaves_no_partial_index() {
     let disk = MemDisk::new();
-    // Each segment is several reads long, and only that of the end is looked at when the log is opened.
+    // Each segment takes several reads, and opening the log reads only the last one.
     let config = LogConfig { index_interval_bytes: 100, segment_bytes: 1_500_000, ..LogConfig::default() };
     let mut log = create(&disk, config.clone());
     for index in 0..60 {
@@ -161,7 +161,7 @@ fn a_look_up_that_fails_half_way_leaves_no_half_of_an_index() {
 }
 
 #[test]
-fn d11_one_flipped_bit_in_an_index_changes_no_answer() {
+fn d11_one_flipped_bit_in_an_index_changes_no_result() {
     let disk = MemDisk::new();
     let mut log = rich(&disk);
     let expected = answers(&log);
@@ -183,7 +183,7 @@ fn d11_one_flipped_bit_in_an_index_changes_no_answer() {
 }
 
 #[test]
-fn d11_everything_but_the_batches_may_go() {
+fn d11_all_files_except_the_segments_can_be_rebuilt() {
     let disk = MemDisk::new();
     let mut log = rich(&disk);
     let expected = answers(&log);
@@ -217,7 +217,7 @@ fn leftovers_of_interrupted_operations_are_swept() {
     };
     let both = [read(bases[1]), read(bases[2])].concat();
     let swap = format!("{DIR}/{:020}.log.swap", bases[1]);
-    // Deleted names must not make the swap look unfinished.
+    // Remove the `.cleaned` file, which would make the swap look unfinished.
     disk.remove_file(&format!("{DIR}/00000000000000000007.timeindex.cleaned")).unwrap();
     disk.open(&swap, OpenMode::Create).unwrap().write_at(&both, 0).unwrap();
     let (log, report) = open(&disk, small(), OpenContext::clean(NOW));
@@ -230,7 +230,7 @@ fn leftovers_of_interrupted_operations_are_swept() {
 }
 
 #[test]
-fn nothing_is_looked_at_after_an_orderly_stop() {
+fn no_batches_are_scanned_after_a_clean_shutdown() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
     for _ in 0..2000 {
@@ -247,9 +247,9 @@ fn nothing_is_looked_at_after_an_orderly_stop() {
     assert_eq!(after.changes, before.changes, "and nothing is written");
 }
 
-/// Blanks look like the unused part of a preallocated file; an offset index with entries tells that there were some.
+/// A zeroed time index looks like unused preallocated space, but a non-empty offset index shows that it had entries.
 #[test]
-fn d11_a_time_index_of_blanks_is_built_again() {
+fn d11_a_zeroed_time_index_is_rebuilt() {
     let disk = MemDisk::new();
     let config = LogConfig { index_interval_bytes: 100, ..LogConfig::default() };
     let mut log = create(&disk, config.clone());
@@ -268,10 +268,9 @@ fn d11_a_time_index_of_blanks_is_built_again() {
     assert_eq!(found, Some(Offset(0)));
 }
 
-/// A log without records, as a deletion of all of them leaves it that was then moved: its next offset is that of nobody
-/// else, and no checkpoint is needed to know it.
+/// An empty log, such as one that was moved after all its records were deleted, must not reuse offsets, even without a checkpoint.
 #[test]
-fn d11_an_empty_log_goes_on_where_it_ended() {
+fn d11_an_empty_log_keeps_its_end_offset() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     append(&mut log, records(3));

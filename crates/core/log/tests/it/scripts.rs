@@ -1,7 +1,7 @@
-//! Choices of the log as readable scripts (`testdata/*.txt`): where segments roll, what a recovery cuts or refuses, what
-//! may be deleted, which epochs and sequences count. `UPDATE=1` rewrites what they print.
+//! Script tests (`testdata/*.txt`) of segment rolling, recovery, retention, epochs and sequences. `UPDATE=1` rewrites the expected
+//! output.
 //!
-//! At the end of each script stands the replay law: the batches alone, without any other file, give the same log again.
+//! Each script ends with a replay check: the `.log` files alone must reproduce the same log state.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -14,7 +14,7 @@ use headwater_testkit::script::{self, Format};
 
 use crate::support::{DIR, NOW, Spec, contents, create, files, flip, open, sync};
 
-/// A log, what became of its disk, and what a checkpoint would say.
+/// The state of a script: the log, its disk, and the checkpointed values.
 struct Stage {
     disk: MemDisk,
     log: Option<Log>,
@@ -183,7 +183,7 @@ impl Stage {
         }
     }
 
-    /// `cut FILE BYTES`: takes so many bytes from its end.
+    /// `cut FILE BYTES`: removes BYTES bytes from the end of FILE.
     fn cut(&mut self, words: &[&str]) {
         let file = self.disk.open(&path(words[0]), OpenMode::Existing).expect("is there");
         let bytes: u64 = words[1].parse().expect("a number");
@@ -214,7 +214,7 @@ impl Stage {
         text
     }
 
-    /// What must follow from the batches alone.
+    /// The log state that must be recoverable from the batches alone.
     fn follows(log: &Log) -> String {
         let producers: Vec<_> =
             log.producers().iter().map(|(id, entry)| (id, entry.epoch, entry.last_sequence())).collect();
@@ -224,7 +224,7 @@ impl Stage {
     fn replay_law(mut self) {
         let Some(log) = self.log.take() else { return };
         if log.log_start_offset() > Offset::ZERO {
-            // A start inside a segment is in no batch, but in the checkpoint of the directory.
+            // A log start offset inside a segment is stored only in the log directory's checkpoint.
             return;
         }
         let expected = Stage::follows(&log);
@@ -238,7 +238,7 @@ impl Stage {
     }
 }
 
-/// Runs a script: every line that is not indented is a command, the indented lines behind it are what it printed.
+/// Runs a script. Each unindented line is a command, and the indented lines after it are its expected output.
 fn check(file: &Path) {
     let mut stage = Stage::new();
     script::check(file, Format::Indented(2), |line| stage.run(line));
@@ -246,7 +246,7 @@ fn check(file: &Path) {
 }
 
 #[test]
-fn the_scripts_print_what_they_say() {
+fn scripts_produce_their_expected_output() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata");
     let mut scripts: Vec<_> =
         std::fs::read_dir(folder).expect("testdata").map(|entry| entry.expect("an entry").path()).collect();

@@ -60,7 +60,7 @@ fn fetch(log: &mut Log, from: i64, max_bytes: u64, mode: ReadMode) -> Result<Vec
     panic!("the inspection did not find what the read from {from} found");
 }
 
-/// What a consumer gets that seeks past damage, and the offsets that it had to pass.
+/// Reads the log like a consumer that seeks past damage. Returns the batches read and the offset ranges skipped.
 fn consume(log: &mut Log, max_bytes: u64, mode: ReadMode) -> (Vec<Vec<u8>>, Vec<Range<i64>>) {
     let (mut served, mut passed, mut from) = (Vec::new(), Vec::new(), 0);
     while from < log.log_end_offset().0 {
@@ -101,7 +101,7 @@ fn overwrite(disk: &MemDisk, bytes: Range<usize>) {
     file.sync_data().unwrap();
 }
 
-/// Each bit of the header and a few of the records, in the first batch of a segment, at the start of an epoch, and in the last.
+/// Flips each header bit and some record bits, in a segment's first batch, an epoch's first batch, and a segment's last batch.
 fn for_each_flip(check: impl Fn(&MemDisk, &mut Log, usize, &str)) {
     let (all, clean) = (usual(), MemDisk::new());
     log_of(&clean, small(), &all).close().unwrap();
@@ -147,7 +147,7 @@ fn a_large_cached_range_has_its_headers_verified() {
     let all: Vec<_> =
         (0..30).map(|index| batch(index * 3, if index % 3 == 0 { 20 } else { 3_000 })).collect();
     let config = LogConfig { segment_bytes: 150_000, ..LogConfig::default() };
-    // Base offset, length, leader epoch and magic.
+    // The header positions of the base offset, length, leader epoch and magic.
     for byte in [7, 11, 15, 16] {
         let disk = MemDisk::new();
         let mut log = log_of(&disk, config.clone(), &all);

@@ -124,7 +124,7 @@ fn r6_five_batches_survive_every_kind_of_restart() {
     append(&mut log, records(1).of(2, 0, 20));
 }
 
-/// One batch a segment: a snapshot has the last batch alone, and the four before it lie in four segments.
+/// With one batch per segment, a snapshot has only the last batch, and the four before it are in four different segments.
 #[test]
 fn r6_five_batches_in_five_segments_survive_a_restart() {
     let disk = MemDisk::new();
@@ -144,7 +144,7 @@ fn r6_five_batches_in_five_segments_survive_a_restart() {
 }
 
 #[test]
-fn r6_silent_producers_are_forgotten() {
+fn r6_idle_producers_expire() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig { producer_id_expiration_ms: 1000, ..LogConfig::default() });
     append(&mut log, records(1).of(1, 0, 0));

@@ -1,4 +1,4 @@
-//! A disk of real files, as simple as can be.
+//! A minimal disk implementation on real files.
 
 use std::any::Any;
 use std::fs::{self, File};

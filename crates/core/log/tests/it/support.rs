@@ -1,4 +1,4 @@
-//! What all of these tests need: batches, a log on a disk in memory, reading it back.
+//! Shared test helpers: building batches, creating a log on an in-memory disk, and reading it back.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use headwater_records::{BatchBuilder, BatchOptions, BatchView, batches};
 pub const DIR: &str = "t-0";
 pub const NOW: i64 = 1_000_000;
 
-/// splitmix64.
+/// A seeded random number generator (splitmix64).
 pub struct Rng(pub u64);
 
 impl Rng {
@@ -67,7 +67,7 @@ impl Spec {
             ..BatchOptions::default()
         });
         for index in 0..self.count {
-            // Values without zeros and without repetition, so that they look like data and like nothing else.
+            // Random non-zero values, so that recovery cannot mistake them for padding or lost writes.
             let mut rng = Rng(self.timestamp as u64 ^ (index as u64) << 32 ^ sequence as u64);
             let value: Vec<u8> = (0..self.value_len).map(|_| 1 + rng.below(255) as u8).collect();
             builder.append(self.timestamp + index as i64, None, Some(&value), &[]);

@@ -1,7 +1,7 @@
-//! D16: in which order compacted segments take the place of the old ones, and in which order a start goes on with it.
+//! D16: the order of file operations when compacted segments replace old ones, and when startup resumes a replacement.
 //!
-//! A disk that writes down what is done to it, and rules about that journal. Each rule names what a crash could leave if it
-//! did not hold; that the rules find a wrong order is shown with journals in which one step was moved or left out.
+//! A disk records its operations in a journal, which is checked against ordering rules. Each rule names the crash outcome that it
+//! prevents. The rules themselves are tested with journals in which one step is moved or omitted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, IoSlice};
@@ -17,7 +17,7 @@ use headwater_records::batches;
 use crate::compaction::{LIMITS, compact, config, durable, prepared, table};
 use crate::support::*;
 
-/// What was done, with names of files in the partition's folder.
+/// A recorded disk operation. File names are relative to the partition directory.
 #[derive(Clone, Debug, PartialEq)]
 enum Event {
     /// A file was made or changed.
@@ -26,7 +26,7 @@ enum Event {
     SyncNames,
     Rename(String, String),
     Remove(String),
-    /// A segment is going to take the place of these. Its base is the first one's.
+    /// A new segment is about to replace the segments with these base offsets. It takes the first base offset.
     Replaces(Vec<i64>),
 }
 
@@ -146,19 +146,19 @@ impl DiskFile for RecordedFile {
 const KINDS: [FileKind; 4] =
     [FileKind::Log, FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex];
 
-/// What the disk holds for sure, as far as the rules need it.
+/// Checks the ordering rules, and tracks which files and directory entries are durable.
 #[derive(Clone)]
 struct Watch {
     names: BTreeSet<String>,
     /// Files whose contents are not synced.
     dirty: BTreeSet<String>,
-    /// Names that came or went since the folder was synced.
+    /// Directory entries added or removed since the last directory sync.
     loose: BTreeSet<String>,
-    /// Bases that one segment stands for.
+    /// For each new segment, the base offsets of the segments that it replaces.
     groups: Vec<Vec<i64>>,
-    /// Where the records of a new segment end. What lies behind may stay when a start goes on: it is as it was.
+    /// The end offset of each new segment. When startup resumes a swap, old segments after it may stay unchanged.
     ends: BTreeMap<i64, i64>,
-    /// A running log renames a `.log` last; a start may find the names in any state.
+    /// Whether the journal is of a startup, which may find the names in any state. A running log renames the `.log` last.
     is_start: bool,
 }
 
@@ -174,7 +174,7 @@ impl Watch {
         }
     }
 
-    /// The first rule that does not hold, and where.
+    /// Returns the first rule violation and its position in the journal.
     fn watch(&mut self, journal: &[Event]) -> Result<(), String> {
         for (at, event) in journal.iter().enumerate() {
             self.step(event).map_err(|why| format!("{at}: {event:?}: {why}"))?;
@@ -219,7 +219,7 @@ impl Watch {
         KINDS.into_iter().map(name).filter(|name| self.names.contains(name)).collect()
     }
 
-    /// Names of a base that came or went and may do so again, whatever their stage.
+    /// An unsynced directory entry of the segment at `base` in one of `stages`, if there is one.
     fn loose_of(&self, base: i64, stages: &[Stage]) -> Option<&String> {
         self.loose.iter().find(|name| {
             parse_file_name(name).is_some_and(|(offset, kind, stage)| {
@@ -244,14 +244,14 @@ impl Watch {
         }
     }
 
-    /// An index whose log is gone is of no use to anybody.
+    /// Whether startup found this index without its `.log`, which makes it useless.
     fn is_orphan(&self, base: i64, kind: FileKind) -> bool {
         self.is_start
             && kind != FileKind::Log
             && !self.names.contains(&file_name(Offset(base), FileKind::Log))
     }
 
-    /// A start takes what is called `.swap` for complete.
+    /// Checks a rename to `.swap`. The files must be durable first, because startup treats `.swap` files as complete.
     fn to_swap(&self, from: &str, base: i64, kind: FileKind) -> Result<(), String> {
         let cleaned = self.at(base, Stage::Cleaned);
         let all = cleaned.iter().chain(&[COMPACTED.to_owned()]).cloned().collect::<Vec<_>>();
@@ -270,8 +270,8 @@ impl Watch {
         Ok(())
     }
 
-    /// Records that nobody else has must not go before what stands for them has come, nor an older segment after a later
-    /// one: a record would be back whose tombstone is not.
+    /// Checks the removal of an old segment. Its replacement must exist first, and older segments must be removed before later ones, or
+    /// a crash could restore a record without its tombstone.
     fn goes(&self, group: &[i64], base: i64) -> Result<(), String> {
         let new = group[0];
         let swap = self.at(new, Stage::Swap);
@@ -295,12 +295,12 @@ impl Watch {
         Ok(())
     }
 
-    /// With the final name nothing says any more that the others are to go.
+    /// Checks a rename to the final name. The old segments must be gone, because nothing marks them as obsolete afterwards.
     fn to_final(&self, group: &[i64], kind: FileKind) -> Result<(), String> {
         let new = group[0];
         for base in group {
             if let Some(name) = self.at(*base, Stage::Final).iter().find(|name| name.ends_with(".log")) {
-                // At a start its own, whose indexes have not got their names.
+                // At startup this may be the new segment's own `.log`, whose indexes are not renamed yet.
                 let may_stay = *base == new || self.ends.get(&new).is_some_and(|end| base >= end);
                 if !(self.is_start && may_stay) {
                     return Err(format!("{name} is still there"));
@@ -318,7 +318,7 @@ impl Watch {
         Ok(())
     }
 
-    /// What the new segment still needs, or would have to replace again, stays.
+    /// Checks that the swap is complete. Until then, files that it needs or may have to replace again must not be deleted.
     fn is_over(&self, group: &[i64]) -> Result<(), String> {
         if let Some(name) = self.at(group[0], Stage::Swap).first() {
             return Err(format!("{name} has not got its name"));
@@ -332,7 +332,7 @@ impl Watch {
     }
 }
 
-/// Opens a log and writes down what a compaction of it does.
+/// Opens a log, compacts it, and records the disk operations.
 fn compacted(disk: &MemDisk, checkpoint: Offset, recovery_point: Offset) -> (Vec<Event>, bool) {
     let recorder = Recorder::new(disk);
     let context = OpenContext::unclean(recovery_point, false, NOW);
@@ -366,7 +366,7 @@ fn compact_recorded(
     }
 }
 
-/// A log before its compaction, what a rule-watcher knows of it, and the whole journal of the compaction.
+/// Returns the rule checker's state before a compaction, and the journal of that compaction.
 fn journal() -> (Watch, Vec<Event>) {
     let disk = MemDisk::new();
     let (log, checkpoint) = prepared(&disk);
@@ -380,7 +380,7 @@ fn journal() -> (Watch, Vec<Event>) {
 }
 
 #[test]
-fn d16_compacted_segments_take_their_place_in_a_safe_order() {
+fn d16_compacted_segments_are_swapped_in_a_safe_order() {
     let (watch, journal) = journal();
     let groups: Vec<_> =
         journal.iter().filter(|event| matches!(event, Replaces(bases) if bases.len() > 1)).collect();
@@ -435,7 +435,7 @@ fn without(journal: &[Event], at: usize) -> Vec<Event> {
     planted
 }
 
-/// With all of `which` done before what stands at `before`.
+/// The journal with all later events that match `which` moved ahead of position `before`.
 fn moved(journal: &[Event], which: impl Fn(&Event) -> bool, before: usize) -> Vec<Event> {
     let (early, late): (Vec<Event>, Vec<Event>) =
         journal[before..].iter().cloned().partition(|event| which(event));
@@ -447,7 +447,7 @@ fn d16_the_rules_find_wrong_orders() {
     let (mut watch, whole) = journal();
     let journal = one_group(&whole, |pair| matches!(&pair[0], Replaces(bases) if bases.len() > 1));
     let noted = one_group(&whole, |pair| is_note(&pair[1]));
-    // A note that an earlier compaction has left says nothing about this one.
+    // A compacted-offset file from an earlier compaction must not count for this one.
     let with_note = watch.clone();
     watch.names.remove(COMPACTED);
     let objection = |planted: &[Event]| {
@@ -506,7 +506,7 @@ fn d16_the_rules_find_wrong_orders() {
     }
 }
 
-/// Where the records end in each file that is ready to take a place.
+/// The end offset of each `.log.swap` file, by base offset.
 fn ends(disk: &MemDisk) -> BTreeMap<i64, i64> {
     let mut ends = BTreeMap::new();
     for name in files(disk).iter().filter(|name| name.ends_with(".log.swap")) {
@@ -518,9 +518,9 @@ fn ends(disk: &MemDisk) -> BTreeMap<i64, i64> {
     ends
 }
 
-/// Every crash in the middle, then a start: what that does obeys the rules too, whatever the crashed process had not synced.
+/// After a crash at any point of a swap, startup obeys the ordering rules too, whatever was left unsynced.
 #[test]
-fn d16_a_start_goes_on_in_a_safe_order() {
+fn d16_startup_resumes_a_swap_in_a_safe_order() {
     let mut went_on = 0;
     for changes in 0.. {
         let disk = MemDisk::new();
@@ -553,7 +553,7 @@ fn d16_a_start_goes_on_in_a_safe_order() {
     assert!(went_on > 10, "{went_on} starts had a replacement to finish");
 }
 
-/// A kill in the middle of a replacement, and a power loss in the middle of the start that goes on with it.
+/// A kill during a segment swap, then a power loss during the startup that resumes it.
 #[test]
 fn d16_two_crashes_leave_the_same_table() {
     let mut swaps = 0;

@@ -1,4 +1,4 @@
-//! Who reads long does not hold up who writes.
+//! Long reads do not block appends.
 
 use std::any::Any;
 use std::io::{self, IoSlice};
@@ -13,14 +13,14 @@ use headwater_log::{Disk, DiskFile, Log, LogConfig, MemDisk, OpenMode};
 
 use crate::support::{DIR, NOW, append, records};
 
-/// More reads than a look into an index takes.
+/// More reads than an index lookup needs.
 const LOOK: u64 = 12;
 /// How long a read waits before it gives up.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Stops a reader in the middle of its work until it may go on.
+/// Blocks a reader partway through until the test releases it.
 struct Gate {
-    /// Reads until the one that stops.
+    /// Number of reads left before one blocks.
     left: AtomicU64,
     stopped: SyncSender<()>,
     go_on: Mutex<Receiver<()>>,
@@ -111,7 +111,7 @@ fn records_are_appended_while_a_search_by_time_walks_their_segment() {
     let gate = Arc::new(Gate { left: AtomicU64::new(u64::MAX), stopped, go_on: Mutex::new(go_on) });
     let disk = Arc::new(Gated { disk: MemDisk::new(), gate: Arc::clone(&gate) });
     let mut log = Log::create(disk, DIR, LogConfig::default(), None, NOW).unwrap();
-    // The newest record is the first, and is deleted: the index says of none of the others that they are too old.
+    // The first record has the largest timestamp and is deleted, so the time index cannot rule out any of the others.
     append(&mut log, records(1).at(NOW));
     for _ in 0..2_000 {
         append(&mut log, records(1).at(NOW - 1_000).long(100));

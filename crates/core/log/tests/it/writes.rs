@@ -1,4 +1,4 @@
-//! Appending: what it writes, when it rolls, and that a failed one changes nothing.
+//! Tests of appends: the files written, segment rolling, and the rollback of failed writes.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::disk::{Fault, FaultKind};
@@ -7,7 +7,7 @@ use headwater_log::{Disk, LogConfig, MemDisk, OpenContext, OpenMode, Origin, Syn
 use crate::support::*;
 
 #[test]
-fn an_empty_log_is_a_folder_and_an_append_is_one_write() {
+fn an_empty_log_is_a_directory_and_an_append_is_one_write() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
     assert!(files(&disk).is_empty());
@@ -88,7 +88,7 @@ fn d5_a_failed_write_changes_nothing() {
 }
 
 #[test]
-fn d5_a_file_that_cannot_be_cut_back_takes_no_more() {
+fn d5_a_failed_rollback_rejects_further_appends() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     append(&mut log, records(2));
@@ -103,7 +103,7 @@ fn d5_a_file_that_cannot_be_cut_back_takes_no_more() {
 }
 
 #[test]
-fn d4_after_a_failed_sync_nothing_more_is_promised() {
+fn d4_after_a_failed_sync_nothing_more_becomes_durable() {
     let disk = MemDisk::new();
     disk.sync_dir("").unwrap();
     let mut log = create(&disk, small());
@@ -119,9 +119,9 @@ fn d4_after_a_failed_sync_nothing_more_is_promised() {
     assert_eq!(contents(&log), [(0, 2)]);
 }
 
-/// What is synced of a file without a name is gone with the process.
+/// An unlinked file's data is lost when the process exits, even if it was synced.
 #[test]
-fn a_sync_says_when_another_program_took_the_file_away() {
+fn a_sync_fails_if_another_program_removed_the_file() {
     let whole = "t-0/00000000000000000000.log";
     let taken: [&dyn Fn(&MemDisk); 4] = [
         &|disk| disk.remove_file(whole).unwrap(),
@@ -149,7 +149,7 @@ fn a_sync_says_when_another_program_took_the_file_away() {
 }
 
 #[test]
-fn what_the_log_itself_removes_meanwhile_fails_no_sync() {
+fn a_sync_tolerates_files_that_the_log_itself_removed() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     for _ in 0..100 {
@@ -341,7 +341,7 @@ fn retention_by_time_size_and_start() {
 }
 
 #[test]
-fn preallocated_space_stays_after_a_kill_and_d12_zeros_behind_are_no_batches() {
+fn preallocated_space_stays_after_a_kill_and_d12_trailing_zeros_are_not_batches() {
     let config = LogConfig { preallocate_bytes: 4096, ..small() };
     let disk = MemDisk::new();
     let mut log = create(&disk, config.clone());
@@ -404,7 +404,7 @@ fn small_syncs_are_followed_by_zeros_that_a_stop_cuts_off() {
 }
 
 #[test]
-fn synced_records_are_known_to_be_of_their_topic() {
+fn the_topic_id_is_synced_with_the_first_records() {
     for seed in 0..20 {
         let disk = MemDisk::new();
         let id = Some(headwater_base::Uuid(7));
@@ -425,7 +425,7 @@ fn synced_records_are_known_to_be_of_their_topic() {
 }
 
 #[test]
-fn so_are_they_after_a_stop_or_a_kill_before_the_first_sync() {
+fn the_topic_id_is_synced_even_after_a_restart_before_the_first_sync() {
     for (seed, is_killed) in (0..20).flat_map(|seed| [(seed, false), (seed, true)]) {
         let disk = MemDisk::new();
         let mut log = create(&disk, LogConfig::default());
@@ -466,7 +466,7 @@ fn large_syncs_write_nothing_twice() {
 }
 
 #[test]
-fn records_find_room_where_zeros_find_none() {
+fn an_append_succeeds_without_space_to_write_zeros_ahead() {
     let config = LogConfig { headroom_bytes: 1 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();
     let mut log = create(&disk, config);
@@ -496,7 +496,7 @@ fn lengths_of_log(disk: &MemDisk) -> u64 {
 }
 
 #[test]
-fn a_log_that_grows_in_large_steps_has_blocks_ahead_until_it_rests() {
+fn a_fast_growing_log_reserves_blocks_until_it_is_idle() {
     let config = LogConfig { reserve_bytes: 8 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();
     let mut log = create(&disk, config.clone());
@@ -527,7 +527,7 @@ fn a_log_that_grows_in_large_steps_has_blocks_ahead_until_it_rests() {
 }
 
 #[test]
-fn records_find_room_where_blocks_ahead_find_none() {
+fn an_append_succeeds_without_space_to_reserve_blocks() {
     let config = LogConfig { reserve_bytes: 8 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();
     let mut log = create(&disk, config);
@@ -541,7 +541,7 @@ fn records_find_room_where_blocks_ahead_find_none() {
 }
 
 #[test]
-fn idle_logs_hold_no_handles_and_go_on() {
+fn idle_logs_hold_no_handles_and_stay_usable() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     for index in 0..40 {
