@@ -1,37 +1,36 @@
-//! A follower's half of a fetch session (KIP-227): a partition is named again only when what is asked of it has changed.
+//! The follower's side of a fetch session (KIP-227): a request lists a partition again only if its fetch position has changed.
 //!
-//! | answer | next request |
-//! |---|---|
-//! | a session | only what changes, in the next epoch of the session |
-//! | no session: the leader has no room for one | everything again |
-//! | FETCH_SESSION_ID_NOT_FOUND | everything, for a new session |
-//! | any other error, or none | the same, and the old session ends |
+//! | response | next request |
+//! | has a session ID | incremental, with the next session epoch |
+//! | no session ID: the leader's session cache is full | full |
+//! | FETCH_SESSION_ID_NOT_FOUND | full, for a new session |
+//! | any other error, or no response | full, for a new session, and closes the old one |
 
 use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition};
 
-/// From where on a follower fetches.
+/// A follower's fetch position in one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
-    /// The epoch in which it follows.
+    /// The current leader epoch known to the follower.
     pub leader_epoch: LeaderEpoch,
-    /// The end of its log.
+    /// The fetch offset, which is the follower's log end offset.
     pub offset: Offset,
-    /// Epoch of what lies before it, or [`LeaderEpoch::NONE`]: the leader says where the logs part.
+    /// The epoch of the last fetched batch, or [`LeaderEpoch::NONE`]. The leader uses it to detect divergence.
     pub last_epoch: LeaderEpoch,
-    /// Where its log begins.
+    /// The follower's log start offset.
     pub log_start_offset: Offset,
 }
 
-/// What one fetch asks for.
+/// The session fields and partitions of one Fetch request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ask {
-    /// 0 where there is no session.
+    /// The fetch session's ID; 0 if there is none.
     pub session_id: i32,
-    /// 0 begins a new session.
+    /// The fetch session's epoch; 0 starts a new session.
     pub session_epoch: i32,
-    /// Partitions that are new in the session, or asked for from elsewhere.
+    /// Partitions that are new in the session, or whose fetch position has changed.
     pub changed: BTreeMap<TopicIdPartition, Position>,
     /// Partitions that leave the session.
     pub forgotten: Vec<TopicIdPartition>,
@@ -41,12 +40,12 @@ pub struct Ask {
 pub struct FetchSession {
     id: i32,
     epoch: i32,
-    /// What the leader knows in this session.
+    /// The fetch positions that the leader has cached for this session.
     known: BTreeMap<TopicIdPartition, Position>,
 }
 
 impl FetchSession {
-    /// The next request: it asks for `wanted`, and for nothing else.
+    /// Builds the next request, after which the session contains exactly `wanted`.
     pub fn ask(&mut self, wanted: BTreeMap<TopicIdPartition, Position>) -> Ask {
         let is_new = self.epoch == 0;
         let known = if is_new { BTreeMap::new() } else { std::mem::take(&mut self.known) };
@@ -57,19 +56,19 @@ impl FetchSession {
         Ask { session_id: self.id, session_epoch: self.epoch, changed, forgotten }
     }
 
-    /// Whether the leader has a session that it answers about.
+    /// Whether a fetch session is established on the leader.
     #[must_use]
     pub fn is_open(&self) -> bool {
         self.epoch != 0
     }
 
-    /// Takes note of the answer's head; true if the rest of it means something.
+    /// Handles a response's top-level error and session ID. Returns whether its partition data is valid.
     pub fn answered(&mut self, error: ErrorCode, session_id: i32) -> bool {
         match error {
             ErrorCode::None if session_id == 0 => (self.id, self.epoch) = (0, 0),
             ErrorCode::None => {
                 self.id = session_id;
-                // Epoch 0 would begin a new one.
+                // Wrap to 1, because epoch 0 would start a new session.
                 self.epoch = self.epoch.checked_add(1).unwrap_or(1);
             }
             ErrorCode::FetchSessionIdNotFound => (self.id, self.epoch) = (0, 0),
@@ -78,7 +77,7 @@ impl FetchSession {
         error == ErrorCode::None
     }
 
-    /// There was no answer, and nobody knows what the leader has heard.
+    /// Resets the session after a request without a response, because the leader's session state is unknown.
     pub fn unanswered(&mut self) {
         self.epoch = 0;
     }

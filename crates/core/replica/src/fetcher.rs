@@ -1,12 +1,11 @@
-//! Which partitions are fetched from one leader, and what follows from its answers (`AbstractFetcherThread`).
+//! Tracks the partitions that are fetched from one leader, and handles its responses (`AbstractFetcherThread`).
 //!
-//! | answer | next |
-//! |---|---|
-//! | records | they go into the log |
-//! | the logs part before the end of ours | ours is truncated |
-//! | OFFSET_OUT_OF_RANGE | the leader's offsets say where ours goes on |
-//! | FENCED_LEADER_EPOCH | the metadata here are old: it rests until they name another epoch |
-//! | any other error | a pause, short at first: a new leader may learn of its epoch a moment after its followers |
+//! | response | action |
+//! | records | append them |
+//! | a diverging epoch | truncate the local log |
+//! | OFFSET_OUT_OF_RANGE | reset the fetch position from the leader's log start and end offsets |
+//! | FENCED_LEADER_EPOCH | the local metadata is stale: stop fetching the partition until its leader epoch changes |
+//! | any other error | back off, briefly at first: a new leader may learn of its epoch a moment after its followers |
 
 use std::collections::BTreeMap;
 
@@ -17,35 +16,35 @@ use crate::{Ask, FetchSession, LogEnd, Position};
 /// The pause after the first error of a partition in an epoch. It doubles up to `replica.fetch.backoff.ms`.
 const FIRST_PAUSE_MS: u64 = 10;
 
-/// What a partition is to do.
+/// A follower's action for one partition of a Fetch response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Append what came.
+    /// Append the fetched records.
     Append,
-    /// Cut the log where it parts from the leader's: see [`truncation_offset`](crate::truncation_offset).
+    /// Truncate the log where it diverges from the leader's: see [`truncation_offset`](crate::truncation_offset).
     Truncate(LogEnd),
-    /// Ask the leader where its log begins and ends: see [`reset`](crate::reset).
+    /// Request the leader's log start and end offsets: see [`reset`](crate::reset).
     FindOffsets,
-    /// Nothing.
+    /// Do nothing: the partition is backing off or has failed.
     Rest,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Fetching,
-    /// Not before this moment.
+    /// Not fetched before this time, in milliseconds.
     Paused(u64),
-    /// Until the metadata name another epoch.
+    /// Not fetched until the metadata has another leader epoch.
     Failed,
 }
 
-/// It has one request under way at a time.
+/// The state of fetching from one leader. At most one request is in flight.
 #[derive(Clone, Debug, Default)]
 pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,
-    /// The last pause of partitions that the leader has refused in their epoch.
+    /// The last back-off of each partition for which the leader returned an error in the current epoch.
     pauses_ms: BTreeMap<TopicIdPartition, u64>,
-    /// The last request was given up.
+    /// The last request was abandoned, so the next one must not wait for records.
     is_hurried: bool,
     session: FetchSession,
     /// `replica.fetch.backoff.ms`.
@@ -53,13 +52,13 @@ pub struct Fetcher {
 }
 
 impl Fetcher {
-    /// Nothing to fetch yet.
+    /// Creates a fetcher without partitions.
     #[must_use]
     pub fn new(backoff_ms: u64) -> Self {
         Self { backoff_ms, ..Self::default() }
     }
 
-    /// What the metadata say: these partitions, each in the epoch of its leader. One that rests begins again in a new epoch.
+    /// Sets the partitions to fetch and their leader epochs. A paused or failed partition resumes if its epoch has changed.
     pub fn assign(&mut self, partitions: &BTreeMap<TopicIdPartition, LeaderEpoch>) {
         let before = std::mem::take(&mut self.followed);
         self.pauses_ms.retain(|id, _| before.get(id).map(|(epoch, _)| epoch) == partitions.get(id));
@@ -70,7 +69,7 @@ impl Fetcher {
         self.followed = partitions.iter().map(|(id, epoch)| (*id, (*epoch, state(id, *epoch)))).collect();
     }
 
-    /// Forgets the pauses that are over.
+    /// Resumes the partitions whose back-off has expired.
     pub fn end_pauses(&mut self, now_ms: u64) {
         for (_, state) in self.followed.values_mut() {
             if matches!(*state, State::Paused(until_ms) if until_ms <= now_ms) {
@@ -79,7 +78,7 @@ impl Fetcher {
         }
     }
 
-    /// How long the next request may wait for records: not beyond the end of a pause, and not at all after one that was given up.
+    /// The next request's `max_wait_ms`: capped at the end of the earliest back-off, and 0 after an abandoned request.
     #[must_use]
     pub fn max_wait_ms(&self, configured_ms: i32, now_ms: u64) -> i32 {
         let until_ms = if self.is_hurried { Some(now_ms) } else { self.pause_ends_ms() };
@@ -87,13 +86,13 @@ impl Fetcher {
         left_ms.map_or(configured_ms, |left_ms| left_ms.min(configured_ms))
     }
 
-    /// Nobody waits for the answer any more. Only a request that may wait for records is given up, so every second one is answered.
+    /// Abandons the in-flight request. Only a request that may wait for records is abandoned, so at least every second one completes.
     pub fn given_up(&mut self) {
         self.session.unanswered();
         self.is_hurried = true;
     }
 
-    /// Partitions that do not rest.
+    /// The partitions that are neither backing off nor failed.
     pub fn ready(&self, now_ms: u64) -> impl Iterator<Item = (TopicIdPartition, LeaderEpoch)> + '_ {
         let is_ready = move |state: &State| match state {
             State::Fetching => true,
@@ -116,7 +115,7 @@ impl Fetcher {
         pauses.min()
     }
 
-    /// The next request, for partitions that are [`ready`](Self::ready); none if there is nothing to ask for or to forget.
+    /// Builds the next request for [`ready`](Self::ready) partitions; `None` if there is nothing to fetch or remove from the session.
     pub fn ask(&mut self, positions: BTreeMap<TopicIdPartition, Position>) -> Option<Ask> {
         if positions.is_empty() && !self.session.is_open() {
             return None;
@@ -126,24 +125,24 @@ impl Fetcher {
         (!is_idle || !ask.forgotten.is_empty()).then_some(ask)
     }
 
-    /// The head of the answer; false if there is nothing more to it. Then everything pauses.
+    /// Handles a response's top-level error and session ID. On an error, returns false and backs off all partitions.
     pub fn answered(&mut self, error: ErrorCode, session_id: i32, now_ms: u64) -> bool {
         self.is_hurried = false;
         let means_something = self.session.answered(error, session_id);
-        // A session that the leader has forgotten is begun anew at once.
+        // If the leader has evicted the session, start a new one without a back-off.
         if !means_something && error != ErrorCode::FetchSessionIdNotFound {
             self.pause_all(now_ms);
         }
         means_something
     }
 
-    /// The leader was not reached.
+    /// Handles a request without a response: resets the session and backs off all partitions.
     pub fn unanswered(&mut self, now_ms: u64) {
         self.session.unanswered();
         self.pause_all(now_ms);
     }
 
-    /// What a partition does with the leader's answer about it.
+    /// Chooses the action for one partition of a Fetch response.
     pub fn step(
         &mut self,
         id: &TopicIdPartition,
@@ -169,7 +168,7 @@ impl Fetcher {
         }
     }
 
-    /// Asks for a partition again after `replica.fetch.backoff.ms`.
+    /// Pauses fetching a partition for `replica.fetch.backoff.ms`.
     pub fn pause(&mut self, id: &TopicIdPartition, now_ms: u64) {
         self.pause_until(id, now_ms + self.backoff_ms);
     }
@@ -180,7 +179,7 @@ impl Fetcher {
         }
     }
 
-    /// Asks for a partition no more in this epoch.
+    /// Stops fetching a partition for the rest of this leader epoch.
     pub fn fail(&mut self, id: &TopicIdPartition) {
         if let Some((_, state)) = self.followed.get_mut(id) {
             *state = State::Failed;

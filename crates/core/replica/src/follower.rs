@@ -1,44 +1,44 @@
-//! Where a follower's log parts from its leader's, and where it goes on.
+//! Computes where a follower's log diverges from the leader's, and where fetching resumes.
 
 use headwater_base::{LeaderEpoch, Offset};
 
-/// How a log, or an epoch in it, ends.
+/// The end of a log or of a leader epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogEnd {
-    /// Exclusive.
+    /// The end offset, exclusive.
     pub offset: Offset,
-    /// Epoch of the last batch before it.
+    /// The leader epoch of the last batch before `offset`.
     pub epoch: LeaderEpoch,
 }
 
-/// Where a log is cut that parts from its leader's. `diverging` is the leader's end of the last epoch that both may have;
-/// `local` is the largest epoch up to that one that this log knows, with its end.
+/// The offset to which a diverged follower truncates. `diverging` is the leader's end of the last epoch that both may have; `local` is
+/// the follower's largest epoch up to that one, with its end offset.
 ///
-/// It is never the high watermark that says where: that of a follower is older than its leader's (KIP-101).
+/// The high watermark is never used for this, because a follower's lags the leader's (KIP-101).
 #[must_use]
 pub fn truncation_offset(local: Option<LogEnd>, diverging: LogEnd) -> Offset {
     match local {
-        // Both have records of the epoch: the shorter part of it is what they have in common.
+        // Both logs have this epoch, so they match up to the lower of their end offsets.
         Some(local) if local.epoch == diverging.epoch => local.offset.min(diverging.offset),
-        // The leader never had what is here of the epochs behind; where this one ends it will say next.
+        // The leader never had the follower's later epochs. The next fetch checks where this epoch ends on the leader.
         Some(local) => local.offset,
         None => diverging.offset,
     }
 }
 
-/// How a log goes on whose end the leader's log does not have.
+/// How a follower continues when its fetch offset is outside the leader's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reset {
-    /// It is cut here: the leader has less.
+    /// Truncate to this offset, because the leader's log is shorter.
     TruncateTo(Offset),
-    /// It begins anew here: the leader has deleted what comes next.
+    /// Restart the log at this offset, because the leader has deleted the next records.
     StartAt(Offset),
-    /// It stays: the leader has got further since it refused.
+    /// Keep the log: the leader's log has grown since it returned the error.
     Keep,
 }
 
-/// What follows from OFFSET_OUT_OF_RANGE (`AbstractFetcherThread.fetchOffsetAndTruncate`). A leader that was elected out of sync may have
-/// other records below its end than this log; the reference lives with that too.
+/// Handles OFFSET_OUT_OF_RANGE (`AbstractFetcherThread.fetchOffsetAndTruncate`). After an unclean election the logs may still differ
+/// below the leader's end offset; Apache Kafka has the same limitation.
 #[must_use]
 pub fn reset(end_offset: Offset, leader_start: Offset, leader_end: Offset) -> Reset {
     if leader_end < end_offset {

@@ -1,12 +1,11 @@
 //! Changes of the in-sync replicas, which the controller decides (KIP-497, AlterPartition).
 //!
-//! | Answer | What becomes of the proposal |
-//! |---|---|
-//! | done, in this leader epoch and not older than what is known | it holds |
-//! | done, in another epoch | waits for the metadata |
-//! | OPERATION_NOT_ATTEMPTED, INELIGIBLE_REPLICA | it never held: as before |
+//! | Response | Effect on the proposal |
+//! | success, in this leader epoch and with no older partition epoch | is committed |
+//! | success, in another epoch | waits for the metadata |
+//! | OPERATION_NOT_ATTEMPTED, INELIGIBLE_REPLICA | is discarded, because it was never applied |
 //! | UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, FENCED_LEADER_EPOCH, INVALID_UPDATE_VERSION, INVALID_REQUEST, NEW_LEADER_ELECTED | waits for the metadata |
-//! | any other, or none | is sent again |
+//! | any other error, or no response | is sent again |
 //!
 //! The leader forgets the progress of a replica that leaves the ISR or is refused, so only a later fetch can bring it back.
 
@@ -17,39 +16,39 @@ use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PlantedBug};
 use crate::leader::Follower;
 use crate::{Leader, Registration};
 
-/// What the controller is asked for.
+/// An ISR change to send to the controller in AlterPartition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
-    /// Names it: an answer to an older one means nothing.
+    /// Identifies the proposal, so that responses to older ones are ignored.
     pub number: u64,
-    /// The new set, each with the epoch of its broker, or −1 where that is not known.
+    /// The new ISR, with each member's broker epoch, or −1 if that is unknown.
     pub isr: BTreeMap<NodeId, i64>,
-    /// The partition's epoch that this is based on.
+    /// The partition epoch on which the proposal is based.
     pub partition_epoch: i32,
 }
 
-/// What the controller said.
+/// The controller's AlterPartition response for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// How the partition stands now.
+    /// Success, with the partition's new state.
     Done {
-        /// Epoch of its leader.
+        /// The current leader epoch.
         leader_epoch: LeaderEpoch,
-        /// Its own epoch.
+        /// The new partition epoch.
         partition_epoch: i32,
-        /// Those in sync.
+        /// The committed ISR.
         isr: BTreeSet<NodeId>,
     },
-    /// An error, also one of the connection.
+    /// An error from the controller or the connection.
     Refused(ErrorCode),
 }
 
-/// What is to be done after an answer.
+/// The leader's next action after an AlterPartition response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Nothing.
+    /// No action is needed.
     Settled,
-    /// Nothing until the metadata say how the partition stands.
+    /// Wait for a metadata update with the partition's state.
     AwaitMetadata,
     /// Send the same proposal again.
     Retry,
@@ -59,12 +58,12 @@ pub enum Verdict {
 #[derive(Clone, Debug)]
 pub(crate) struct Pending {
     number: u64,
-    /// The replica that is to join; `None` when some are to leave.
+    /// The replica that joins the ISR; `None` for an ISR shrink.
     joining: Option<NodeId>,
 }
 
 impl Leader {
-    /// Whether the controller holds a replica for in sync, or may by now.
+    /// Whether a replica is in the maximal ISR: the committed ISR plus a pending addition.
     pub(crate) fn is_maybe_in_sync(&self, node: NodeId) -> bool {
         if self.planted == PlantedBug::JoiningNotCounted {
             return self.registration.isr.contains(&node);
@@ -73,7 +72,7 @@ impl Leader {
         self.registration.isr.contains(&node) || joining == Some(node)
     }
 
-    /// What is known of the partition, with all in its ISR that the controller holds for in sync, or may by now.
+    /// The partition's registration with the maximal ISR, which includes a pending addition.
     #[must_use]
     pub fn maximal_registration(&self) -> Registration {
         let replicas = self.registration.replicas.iter().copied();
@@ -81,14 +80,15 @@ impl Leader {
         Registration { isr, ..self.registration.clone() }
     }
 
-    /// Whether a replica may join: its broker is neither fenced nor stopping, and it is the same process that fetches.
+    /// Whether a replica may join the ISR: its broker is neither fenced nor shutting down, and it fetches with the registered broker
+    /// epoch.
     pub(crate) fn is_eligible(&self, node: NodeId, brokers: &BTreeMap<NodeId, i64>) -> bool {
         let epoch = self.followers.get(&node).map(|follower| follower.broker_epoch);
         brokers.get(&node).is_some_and(|known| epoch == Some(*known) || epoch == Some(-1))
     }
 
-    /// The next change of the ISR, if one is due: a replica joins that has all committed records and the begin of this epoch, or
-    /// those leave that have not caught up for `replica.lag.time.max.ms`. Nothing while another one is under way.
+    /// The next ISR change, if one is due: adds a replica that has reached the high watermark and the start of this epoch, or removes
+    /// those that have not caught up for `replica.lag.time.max.ms`. `None` while another change is pending.
     pub fn propose(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Option<Proposal> {
         if self.planted == PlantedBug::TwoProposals {
             return self.next_change(brokers, now_ms);
@@ -152,7 +152,7 @@ impl Leader {
         Some(Proposal { number, isr, partition_epoch: self.registration.partition_epoch })
     }
 
-    /// Takes in what became of a proposal. See the table above.
+    /// Handles the response to a proposal; see the table in the module docs.
     pub fn answered(&mut self, number: u64, answer: Answer) -> Verdict {
         if self.pending.as_ref().is_none_or(|pending| pending.number != number) {
             return Verdict::Settled;
@@ -167,7 +167,7 @@ impl Leader {
                 self.pending = None;
                 Verdict::Settled
             }
-            // Only these say that no controller has carried it out or ever will.
+            // Only these errors guarantee that no controller has applied the change or ever will.
             Answer::Refused(ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica) => {
                 if let Some(refused) = self.pending.take().and_then(|pending| pending.joining) {
                     self.forget_progress(refused);

@@ -1,4 +1,4 @@
-//! The state of a replica that leads, and what it hears.
+//! The state of a partition leader, and its updates from appends, fetches and metadata.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,79 +6,79 @@ use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
 
 use crate::isr::Pending;
 
-/// When a replica last caught up that never did. Subtracting it from a time does not overflow.
+/// The last caught-up time of a replica that has never caught up. Subtracting it from a time does not overflow.
 const NEVER_MS: i64 = i64::MIN / 2;
 
-/// What the metadata say of a partition.
+/// A partition's state in the cluster metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Registration {
-    /// The epoch of its leader.
+    /// The partition's leader epoch.
     pub leader_epoch: LeaderEpoch,
-    /// Grows with each change of the registration.
+    /// The partition epoch, which increases with each change of the registration.
     pub partition_epoch: i32,
     /// All replicas.
     pub replicas: BTreeSet<NodeId>,
-    /// Those in sync.
+    /// The in-sync replicas.
     pub isr: BTreeSet<NodeId>,
 }
 
-/// What a follower's fetch tells of it.
+/// The follower state that a Fetch request reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// The epoch of its broker; −1 when it does not say.
+    /// The follower's broker epoch; −1 if the request has none.
     pub broker_epoch: i64,
-    /// Where its log begins.
+    /// The follower's log start offset.
     pub log_start_offset: Offset,
-    /// What it asks for: it holds everything before.
+    /// The fetch offset. The follower has all records below it.
     pub end_offset: Offset,
 }
 
-/// What the leader knows of another replica.
+/// The leader's view of a follower.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Follower {
-    /// Its end; `None` before its first fetch in this epoch, and again after it left the ISR.
+    /// The follower's log end offset; `None` until its first fetch in this epoch, and again after it leaves the ISR.
     pub end_offset: Option<Offset>,
-    /// Where its log begins, once it has fetched.
+    /// The follower's log start offset, valid once it has fetched.
     pub log_start_offset: Offset,
-    /// The epoch of its broker, as its fetch said; −1 when it does not say.
+    /// The broker epoch in the follower's last fetch; −1 if it had none.
     pub broker_epoch: i64,
-    /// When it had last all that the leader had.
+    /// The last time at which the follower was caught up with the leader's log end.
     pub caught_up_ms: i64,
-    /// When it fetched last, and where the leader's log ended then.
+    /// The time of the last fetch, and the leader's log end offset at that time.
     last_fetch: (i64, Offset),
 }
 
 impl Follower {
-    /// Whether it had the leader's end at most `max_lag_ms` ago.
+    /// Whether the follower is at the leader's log end, or was caught up within `max_lag_ms`.
     pub(crate) fn is_caught_up(&self, leader_end: Offset, now_ms: i64, max_lag_ms: i64) -> bool {
         self.end_offset == Some(leader_end) || now_ms - self.caught_up_ms <= max_lag_ms
     }
 }
 
-/// How well a partition is replicated.
+/// The replica counts of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Strength {
-    /// All replicas.
+    /// Number of assigned replicas.
     pub replicas: usize,
-    /// Those in sync.
+    /// Size of the ISR.
     pub in_sync: usize,
-    /// `min.insync.replicas`, or all where there are fewer.
+    /// `min.insync.replicas`, capped at the number of replicas.
     pub needed: usize,
 }
 
-/// Exists while this node leads in one epoch.
+/// The replication state of a partition leader, for one leader epoch.
 #[derive(Clone, Debug)]
 pub struct Leader {
     pub(crate) local: NodeId,
     pub(crate) registration: Registration,
-    /// Where the epoch begins in the log.
+    /// The start offset of the leader epoch.
     pub(crate) epoch_start: Offset,
     pub(crate) followers: BTreeMap<NodeId, Follower>,
     pub(crate) pending: Option<Pending>,
     pub(crate) next_proposal: u64,
-    /// The end of the own log.
+    /// The leader's log end offset.
     pub(crate) end_offset: Offset,
-    /// How much of it counts as held by this replica.
+    /// The offset below which the leader's own copy counts for the high watermark; in disk mode, the synced offset.
     pub(crate) held: Offset,
     pub(crate) high_watermark: Offset,
     /// `replica.lag.time.max.ms`.
@@ -89,8 +89,8 @@ pub struct Leader {
 }
 
 impl Leader {
-    /// A replica that begins to lead with its log's end as the begin of the epoch, and with the high watermark that it knew as a
-    /// follower. Members of the ISR have `max_lag_ms` from now on to be heard from.
+    /// Starts a leader epoch at the log end offset, with the high watermark that the replica knew as a follower. ISR members have
+    /// `max_lag_ms` from now to fetch.
     #[must_use]
     pub fn new(
         local: NodeId,
@@ -117,24 +117,24 @@ impl Leader {
         leader
     }
 
-    /// Takes over `replica.lag.time.max.ms` and `min.insync.replicas`.
+    /// Sets `replica.lag.time.max.ms` and `min.insync.replicas`.
     pub fn configure(&mut self, max_lag_ms: i64, min_insync: usize) {
         (self.max_lag_ms, self.min_insync) = (max_lag_ms, min_insync);
     }
 
-    /// Breaks a rule, for a simulation that is to find that out.
+    /// Enables a deliberate bug that the simulation must detect.
     pub fn plant(&mut self, bug: PlantedBug) {
         self.planted = bug;
     }
 
-    /// The own log ends at `end_offset`, and everything below `held` counts: what is on disk, or in memory where that is promised.
+    /// Updates the leader's log end offset. Records below `held` may be committed: they are synced or, in memory mode, appended.
     pub fn appended(&mut self, end_offset: Offset, held: Offset) {
         assert!(held <= end_offset, "held beyond the log's end");
         (self.end_offset, self.held) = (self.end_offset.max(end_offset), self.held.max(held));
     }
 
-    /// A follower has fetched. False for a node that has no replica, and for a late fetch of an earlier process of its broker, which may
-    /// have held more.
+    /// Records a follower's fetch. Returns false for a node without a replica, and for a delayed fetch with an older broker epoch,
+    /// whose process may have had more records.
     pub fn fetched(&mut self, node: NodeId, progress: Progress, now_ms: i64) -> bool {
         let Progress { broker_epoch, log_start_offset, end_offset } = progress;
         let Some(follower) = self.followers.get_mut(&node) else { return false };
@@ -145,7 +145,7 @@ impl Leader {
         if end_offset >= self.end_offset {
             follower.caught_up_ms = follower.caught_up_ms.max(now_ms);
         } else if follower.end_offset.is_some() && end_offset >= then {
-            // It has what there was when it asked before.
+            // The follower has reached the leader's log end as of its previous fetch.
             follower.caught_up_ms = follower.caught_up_ms.max(fetched_ms);
         }
         (follower.end_offset, follower.log_start_offset) = (Some(end_offset), log_start_offset);
@@ -158,7 +158,7 @@ impl Leader {
         true
     }
 
-    /// The metadata have changed within the same leader epoch. What they say overrides a proposal whose outcome is not known.
+    /// Applies a metadata change within the same leader epoch. A newer partition epoch discards the pending ISR proposal.
     pub fn registered(&mut self, registration: Registration, now_ms: i64) {
         assert_eq!(
             registration.leader_epoch, self.registration.leader_epoch,
@@ -174,7 +174,7 @@ impl Leader {
         }
     }
 
-    /// Takes over a state that the controller has confirmed.
+    /// Applies a partition state that the controller has confirmed.
     pub(crate) fn set_registration(&mut self, registration: Registration) {
         let removed: Vec<NodeId> = self.registration.isr.difference(&registration.isr).copied().collect();
         removed.into_iter().for_each(|node| self.forget_progress(node));
@@ -191,7 +191,7 @@ impl Leader {
         }
     }
 
-    /// Whether a node beside this one has a replica.
+    /// Whether `node` has a follower replica.
     #[must_use]
     pub fn has_replica(&self, node: NodeId) -> bool {
         self.followers.contains_key(&node)
@@ -215,7 +215,7 @@ impl Leader {
         followers.retain(|node, _| registration.replicas.contains(node));
         for node in registration.replicas.iter().filter(|node| *node != local) {
             let in_sync = registration.isr.contains(node);
-            // Who is not in sync has to show that it is.
+            // A replica outside the ISR does not count as caught up until a fetch shows it.
             let caught_up_ms = if in_sync { now_ms } else { NEVER_MS };
             followers.entry(*node).or_insert(Follower { caught_up_ms, ..Follower::default() });
         }

@@ -1,15 +1,15 @@
-//! What the replicas of a partition decide, without IO: which records are committed, who is in sync, and where a follower cuts its log.
+//! Partition replication logic without I/O: the high watermark, ISR membership, and follower truncation.
 //!
-//! [`Leader`] is the state of the one that leads. It hears how far followers are, and how far its own log is; it says how far the
-//! records are committed ([`watermark`](Leader::high_watermark)), and which change of the in-sync replicas the controller is to be asked
-//! for ([`isr`](Leader::propose)). [`truncation_offset`] is the rule of those that follow.
+//! [`Leader`] is the leader's state. From the followers' fetch offsets and its own log end, it computes the [high
+//! watermark](Leader::high_watermark) and the [ISR changes](Leader::propose) to send to the controller. Followers use
+//! [`truncation_offset`].
 //!
 //! # Invariants
-//! - The high watermark never goes back, and never passes the end of a replica that the controller may hold for in sync.
-//! - At most one proposal is under way, and until its outcome is known the stricter of both sets counts.
+//! - The high watermark never decreases, and never exceeds the log end of a replica that the controller may consider in sync.
+//! - At most one ISR proposal is in flight. Until its outcome is known, the union of the old and new ISR applies.
 //!
 //! # Not here
-//! Clocks, files, messages: time comes in as a value, and whoever calls knows what "the end of a log" means, on disk or in memory.
+//! Clocks, files and messages. The caller passes the time, and decides whether a log's end means synced or only appended records.
 
 mod fetch_session;
 mod fetcher;

@@ -20,9 +20,9 @@ use crate::LogEnd;
 /// A follower's log.
 #[derive(Clone, Copy, Debug)]
 pub struct Tail {
-    /// Where it ends.
+    /// The follower's log end offset and last epoch.
     pub end: LogEnd,
-    /// Its own high watermark.
+    /// The follower's high watermark.
     pub high_watermark: Offset,
     /// Whether the topic is compacted. A topic that was compacted earlier shows only by its gaps.
     pub is_compacted: bool,
@@ -43,7 +43,7 @@ pub struct Evidence {
     pub high_watermark: Offset,
 }
 
-/// What a response shows about a follower's log.
+/// The conclusion about a follower's log from a fetch response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Proof {
     /// The log is a prefix of the leader's, for the rest of this leader epoch.
@@ -55,7 +55,7 @@ pub enum Proof {
 }
 
 impl Tail {
-    /// Applies the table above.
+    /// Decides whether the follower's log is a prefix of the leader's; see the table in the module docs.
     #[must_use]
     pub fn judge(&self, evidence: &Evidence, planted: PlantedBug) -> Proof {
         let Tail { end, high_watermark, is_compacted } = *self;

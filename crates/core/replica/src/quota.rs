@@ -1,27 +1,27 @@
-//! How fast replicas copy that are throttled (`ReplicationQuotaManager`).
+//! Rate limits for throttled replication (`ReplicationQuotaManager`).
 
 use std::collections::VecDeque;
 
-/// Over what a rate is measured, and how high it may be.
+/// A rate limit and its measurement windows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quota {
-    /// Bytes a second.
+    /// The limit in bytes per second.
     pub rate: i64,
-    /// How many windows count.
+    /// Number of windows over which the rate is measured.
     pub windows: usize,
-    /// How long each of them is.
+    /// The length of each window.
     pub window_ms: i64,
 }
 
-/// What was copied of late.
+/// The bytes replicated in recent windows.
 #[derive(Clone, Debug, Default)]
 pub struct CopyRate {
-    /// When each window began, and its bytes.
+    /// The start time and byte count of each window.
     windows: VecDeque<(i64, u64)>,
 }
 
 impl CopyRate {
-    /// So many bytes were copied.
+    /// Records replicated bytes.
     pub fn record(&mut self, bytes: u64, quota: Quota, now_ms: i64) {
         self.forget(quota, now_ms);
         match self.windows.back_mut() {
@@ -30,7 +30,7 @@ impl CopyRate {
         }
     }
 
-    /// Whether more was copied than may be. What was copied at once counts until the rate is that of the quota again.
+    /// Whether the measured rate exceeds the quota. A burst counts until the average rate has fallen to the quota.
     pub fn is_exceeded(&mut self, quota: Quota, now_ms: i64) -> bool {
         self.forget(quota, now_ms);
         let Some((began_ms, _)) = self.windows.front() else { return false };

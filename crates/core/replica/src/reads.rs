@@ -1,4 +1,4 @@
-//! What followers can do for those who read and delete.
+//! The low watermark for DeleteRecords, and the choice of a preferred read replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,8 +7,8 @@ use headwater_base::{NodeId, Offset};
 use crate::Leader;
 
 impl Leader {
-    /// The offset at which the logs of all replicas begin (`Partition.lowWatermarkIfLeader`), where the leader's begins at `log_start`.
-    /// `brokers` are those at work: of the others nobody knows when they delete.
+    /// The lowest log start offset of all replicas (`Partition.lowWatermarkIfLeader`); `log_start` is the leader's. Only replicas on
+    /// the live `brokers` count, because it is unknown when the others will delete.
     #[must_use]
     pub fn low_watermark(&self, log_start: Offset, brokers: &BTreeMap<NodeId, i64>) -> Offset {
         let at_work = self.followers.iter().filter(|(node, _)| brokers.contains_key(node));
@@ -16,8 +16,8 @@ impl Leader {
         starts.fold(log_start, Offset::min)
     }
 
-    /// The follower from which a consumer shall read on at `offset`, where the brokers `nearby` are in its rack
-    /// (`RackAwareReplicaSelector`); none where it is to read from the leader. One that lags would only send it back.
+    /// The preferred read replica for a consumer at `offset`, among the brokers `nearby` in its rack (`RackAwareReplicaSelector`);
+    /// `None` for the leader. Lagging followers are excluded, because they would only send the consumer back.
     #[must_use]
     pub fn closest_replica(&self, nearby: &BTreeSet<NodeId>, offset: Offset) -> Option<NodeId> {
         if nearby.contains(&self.local) {

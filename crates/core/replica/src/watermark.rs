@@ -1,4 +1,4 @@
-//! Which records are committed (`Partition.maybeIncrementLeaderHW`).
+//! Advances the high watermark (`Partition.maybeIncrementLeaderHW`).
 
 use std::collections::BTreeMap;
 
@@ -7,21 +7,20 @@ use headwater_base::{NodeId, Offset, PlantedBug};
 use crate::{Leader, Strength};
 
 impl Leader {
-    /// Records below it are committed.
+    /// The offset below which records are committed.
     #[must_use]
     pub fn high_watermark(&self) -> Offset {
         self.high_watermark
     }
 
-    /// Fewer replicas are in sync than `min.insync.replicas` asks for, or than there are.
+    /// Whether the ISR is smaller than `min.insync.replicas`, capped at the number of replicas.
     #[must_use]
     pub fn is_under_min_isr(&self) -> bool {
         let Strength { in_sync, needed, .. } = self.strength();
         in_sync < needed
     }
 
-    /// Whether all followers that are in sync, or may be held for it, have the records below `end`. With too few in sync this can be
-    /// true of records that are not committed.
+    /// Whether all followers in the maximal ISR have the records below `end`. Under min ISR this can be true of uncommitted records.
     #[must_use]
     pub fn is_replicated_to(&self, end: Offset) -> bool {
         let mut in_sync = self.followers.iter().filter(|(node, _)| self.is_maybe_in_sync(**node));

@@ -1,5 +1,5 @@
-//! A follower of many partitions and the leader's half of its fetch session. Seeds choose what changes, which answers are lost, and when
-//! the leader forgets the session: the leader must always answer about what the follower wants, and about nothing else.
+//! A follower of many partitions against a model of the leader's fetch sessions. Seeds choose the changes, lost responses and session
+//! evictions. Each response must cover exactly the partitions that the follower wants.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ fn position(epoch: LeaderEpoch, offset: i64) -> Position {
     Position { leader_epoch: epoch, offset: Offset(offset), last_epoch: epoch, log_start_offset: Offset(0) }
 }
 
-/// A leader's sessions, as KIP-227 has them.
+/// A model of the leader's fetch session cache (KIP-227).
 #[derive(Default)]
 struct Sessions {
     last_id: i32,
@@ -26,7 +26,7 @@ struct Sessions {
 }
 
 impl Sessions {
-    /// Gives the head of the answer and the partitions that it is about.
+    /// Returns the response's top-level error, session ID and partitions.
     fn fetch(&mut self, ask: Ask, has_room: bool) -> (ErrorCode, i32, BTreeMap<TopicIdPartition, Position>) {
         if ask.session_epoch == 0 {
             self.open.remove(&ask.session_id);
@@ -101,7 +101,7 @@ fn a_session_holds_what_the_follower_wants() {
 }
 
 #[test]
-fn a_partition_rests_as_long_as_its_error_asks_for() {
+fn a_partition_backs_off_according_to_its_error() {
     let mut fetcher = Fetcher::new(BACKOFF_MS);
     let followed = |epoch| BTreeMap::from([(id(0), LeaderEpoch(epoch))]);
     fetcher.assign(&followed(1));
@@ -125,7 +125,7 @@ fn a_partition_rests_as_long_as_its_error_asks_for() {
 }
 
 #[test]
-fn a_log_out_of_range_goes_on_where_the_leader_has_records() {
+fn an_out_of_range_follower_resumes_within_the_leaders_log() {
     let after = |end, leader_start, leader_end| reset(Offset(end), Offset(leader_start), Offset(leader_end));
     assert_eq!(after(10, 0, 7), Reset::TruncateTo(Offset(7)));
     assert_eq!(after(10, 12, 20), Reset::StartAt(Offset(12)));

@@ -1,4 +1,4 @@
-//! Integration tests of what replicas decide.
+//! Integration tests of the replication logic.
 
 mod fetching;
 mod quota;

@@ -5,7 +5,7 @@ use headwater_replica::{CopyRate, Quota};
 const QUOTA: Quota = Quota { rate: 1_000, windows: 3, window_ms: 1_000 };
 
 #[test]
-fn what_was_copied_at_once_counts_until_its_time_is_over() {
+fn a_burst_counts_until_the_average_rate_meets_the_quota() {
     let mut rate = CopyRate::default();
     assert!(!rate.is_exceeded(QUOTA, 0));
     rate.record(1_000, QUOTA, 0);
@@ -20,7 +20,7 @@ fn what_was_copied_at_once_counts_until_its_time_is_over() {
 }
 
 #[test]
-fn a_higher_quota_holds_at_once() {
+fn a_higher_quota_applies_immediately() {
     let mut rate = CopyRate::default();
     rate.record(5_000, QUOTA, 0);
     assert!(rate.is_exceeded(QUOTA, 100));

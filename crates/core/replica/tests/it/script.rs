@@ -1,4 +1,4 @@
-//! Scripts in `testdata/*.txt`: a command, `----`, and how the leader stands afterwards. `UPDATE=1` writes what comes out.
+//! Scripts in `testdata/*.txt`: a command, `----`, and the expected leader state. `UPDATE=1` rewrites the expected output.
 //!
 //! Node 1 leads in epoch 5. Commands: `lead isr=… replicas=… start=… watermark=… min=…`, `append END [HELD]`,
 //! `fetch NODE END MS [START]`, `starts START NODES`, `read OFFSET NODES`, `advance MS`, `propose MS`, `answer NUMBER CODE`, `done NUMBER LEADER_EPOCH PARTITION_EPOCH ISR`, `metadata PARTITION_EPOCH ISR`.

@@ -1,10 +1,10 @@
-//! Seeds of [`World`]: the rules hold, and each bug that is planted in them is found by its invariant.
+//! Runs [`World`] with many seeds: the invariants hold, and each planted bug violates the expected invariant.
 
 use headwater_base::PlantedBug;
 
 use crate::world::World;
 
-/// Many times what any of the bugs takes.
+/// Maximum number of seeds per planted bug; far more than any bug needs.
 const SEARCH: u64 = 20_000;
 
 #[test]

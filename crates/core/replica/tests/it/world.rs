@@ -1,12 +1,12 @@
-//! Three replicas and a controller. A seed chooses who hears what when: leaders that do not know that they are none any more, metadata
-//! that lag, fetches and answers that come late or never, disks that are slow or come back empty.
+//! A model of three replicas and a controller. A seed chooses the order of events, including stale leaders, lagging metadata, delayed
+//! or lost fetches and responses, and disks that are slow or come back empty.
 //!
 //! | invariant | |
 //! |---|---|
 //! | `committed_stays` | no two leaders commit different records at one offset |
-//! | `in_sync_have_committed` | whom the controller may elect has on disk all that any leader has committed |
+//! | `in_sync_have_committed` | every electable replica has all committed records on disk |
 //! | `enough_have_committed` | `min.insync.replicas` replicas have had a record on disk when it is committed |
-//! | `converges` | left alone all come in sync and all is committed; then the same without one follower |
+//! | `converges` | without faults, all replicas join the ISR and all records are committed; likewise without one follower |
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -17,16 +17,16 @@ use headwater_replica::{
 
 use crate::random::Random;
 
-/// The epoch that wrote it, and a number that no other record has.
+/// A record's leader epoch and unique number.
 type Record = (LeaderEpoch, usize);
-/// The error names the invariant.
+/// The result of an invariant check. The error is the invariant's name.
 type Holds = Result<(), &'static str>;
 
 fn require(invariant: &'static str, holds: bool) -> Holds {
     holds.then_some(()).ok_or(invariant)
 }
 
-/// What the controller has decided.
+/// One version of the controller's metadata.
 #[derive(Clone)]
 struct Metadata {
     registration: Registration,
@@ -45,16 +45,16 @@ struct Fetch {
 #[derive(Default)]
 struct Node {
     log: Vec<Record>,
-    /// So many of them are on disk.
+    /// Number of records that are on disk.
     synced: usize,
-    /// As a leader has told it.
+    /// The high watermark last received from a leader.
     high_watermark: Offset,
-    /// The version of the metadata that it knows.
+    /// The metadata version that the node has applied.
     heard: usize,
     leads: Option<Leader>,
-    /// On their way to the controller.
+    /// ISR proposals in flight to the controller.
     proposals: VecDeque<Proposal>,
-    /// On their way back.
+    /// Responses in flight from the controller.
     answers: VecDeque<(Proposal, Answer)>,
 }
 
@@ -75,12 +75,12 @@ impl Node {
 
 pub struct World {
     nodes: BTreeMap<NodeId, Node>,
-    /// All versions.
+    /// All versions of the metadata.
     metadata: Vec<Metadata>,
-    /// Fetches over connections that their senders have given up.
+    /// Delayed fetches from connections that the follower has abandoned.
     late: Vec<Fetch>,
     committed: Vec<Record>,
-    /// Who has ever had a record on disk, by its number.
+    /// For each record number, the nodes that have ever had it on disk.
     holders: Vec<BTreeSet<NodeId>>,
     now_ms: i64,
     min_insync: usize,
@@ -113,7 +113,7 @@ impl World {
         };
         world.elect(&mut random);
         for _ in 0..6 {
-            // For a while some things happen much more often than others.
+            // Each phase uses its own random weights for the kinds of events.
             let kinds: Vec<usize> = (0..10).flat_map(|kind| vec![kind; [1, 3, 9][random.below(3)]]).collect();
             for _ in 0..150 {
                 world.step(kinds[random.below(kinds.len())], random.of(&all), &mut random)?;
@@ -160,7 +160,7 @@ impl World {
         )
     }
 
-    /// These nodes hear everything.
+    /// Runs these nodes without faults, and checks that they converge.
     fn converge(&mut self, ids: &BTreeSet<NodeId>) -> Holds {
         for _ in 0..100 {
             self.now_ms += 20;
@@ -193,7 +193,7 @@ impl World {
         self.metadata.last_mut().expect("just made")
     }
 
-    /// A node, and the metadata as it knows them.
+    /// A node and its view of the metadata.
     fn node(&mut self, id: NodeId) -> (&mut Node, &Metadata) {
         let node = self.nodes.get_mut(&id).expect("a node");
         let known = &self.metadata[node.heard];
@@ -206,7 +206,7 @@ impl World {
         next.registration.leader_epoch.0 += 1;
     }
 
-    /// A broker registers anew, with nothing. The partition's epoch stays if it was not in sync.
+    /// A broker registers again with an empty disk. The partition epoch is unchanged if the broker was not in the ISR.
     fn lose_disk(&mut self, id: NodeId, random: &mut Random) {
         if self.newest().registration.isr.iter().all(|other| *other == id) {
             return;
@@ -222,7 +222,7 @@ impl World {
         self.nodes.insert(id, Node { heard: self.metadata.len() - 1, ..Node::default() });
     }
 
-    /// A node hears up to so many versions of the metadata at once.
+    /// A node applies up to `versions` metadata versions at once.
     fn hear(&mut self, id: NodeId, versions: usize) {
         let node = self.nodes.get_mut(&id).expect("a node");
         let before = &self.metadata[node.heard].registration;
@@ -262,7 +262,7 @@ impl World {
         node.synced = node.log.len();
     }
 
-    /// A follower asks the leader that it knows of, for at most so many records.
+    /// A follower fetches up to `most` records from the leader in its metadata.
     fn fetch(&mut self, id: NodeId, most: usize, is_late: bool) {
         let (follower, known) = self.node(id);
         let progress = Progress {
