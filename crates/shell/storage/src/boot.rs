@@ -1,33 +1,32 @@
-//! Whether the machine was switched on anew since a log directory was last used.
+//! Detects whether the machine has rebooted since a log directory was last used.
 //!
-//! A killed process leaves everything it wrote in the page cache; a power loss leaves what was synced, and of the rest
-//! any part. Recovery has to know: behind a kill, damage in the middle of a log is damage, behind a power loss it can be
-//! a write that was never promised. So a process notes the machine's boot id in the directory, when its logs are
-//! recovered. The note needs no sync: if it is lost, the power was.
+//! After a kill, all writes are still in the page cache; after a power loss, any part of the unsynced data may be missing. Recovery
+//! must know which happened: invalid data in the middle of a log is corruption after a kill, but may be an unsynced write after a power
+//! loss. A process therefore stores the boot ID in the directory once its logs are recovered. The file needs no sync, because only a
+//! power loss can lose it.
 
 use std::io;
 
 use headwater_log::disk::{Disk, OpenMode, read_whole};
 
-/// The note's file.
+/// The file that stores the boot ID.
 const FILE: &str = ".headwater_boot";
-/// A boot id is short; anything longer is none.
+/// A longer file cannot be a boot ID.
 const MAX_BYTES: u64 = 1024;
 
-/// What the note tells.
+/// The result of comparing the stored boot ID with the current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Since {
-    /// The machine went on: what was written is in the page cache or on the disk.
+    /// No reboot: all writes are in the page cache or on disk.
     Running,
-    /// The machine was switched on anew: what is there now is on the disk.
+    /// The machine has rebooted, so all data that is visible now is on disk.
     Rebooted,
-    /// Nobody knows, as when a sync failed and the process was started again: what is there now may be in the page cache
-    /// alone, and counted as written.
+    /// A boot ID is missing, as after a failed sync and a restart. Visible data may exist only in the page cache, marked clean.
     Unknown,
 }
 
-/// Compares the note with `current`. A note that differs goes: until all logs are recovered, a start that is cut short
-/// must not let the next one think that only a process has died.
+/// Compares the stored boot ID with `current`, and deletes it if it differs. If this startup is interrupted before all logs are
+/// recovered, the next one must not assume a mere process crash.
 pub fn since(disk: &dyn Disk, current: Option<&str>) -> Since {
     let noted = read_whole(disk, FILE, MAX_BYTES).ok().flatten();
     if noted.is_some() && noted.as_deref() == current.map(str::as_bytes) {
@@ -37,7 +36,7 @@ pub fn since(disk: &dyn Disk, current: Option<&str>) -> Since {
     if noted.is_some() && current.is_some() { Since::Rebooted } else { Since::Unknown }
 }
 
-/// Writes the note, once everything in the directory has been recovered.
+/// Stores the boot ID. Call it once all logs in the directory are recovered.
 pub fn note(disk: &dyn Disk, current: Option<&str>) {
     let Some(current) = current else { return };
     if since(disk, Some(current)) != Since::Running
@@ -48,24 +47,23 @@ pub fn note(disk: &dyn Disk, current: Option<&str>) {
     }
 }
 
-/// Takes the note away, so that the next start trusts nothing that was not synced.
+/// Deletes the stored boot ID, so that the next startup trusts no unsynced data.
 pub fn forget(disk: &dyn Disk) {
-    // Where even that fails the directory does not open again either.
+    // If even this fails, the log directory will not open again either.
     let _ = disk.remove_file(FILE);
 }
 
-/// What a name has behind it while it is made anew.
+/// The temporary suffix of a name while its directory entry is rewritten.
 const RENEWED: &str = ".renewed";
 
-/// Makes every name in the directory's folders, and those of the folders, anew, and durable.
+/// Rewrites and syncs the directory entries of all partition directories and their files.
 ///
-/// After a failed sync of a folder the system may count its names as written which are not; another sync would say that
-/// all is well (as with the pages of a file, which recovery writes again). A name that is changed and changed back is
-/// written for certain. A process that dies meanwhile leaves a name with `.renewed` behind it, and no note: the next
-/// start comes here again and puts it right.
+/// After a failed directory sync, the kernel may treat unwritten entries as clean, so another sync would succeed without writing them
+/// (as with file pages, which recovery rewrites). Renaming an entry and renaming it back forces a write. A crash in between leaves a
+/// `.renewed` suffix and no boot ID, so the next startup repeats this and restores the name.
 ///
 /// # Errors
-/// What the disk says.
+/// I/O errors.
 pub fn renew_names(disk: &dyn Disk) -> io::Result<()> {
     for folder in renew(disk, "", true)? {
         renew(disk, &folder, false)?;
@@ -74,7 +72,7 @@ pub fn renew_names(disk: &dyn Disk) -> io::Result<()> {
     disk.sync_dir("")
 }
 
-/// Renews the names of all folders, or of all files, in a folder, and gives them.
+/// Rewrites the entries of either all subdirectories or all files in a directory, and returns their paths.
 fn renew(disk: &dyn Disk, folder: &str, folders: bool) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in disk.list(folder)?.into_iter().filter(|entry| entry.is_dir == folders) {
@@ -83,7 +81,7 @@ fn renew(disk: &dyn Disk, folder: &str, folders: bool) -> io::Result<Vec<String>
             Some(name) => {
                 disk.rename(&path, name)?;
                 if !folders && disk.exists(&path)? {
-                    // Two names of one file, for which a rename does nothing.
+                    // Both names refer to the same file, so the rename did nothing.
                     disk.remove_file(&path)?;
                 }
                 names.push(name.to_owned());
@@ -121,8 +119,8 @@ mod tests {
         Ok(())
     }
 
-    /// A log whose folder, or the folder's own name, could not be synced; then the process is killed and started again, and
-    /// something is acknowledged. Gives how many of `seeds` power losses take that away.
+    /// Fails the sync of a partition directory or its parent, kills and restarts the process, and acknowledges a record. Returns the
+    /// number of `seeds` for which a power loss then loses that record.
     fn losses(failing: &str, renews: bool, seeds: std::ops::Range<u64>) -> usize {
         let lost = |seed: &u64| {
             let disk = MemDisk::new();
@@ -135,7 +133,7 @@ mod tests {
                 times: 1,
                 error: io::ErrorKind::Other,
             };
-            // The folder of the log is synced before the one that it lies in, and after its files.
+            // The sync order is: files, partition directory, parent directory.
             let after = u64::from(failing.is_empty()) + 1;
             disk.inject(Fault { after, ..sync("") });
             append_and_sync(&mut log, &disk).expect_err("the fault hits");
@@ -166,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn d16_renewing_is_put_right_after_every_crash_point() {
+    fn d16_rewriting_directory_entries_recovers_from_every_crash_point() {
         let prepared = || {
             let disk = MemDisk::new();
             for folder in ["t-0", "u-1"] {
@@ -209,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn the_note_says_whether_the_machine_went_on() {
+    fn the_stored_boot_id_detects_a_reboot() {
         let disk = MemDisk::new();
         assert_eq!(since(&disk, Some("a")), Since::Unknown, "no note yet");
         assert_eq!(since(&disk, Some("a")), Since::Unknown, "the first start was cut short");

@@ -1,10 +1,9 @@
-//! The checkpoints of a log directory as files, kept in step with the partitions that are there.
+//! The checkpoint files of a log directory, kept consistent with its partitions.
 //!
-//! An entry that outlives its partition is dangerous: a new topic of the same name would begin behind its own records. So
-//! a partition's entries go before its name is free ([`Checkpoints::forget`]), and nobody writes down where a closed
-//! partition stands. An entry that goes too early is as dangerous: deleted records come back. So nothing else takes one
-//! out: whoever lists partitions may not know of the newest, nor of those that a failure has closed. One lock is held
-//! through each writing.
+//! An entry must not outlive its partition, or a new topic of the same name would get a log start offset above its own records. A
+//! partition's entries are therefore removed before its name can be reused ([`Checkpoints::forget`]), and closed partitions are never
+//! checkpointed. An entry must not be removed early either, or deleted records would reappear. So no other operation removes entries: a
+//! caller's list may lack new partitions and those that a failure has closed. One lock is held for each whole write.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -16,42 +15,42 @@ use headwater_log::dir::Checkpoint;
 use headwater_log::disk::Disk;
 use headwater_runtime::sync::lock;
 
-/// Where a log stood when the node stopped cleanly; goes into the directory's checkpoints.
+/// A log's offsets for the checkpoint files, at a clean shutdown or a periodic checkpoint.
 #[derive(Clone, Copy, Debug)]
 pub struct Stopped {
-    /// Everything below is durable.
+    /// All data below this offset is durable.
     pub recovery_point: Offset,
     /// First offset that was not deleted.
     pub log_start_offset: Offset,
-    /// Everything below was committed.
+    /// All records below this offset were committed.
     pub high_watermark: Offset,
 }
 
 /// A log of which checkpoints are written.
 pub trait CheckpointedLog: Send + Sync {
-    /// Its partition.
+    /// The log's topic and partition.
     fn name(&self) -> &TopicPartition;
-    /// Where it stands; `None` when it serves nobody any more.
+    /// The log's current offsets; `None` if the partition is offline.
     fn standing(&self) -> Option<Stopped>;
-    /// Whether it lies in the directory of these checkpoints. One that was moved since somebody made a list left its entries
-    /// behind, and nobody would take them out again.
+    /// Whether the log is still in the directory of these checkpoints. If it was moved after the caller listed it, an entry written
+    /// here would never be removed.
     fn is_in(&self, checkpoints: &Checkpoints) -> bool;
 }
 
-/// What the files say.
+/// The current contents of the checkpoint files.
 #[derive(Debug, Default)]
 struct Written {
     recovery_points: OffsetsByPartition,
     log_starts: OffsetsByPartition,
     high_watermarks: OffsetsByPartition,
-    /// Where compactions go on.
+    /// The offsets at which compaction resumes.
     cleaner_offsets: OffsetsByPartition,
 }
 
 #[derive(Default)]
 pub struct Checkpoints {
     written: Mutex<Written>,
-    /// Partitions whose start has to be written down.
+    /// Partitions whose log start offset is waiting to be checkpointed.
     moved: Mutex<Vec<Arc<dyn CheckpointedLog>>>,
 }
 
@@ -60,7 +59,7 @@ impl Checkpoints {
         lock(&self.written)
     }
 
-    /// Takes note of what the files said when the directory was opened.
+    /// Sets the checkpoint contents that were read when the directory was opened.
     pub fn found(
         &self,
         recovery_points: &OffsetsByPartition,
@@ -75,10 +74,10 @@ impl Checkpoints {
         written.high_watermarks.clone_from(high_watermarks);
     }
 
-    /// Writes down where these partitions stand.
+    /// Checkpoints the current offsets of these partitions.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn write<L: CheckpointedLog>(&self, disk: &dyn Disk, partitions: &[Arc<L>]) -> Result<(), LogError> {
         let mut written = self.written();
         let here = partitions.iter().filter(|it| it.is_in(self));
@@ -91,10 +90,10 @@ impl Checkpoints {
         written.update(disk, &logs)
     }
 
-    /// Writes down up to where these partitions are committed.
+    /// Checkpoints the high watermarks of these partitions.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn write_high_watermarks<L: CheckpointedLog>(
         &self,
         disk: &dyn Disk,
@@ -107,16 +106,16 @@ impl Checkpoints {
         put(Checkpoint::HighWatermark, disk, &mut written.high_watermarks, wanted)
     }
 
-    /// Adds the partitions that the file of high watermarks does not list yet, once their folders are durable. A start can then tell
-    /// a folder that has been lost from one that was never created.
+    /// Adds new partitions to the high watermark checkpoint, once their directories are durable. Startup can then distinguish a lost
+    /// directory from one that was never created.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn list<L: CheckpointedLog>(&self, disk: &dyn Disk, partitions: &[Arc<L>]) -> Result<(), LogError> {
         let mut written = self.written();
         let unlisted =
             partitions.iter().filter(|it| it.is_in(self) && !written.high_watermarks.contains_key(it.name()));
-        // On a full disk a partition may be without a folder.
+        // On a full disk a partition may be without a directory.
         let has_folder =
             |it: &&Arc<L>| it.standing().is_some() && disk.exists(&it.name().to_string()).unwrap_or(false);
         let mut wanted: OffsetsByPartition =
@@ -131,17 +130,17 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Whether the files show that a partition had no folder here: there is a [list](Self::list), and it is not on it.
+    /// Whether the checkpoints prove that a partition never had a directory here: a [list](Self::list) exists and omits it.
     #[must_use]
     pub fn rules_out(&self, disk: &dyn Disk, partition: &TopicPartition) -> bool {
         let mut written = self.written();
         written.has_list(disk) && written.files().iter().all(|(_, offsets)| !offsets.contains_key(partition))
     }
 
-    /// Writes down where these logs stopped.
+    /// Checkpoints the final offsets of these closed logs.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn write_stopped(
         &self,
         disk: &dyn Disk,
@@ -150,11 +149,10 @@ impl Checkpoints {
         self.written().update(disk, logs)
     }
 
-    /// Writes down where the logs of these partitions begin, so that it survives a kill. Those who come together share
-    /// one writing.
+    /// Checkpoints the log start offsets of these partitions, so that they survive a kill. Concurrent callers share one write.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn write_starts<L: CheckpointedLog + 'static>(
         &self,
         disk: &dyn Disk,
@@ -172,29 +170,28 @@ impl Checkpoints {
         }
         let result = put(Checkpoint::LogStartOffset, disk, &mut written.log_starts, log_starts);
         if result.is_err() {
-            // Who waits behind this one has to hear of it too.
+            // Requeue the partitions, so that callers waiting for the lock do not assume that their offsets were written.
             moved().extend(waiting);
         }
         result
     }
 
-    /// What the file says of a partition's recovery point: what a start after a kill goes by.
+    /// A partition's checkpointed recovery point, which a startup after a kill would use.
     #[must_use]
     pub fn recovery_point(&self, partition: &TopicPartition) -> Offset {
         self.written().recovery_points.get(partition).copied().unwrap_or(Offset::ZERO)
     }
 
-    /// Where the compaction of a partition goes on, if it was ever compacted.
+    /// The offset at which a partition's compaction resumes, if it was ever compacted.
     #[must_use]
     pub fn cleaner_offset(&self, partition: &TopicPartition) -> Option<Offset> {
         self.written().cleaner_offsets.get(partition).copied()
     }
 
-    /// Writes down where the compaction of a partition goes on, or with `None` that nobody knows; nothing of one that
-    /// serves nobody any more.
+    /// Checkpoints a partition's first dirty offset, or removes the entry for `None`. Writes no offset for an offline partition.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn write_cleaner_offset(
         &self,
         disk: &dyn Disk,
@@ -213,10 +210,10 @@ impl Checkpoints {
         put(Checkpoint::CleanerOffset, disk, &mut written.cleaner_offsets, wanted)
     }
 
-    /// Writes down where a log begins that is about to get its name in this directory.
+    /// Checkpoints the log start offset of a future replica that is about to become the partition's log in this directory.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn put_start(&self, disk: &dyn Disk, name: &TopicPartition, start: Offset) -> Result<(), LogError> {
         let mut written = self.written();
         let mut log_starts = written.log_starts.clone();
@@ -226,20 +223,20 @@ impl Checkpoints {
         put(Checkpoint::LogStartOffset, disk, &mut written.log_starts, log_starts)
     }
 
-    /// Takes out what the files say of partitions that are closed for good.
+    /// Removes the checkpoint entries of permanently closed partitions.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn forget(&self, disk: &dyn Disk, gone: &BTreeSet<TopicPartition>) -> Result<(), LogError> {
         let is_known =
             self.written().files().iter().any(|(_, offsets)| gone.iter().any(|it| offsets.contains_key(it)));
         if is_known { self.keep(disk, |name| !gone.contains(name)) } else { Ok(()) }
     }
 
-    /// Takes out what the files say of partitions that are not known: what a kill in the middle of a deletion left.
+    /// Removes the checkpoint entries of unknown partitions, which a kill during a deletion can leave.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn forget_others(
         &self,
         disk: &dyn Disk,
@@ -295,7 +292,7 @@ impl Written {
     }
 }
 
-/// Writes a file, unless it says that already.
+/// Writes a checkpoint file, unless its contents are unchanged.
 fn put(
     file: Checkpoint,
     disk: &dyn Disk,
@@ -317,7 +314,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_of_a_log_stays_until_it_is_forgotten() {
+    fn a_checkpoint_entry_stays_until_it_is_explicitly_removed() {
         let disk = MemDisk::new();
         const NONE: &[Arc<crate::partition::Partition>] = &[];
         let name = |partition| TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(partition) };
@@ -329,11 +326,11 @@ mod tests {
         let written = || Checkpoint::LogStartOffset.read(&disk).expect("a file").0;
         let checkpoints = Checkpoints::default();
         checkpoints.put_start(&disk, &name(0), Offset(5)).expect("written");
-        // Somebody's list is older than the exchange of directories.
+        // A caller's partition list predates a move between log directories.
         checkpoints.write_stopped(&disk, &BTreeMap::from([(name(1), stood(2))])).expect("written");
         assert_eq!(written(), BTreeMap::from([(name(0), Offset(5)), (name(1), Offset(2))]));
         checkpoints.write_stopped(&disk, &BTreeMap::from([(name(0), stood(7))])).expect("written");
-        // The directory fails while a checkpoint is under way: none of its partitions stands anywhere.
+        // The directory fails during a checkpoint, so none of its partitions reports offsets.
         checkpoints.write(&disk, NONE).expect("written");
         assert_eq!(written(), BTreeMap::from([(name(0), Offset(7)), (name(1), Offset(2))]));
         checkpoints.forget(&disk, &BTreeSet::from([name(0)])).expect("written");

@@ -1,18 +1,16 @@
 //! Makes appends durable: one committer per log directory.
 //!
-//! The contract is two calls: a log says [`Committer::appended`], and an I/O thread calls its [`SyncedLog::sync`] when its turn
-//! has come. The committer knows no more of logs than that.
+//! The interface is two calls: a log calls [`Committer::appended`], and an I/O thread later calls its [`SyncedLog::sync`].
 //!
-//! * Somebody waits for the append (acks=all, a parked fetch, ListOffsets(latest)): the partition is synced at once.
-//! * Nobody waits: after [`LAZY_DELAY`] or [`LAZY_BYTES`], whichever comes first.
+//! * If a request waits for the append (acks=all, a parked fetch, ListOffsets(latest)), the partition is synced immediately.
+//! * Otherwise it is synced after [`LAZY_DELAY`] or [`LAZY_BYTES`], whichever comes first.
 //!
-//! Who waits for a few partitions does not wait behind somebody's thousands: those of a request for many partitions, and
-//! those that nobody waits for, stand in a queue of their own ([`Urgency::Bulk`]), and the two take turns.
+//! A request for a few partitions must not wait for one with thousands. Large requests and lazy syncs therefore have a separate queue
+//! ([`Urgency::Bulk`]), and the two queues are served alternately.
 //!
-//! Syncs run on the directory's I/O threads, as many side by side as its disk is good at ([`Syncs`]); appends that
-//! arrive while their partition waits or is being synced are taken together by the next sync. A partition stands in at
-//! most one queue: its own [`SyncState`], kept under its own lock, says in which. The lock order is partition, then
-//! committer.
+//! Syncs run on the directory's I/O threads, with a concurrency adapted to the disk ([`Syncs`]). Appends that arrive while their
+//! partition is queued or syncing share the next sync. A partition is in at most one queue, which its [`SyncState`] records under the
+//! partition's lock. The lock order is partition, then committer.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,43 +22,43 @@ use headwater_runtime::{IoPool, Runtime, Tick};
 use crate::machine::syncs::Syncs;
 use headwater_runtime::metrics::Histogram;
 
-/// How long an append that nobody waits for may stay unsynced.
+/// How long an append may stay unsynced if no request waits for it.
 pub const LAZY_DELAY: Duration = Duration::from_millis(10);
-/// How many bytes that nobody waits for may stay unsynced in a directory.
+/// How many bytes may stay unsynced in a log directory if no request waits for them.
 pub const LAZY_BYTES: u64 = 8 * 1024 * 1024;
 
 /// A log whose appends a committer makes durable.
 pub trait SyncedLog: Send + Sync {
-    /// Makes durable what was appended so far, and tells those who wait for it. Runs on an I/O thread; what waits for the disk
-    /// belongs into [`Committer::timed`]. What was appended meanwhile is given to [`Committer::appended`] again.
+    /// Syncs all appends so far and wakes their waiters. Runs on an I/O thread, and must wrap the disk wait in [`Committer::timed`].
+    /// Appends that arrive meanwhile are passed to [`Committer::appended`] again.
     fn sync(self: Arc<Self>, committer: &Arc<Committer>);
 }
 
 /// How soon an append is to be synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Urgency {
-    /// Nobody waits for it.
+    /// No request waits for the sync.
     Lazy,
-    /// Somebody waits for it among many.
+    /// A request for many partitions waits for the sync.
     Bulk,
-    /// Somebody waits for it.
+    /// A request waits for the sync.
     Urgent,
 }
 
-/// Where a partition stands with its committer.
+/// A partition's state in the committer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncState {
     /// Everything is durable.
     Clean,
-    /// Something is not, and nobody waits for it.
+    /// The partition has unsynced appends, but no request waits for them.
     Lazy,
-    /// In the urgent queue or that of the many.
+    /// The partition is in the urgent or the bulk queue.
     Queued,
-    /// A sync is under way; what it began with is all there is.
+    /// A sync is running and covers all appends.
     Syncing,
     /// A sync is under way, and something was appended since.
     SyncingMore {
-        /// How soon what was appended since is to follow.
+        /// The urgency of the next sync.
         urgency: Urgency,
     },
 }
@@ -69,12 +67,12 @@ pub enum SyncState {
 struct Queues {
     urgent: VecDeque<Arc<dyn SyncedLog>>,
     bulk: VecDeque<Arc<dyn SyncedLog>>,
-    /// Whose turn it is, if both have some.
+    /// Whether the bulk queue is served next if both queues have entries.
     bulk_is_next: bool,
     lazy: Vec<Arc<dyn SyncedLog>>,
     lazy_bytes: u64,
     workers: usize,
-    /// Of the workers those that wait for the disk.
+    /// Number of workers that are blocked in a sync.
     at_disk: usize,
     syncs: Syncs,
 }
@@ -108,13 +106,13 @@ impl Committer {
         Arc::new(Self { queues, io, lazy_began, runtime, syncs })
     }
 
-    /// The directory's time.
+    /// The runtime's monotonic time.
     #[must_use]
     pub fn now(&self) -> Tick {
         self.runtime.now()
     }
 
-    /// Runs a sync of so many bytes, and notes how long it took.
+    /// Runs a sync of `bytes` bytes, and records its duration.
     pub fn timed<T>(&self, bytes: u64, sync: impl FnOnce() -> T) -> T {
         let count = {
             let mut queues = self.queues();
@@ -133,7 +131,7 @@ impl Committer {
         outcome
     }
 
-    /// Partitions that wait for a sync: at once, and when its time has come.
+    /// The numbers of partitions that are queued for a sync, and that wait for a lazy sync.
     #[must_use]
     pub fn waiting(&self) -> (usize, usize) {
         let queues = self.queues();
@@ -144,7 +142,7 @@ impl Committer {
         self.queues.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes note of an append of `bytes` to `log`, whose lock the caller holds, and gives its new state.
+    /// Registers an append of `bytes` to `log` and returns the log's new sync state. The caller holds the log's lock.
     pub fn appended<L: SyncedLog + 'static>(
         self: &Arc<Self>,
         log: &Arc<L>,
@@ -189,7 +187,7 @@ impl Committer {
         SyncState::Lazy
     }
 
-    /// Moves the lazy ones to the queue of the many. Those that became urgent meanwhile are found clean by their sync.
+    /// Moves the lazy logs to the bulk queue. The sync does nothing for those that were synced urgently meanwhile.
     fn promote(self: &Arc<Self>, queues: &mut Queues) {
         let Queues { lazy, bulk, .. } = queues;
         bulk.extend(lazy.drain(..));
@@ -197,7 +195,7 @@ impl Committer {
         self.start_worker(queues);
     }
 
-    /// Puts one more thread to work if there is work for one more.
+    /// Starts another worker if logs are queued and the concurrency limit allows it.
     fn start_worker(self: &Arc<Self>, queues: &mut Queues) {
         if queues.workers < queues.syncs.most(queues.waiting()) && queues.waiting() > 0 {
             queues.workers += 1;
@@ -206,7 +204,7 @@ impl Committer {
         }
     }
 
-    /// What an I/O thread does: syncs partitions until there are none.
+    /// The worker loop of an I/O thread: syncs partitions until the queues are empty.
     fn work(self: Arc<Self>) {
         loop {
             let log = {
@@ -226,7 +224,7 @@ impl Committer {
         }
     }
 
-    /// Promotes what has been lazy for [`LAZY_DELAY`]; runs as long as the node does, and sleeps while all is clean.
+    /// Queues lazy logs for a sync after [`LAZY_DELAY`]. Runs for the node's lifetime, and sleeps while all logs are synced.
     pub async fn run_lazy_timer(self: Arc<Self>, runtime: Runtime) {
         loop {
             self.lazy_began.notified().await;

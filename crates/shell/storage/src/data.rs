@@ -1,12 +1,11 @@
-//! The log directories of a node as a whole: locked, identified, and what their checkpoints say.
+//! The set of a node's log directories: their locks, identities and checkpoints.
 //!
-//! Opening a directory reads `meta.properties`, the checkpoints and the names of the folders, but no log, and changes
-//! nothing. Then the node begins ([`DataDirectories::begin`]): the mark of a clean stop and folders that a deletion left
-//! behind are removed; those of topics that the metadata does not know are left alone until somebody
-//! takes them ([`DataDirectories::take_unclaimed`]).
+//! Opening a log directory reads `meta.properties`, the checkpoints and the subdirectory names; it opens no log and changes nothing.
+//! [`DataDirectories::begin`] then removes the clean shutdown marker and the leftovers of interrupted deletions. Directories of topics
+//! that are not in the metadata stay untouched until [`DataDirectories::take_unclaimed`].
 //!
-//! A directory whose disk fails at the start is offline from the beginning, and the node goes on with the others; but not
-//! without that of the metadata log, nor with one that is another's, in use or not formatted.
+//! A log directory whose disk fails at startup is offline, and the node continues with the others. Startup fails if that is the
+//! metadata log's directory, or if any directory belongs to another node, is in use or is not formatted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,28 +28,28 @@ use crate::log_directory::{LogDirectory, Threads};
 use crate::machine::syncs;
 use crate::own_logs;
 
-/// Threads of a directory for syncs and slow appends; more than syncs may take.
+/// Threads per log directory for syncs and slow appends; more than syncs alone can occupy.
 const IO_THREADS: usize = syncs::MOST + 4;
-/// Threads of a directory for what takes long; at least, and at most where `num.recovery.threads.per.data.dir` wants more.
+/// Minimum and maximum threads per log directory for long jobs. `num.recovery.threads.per.data.dir` selects within this range.
 const BACKGROUND_THREADS: std::ops::RangeInclusive<usize> = 4..=64;
-/// Jobs that may wait for such a thread before whoever brings more has to wait.
+/// Capacity of a thread pool's job queue. Submitters wait when it is full.
 const IO_QUEUE: usize = 4_096;
 
-/// Partitions that are not there yet and have a directory chosen.
+/// Maximum number of preferred log directories that are remembered for partitions that do not exist yet.
 const MAX_PREFERRED: usize = 10_000;
 
 /// Why a node's directories cannot be used.
 #[derive(Debug)]
 pub enum DataError {
-    /// The system said no.
+    /// An operating system call failed.
     Io(String, io::Error),
     /// A file cannot be read or written.
     Log(String, LogError),
-    /// Another process has the directory.
+    /// Another process has locked the directory.
     Locked(String),
     /// There is no `meta.properties`.
     NotFormatted(String),
-    /// `meta.properties` is not this node's.
+    /// `meta.properties` does not match this node.
     Identity(String),
 }
 
@@ -76,33 +75,33 @@ impl fmt::Display for DataError {
 impl std::error::Error for DataError {}
 
 impl DataError {
-    /// Whether a disk failed, and not a person.
+    /// Whether this is a disk failure, as opposed to an operator's mistake.
     fn is_of_disk(&self) -> bool {
         matches!(self, DataError::Io(..) | DataError::Log(_, LogError::Io { .. }))
     }
 }
 
-/// What a directory's checkpoints say of a log.
+/// A log's checkpointed offsets and shutdown state, needed to open it.
 #[derive(Clone, Copy, Debug)]
 pub struct RecoveryHints {
-    /// There is something to open.
+    /// Whether the partition's directory exists.
     pub has_folder: bool,
-    /// The node stopped cleanly, so that nothing has to be looked at.
+    /// Whether the node shut down cleanly, so that no recovery is needed.
     pub clean: bool,
-    /// What was not synced may be missing.
+    /// Whether unsynced writes may be missing.
     pub power_lost: bool,
-    /// Behind the recovery point nothing was written but by this program. Apache Kafka goes on behind writes that a power
-    /// loss has taken from between two segments.
+    /// Whether only Headwater wrote the data after the recovery point. Apache Kafka keeps appending after a gap that a power loss left
+    /// between two segments.
     pub own: bool,
-    /// Everything below is durable and whole.
+    /// All data below this offset is durable and complete.
     pub recovery_point: Offset,
     /// First offset that was not deleted.
     pub log_start_offset: Offset,
-    /// Records below it were committed. Says more than the log's end only where other nodes have replicas.
+    /// Records below this offset were committed. Matters only if other nodes have replicas.
     pub high_watermark: Offset,
 }
 
-/// Where a replica came to lie.
+/// The assignment of a replica to a log directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Placed {
     /// The replica.
@@ -112,7 +111,7 @@ pub struct Placed {
 }
 
 impl RecoveryHints {
-    /// What the opening of the log has to know.
+    /// The context for opening the log.
     #[must_use]
     pub fn context(&self, topic_id: Option<Uuid>, now_ms: i64) -> OpenContext {
         OpenContext {
@@ -130,36 +129,36 @@ impl RecoveryHints {
 struct Directory {
     shared: Arc<LogDirectory>,
     clean: bool,
-    /// The epoch of the broker that has stopped it in order.
+    /// The broker epoch in the clean shutdown marker.
     broker_epoch: Option<i64>,
     power_lost: bool,
     own: bool,
     recovery_points: OffsetsByPartition,
     log_starts: OffsetsByPartition,
     high_watermarks: OffsetsByPartition,
-    /// Folders of partitions that nobody has opened yet.
+    /// Partitions that have a directory here and have not been opened yet.
     unclaimed: Mutex<BTreeSet<TopicPartition>>,
-    /// Folders of partitions on their way here.
+    /// Directories of future replicas, which were being moved here.
     futures: Mutex<Vec<(String, TopicPartition)>>,
-    /// Folders that a deletion left behind.
+    /// Directories left by interrupted deletions.
     deleting: Vec<String>,
     _lock: DirLock,
 }
 
 pub struct DataDirectories {
     directories: Vec<Directory>,
-    /// Disk of the metadata log.
+    /// The log directory of the metadata log.
     pub metadata: Arc<LogDirectory>,
     /// `cluster.id`.
     pub cluster_id: String,
-    /// Told when a directory has gone offline. For one waiter.
+    /// Notified when a directory goes offline. Supports a single waiter.
     pub failures: Notify,
-    /// Paths that could not be read at the start.
+    /// Paths that could not be read at startup.
     unreadable: Vec<String>,
-    /// Replicas whose place the controller does not know yet.
+    /// Directory assignments that have not been reported to the controller yet.
     placed: Mutex<Vec<Placed>>,
     placing: Notify,
-    /// Paths of directories for partitions that are not there yet.
+    /// The preferred log directory paths of partitions that do not exist yet.
     preferred: Mutex<BTreeMap<TopicPartition, String>>,
     _metadata_lock: Option<DirLock>,
 }
@@ -212,11 +211,11 @@ impl DataDirectories {
         })
     }
 
-    /// Makes the directories this node's own until it stops. Before this, whoever refuses to start has changed nothing;
-    /// nothing may be appended to a partition before.
+    /// Marks the directories as in use until the next clean shutdown. A startup that is aborted before this has changed nothing. Must
+    /// be called before any append to a partition.
     ///
     /// # Errors
-    /// What the disk of the metadata log says. Another directory goes offline.
+    /// I/O errors in the metadata log's directory. An error in any other directory takes that one offline.
     pub fn begin(&self) -> Result<(), DataError> {
         self.directories.iter().try_for_each(|directory| match directory.begin() {
             Err(source) if Arc::ptr_eq(&directory.shared, &self.metadata) => {
@@ -230,7 +229,7 @@ impl DataDirectories {
         })
     }
 
-    /// Whether what was not synced of the metadata log may be missing.
+    /// Whether unsynced writes of the metadata log may be missing.
     #[must_use]
     pub fn metadata_power_lost(&self) -> bool {
         let of_metadata = |directory: &&Directory| Arc::ptr_eq(&directory.shared, &self.metadata);
@@ -242,7 +241,7 @@ impl DataDirectories {
         self.directories.iter().map(|directory| &directory.shared)
     }
 
-    /// The paths of the configured directories that could not be read at the start. They are not among [`Self::all`].
+    /// The paths of the configured directories that could not be read at startup. They are not among [`Self::all`].
     #[must_use]
     pub fn unreadable(&self) -> &[String] {
         &self.unreadable
@@ -254,12 +253,12 @@ impl DataDirectories {
         self.all().chain(apart.then_some(&self.metadata))
     }
 
-    /// The directories whose logs were looked through at the start, because nobody had stopped them in order.
+    /// The directories whose logs were recovered at startup after an unclean shutdown.
     pub fn recovered(&self) -> impl Iterator<Item = &Arc<LogDirectory>> {
         self.directories.iter().filter(|directory| !directory.clean).map(|directory| &directory.shared)
     }
 
-    /// The epoch of the broker that has stopped all directories in order: none of its records are lost (KIP-966).
+    /// The previous broker epoch, if all directories were shut down cleanly in it, so that no records are lost (KIP-966).
     #[must_use]
     pub fn previous_broker_epoch(&self) -> Option<i64> {
         let epoch = self.directories.first()?.broker_epoch?;
@@ -284,13 +283,13 @@ impl DataDirectories {
         self.all().filter(|directory| directory.failure().is_some()).map(|directory| directory.id).collect()
     }
 
-    /// Takes note of a replica that does not lie where the controller thinks.
+    /// Queues a report of a replica whose log directory differs from the controller's assignment.
     pub fn place_differs(&self, placed: Placed) {
         self.placed.lock().unwrap_or_else(PoisonError::into_inner).push(placed);
         self.placing.notify_one();
     }
 
-    /// Waits for such notes and takes them. For one waiter.
+    /// Waits for unreported directory assignments and takes them. Supports a single waiter.
     pub async fn placed(&self) -> Vec<Placed> {
         loop {
             let placed = std::mem::take(&mut *self.placed.lock().unwrap_or_else(PoisonError::into_inner));
@@ -301,18 +300,18 @@ impl DataDirectories {
         }
     }
 
-    /// One of them, for work that belongs to none in particular.
+    /// An arbitrary log directory, for work that is not tied to a specific one.
     #[must_use]
     pub fn any(&self) -> &Arc<LogDirectory> {
         self.directories.first().map_or(&self.metadata, |directory| &directory.shared)
     }
 
-    /// Where a partition lies or is to lie, and what is known of its log: the directory that has its folder, else the one
-    /// that the metadata assigns, else the one that an administrator chose, else the one with the fewest partitions.
-    /// that is not cordoned (KIP-1066); when all of them are, the first. A metadata that assigns one leaves no choice.
+    /// Chooses a partition's log directory and returns its recovery hints. In order of precedence: the directory that has the log, the
+    /// one that the metadata assigns, the one that an administrator chose, and the uncordoned one (KIP-1066) with the fewest
+    /// partitions, or the first if all are cordoned.
     ///
-    /// `None` when that directory is offline, or all are, or where the records may lie in a directory that cannot be read:
-    /// nothing may begin anew in their place.
+    /// `None` if that directory is offline, if all are, or if the records may be in an unreadable directory: an empty log must not
+    /// replace them.
     #[must_use]
     pub fn place(
         &self,
@@ -321,7 +320,7 @@ impl DataDirectories {
         config: &NodeConfig,
     ) -> Option<(Arc<LogDirectory>, RecoveryHints)> {
         let is_assigned = |it: &&Directory| it.shared.id == assigned;
-        // A kill in the middle of a move can leave two folders: the assigned one is complete then. The other one stays
+        // A kill during a move can leave the partition in two log directories. The assigned copy is then complete; the other stays
         // unclaimed and is set aside.
         let mut holders = self.directories.iter().filter(|it| it.holds(partition));
         let holder = holders.clone().find(is_assigned).or_else(|| holders.next());
@@ -348,8 +347,8 @@ impl DataDirectories {
         self.directories.iter().find(|it| it.shared.path == path && it.shared.failure().is_none())
     }
 
-    /// Remembers in which directory a partition is to lie that is not there yet. Forgotten at the stop, as by the
-    /// reference, and when there are too many.
+    /// Sets the preferred log directory of a partition that does not exist yet. As in Apache Kafka, it does not survive a restart.
+    /// Ignored if there are too many entries.
     pub fn prefer(&self, partition: TopicPartition, directory: &LogDirectory) {
         let mut preferred = self.preferred.lock().unwrap_or_else(PoisonError::into_inner);
         if preferred.len() < MAX_PREFERRED {
@@ -357,7 +356,7 @@ impl DataDirectories {
         }
     }
 
-    /// Moves that a stop or a kill has interrupted: where the partition was on its way to, and the folder there.
+    /// Takes the future replicas of moves that a shutdown or kill interrupted, each with its log directory and directory name.
     #[must_use]
     pub fn take_futures(&self) -> Vec<(Arc<LogDirectory>, String, TopicPartition, bool)> {
         let mut found = Vec::new();
@@ -370,7 +369,7 @@ impl DataDirectories {
         found
     }
 
-    /// Folders of partitions that the metadata did not ask for. They count as gone from now on.
+    /// Takes the partition directories that the metadata did not claim. They can no longer be claimed afterwards.
     #[must_use]
     pub fn take_unclaimed(&self) -> Vec<(Arc<LogDirectory>, TopicPartition, RecoveryHints)> {
         let mut found = Vec::new();
@@ -407,7 +406,7 @@ impl Directory {
             tracing::info!(dir = %path, "unclean shutdown: logs are recovered from their recovery points");
         }
         if !clean {
-            // Behind a kill the folders' names may lie in memory alone, and nobody syncs them again.
+            // After a kill, the entries of partition directories may be only in the page cache, and nothing else would sync them.
             disk.sync_dir("").map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
         let partitions = folders.partitions.into_iter().map(|(_, name)| name);
@@ -436,13 +435,13 @@ impl Directory {
         })
     }
 
-    /// From here on a kill leaves an unclean directory.
+    /// Marks the directory as in use, so that a kill from now on counts as an unclean shutdown.
     fn begin(&self) -> Result<(), LogError> {
         let disk = &*self.shared.disk;
-        // A stop in order leaves nothing behind the recovery points.
+        // A clean shutdown leaves no data after the recovery points, so Apache Kafka's logs can be marked too.
         if self.own || self.clean {
             match own_logs::mark(disk) {
-                // The first checkpoint that has room makes it.
+                // The first checkpoint with enough disk space writes the marker.
                 Err(error) if error.is_passing() => {}
                 outcome => outcome?,
             }
@@ -461,7 +460,7 @@ impl Directory {
         self.unclaimed.lock().unwrap_or_else(PoisonError::into_inner).contains(partition)
     }
 
-    /// True if the partition has a folder here; nobody else claims it then.
+    /// Claims the partition's directory. Returns false if it does not exist here or is already claimed.
     fn claim(&self, partition: &TopicPartition) -> bool {
         self.unclaimed.lock().unwrap_or_else(PoisonError::into_inner).remove(partition)
     }
@@ -480,7 +479,7 @@ impl Directory {
     }
 }
 
-/// False for a directory that was only formatted: it holds no log, at most the checkpoint that a quorum begins with.
+/// False for a freshly formatted directory, which holds no log, at most the quorum's bootstrap checkpoint.
 fn was_used(disk: &dyn Disk, folders: &Folders) -> Result<bool, LogError> {
     for (folder, partition) in &folders.partitions {
         if partition.topic != headwater_base::METADATA_TOPIC {
@@ -554,7 +553,7 @@ fn agree(cluster_id: &mut Option<String>, path: &str, meta: &MetaProperties) -> 
 fn offsets(disk: &dyn Disk, path: &str, file: Checkpoint) -> Result<OffsetsByPartition, DataError> {
     let (offsets, damage) = file.read(disk).map_err(|source| DataError::Log(path.to_owned(), source))?;
     if let Some(error) = damage {
-        // Without it logs are looked through from their beginnings: slower, and as good.
+        // Without the checkpoint, logs are recovered from their start, which is slower but safe.
         tracing::warn!(dir = %path, file = file.file_name(), %error, "ignoring an unreadable checkpoint");
     }
     Ok(offsets)

@@ -1,4 +1,4 @@
-//! Partition folders on their way out: their names are taken away at once, their files go later.
+//! Removal of partition directories: they are renamed immediately, and their files are deleted later.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,14 +11,14 @@ use crate::data::RecoveryHints;
 use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 
-/// 128 random bits for a folder's name.
+/// 128 random bits for a directory's name.
 #[must_use]
 pub fn unique(runtime: &Runtime) -> u128 {
     (u128::from(runtime.random_u64()) << 64) | u128::from(runtime.random_u64())
 }
 
-/// Recovers a log that the node will not serve, before its folder is set aside: the directory will be marked as stopped in
-/// order, and whoever gives the folder its name back, or starts Apache Kafka here, goes by that.
+/// Recovers a log that the node will not serve, before its directory is set aside. The log directory will later get a clean shutdown
+/// marker, which a broker trusts if an operator renames the directory back or starts Apache Kafka here.
 pub fn put_in_order(directory: &LogDirectory, name: &TopicPartition, known: &RecoveryHints, now_ms: i64) {
     if known.clean {
         return;
@@ -32,8 +32,7 @@ pub fn put_in_order(directory: &LogDirectory, name: &TopicPartition, known: &Rec
     }
 }
 
-/// Takes the name of a partition's folder away, so that whoever comes next finds nothing of it, and removes the folder
-/// after `file.delete.delay.ms`.
+/// Renames a partition's directory, so that a new partition of that name starts empty, and deletes it after `file.delete.delay.ms`.
 pub fn delete(runtime: &Runtime, directory: &Arc<LogDirectory>, folder: &str, partition: &Partition) {
     let renamed = rename(directory, folder, partition, unique(runtime));
     if let Some(renamed) = renamed.filter(|_| settle_names(directory)) {
@@ -41,9 +40,9 @@ pub fn delete(runtime: &Runtime, directory: &Arc<LogDirectory>, folder: &str, pa
     }
 }
 
-/// Renames the folder of a deleted partition, which [`settle_names`] makes durable; its new name, if there was a folder.
-/// A directory in which this fails goes offline. Where there is no room for the new name, the folder keeps the old one: it
-/// says whose it is, and a new topic of that name, or the next start, sets it aside.
+/// Renames the directory of a deleted partition, if it exists, and returns the new name; [`settle_names`] makes that durable. A failure
+/// takes the log directory offline, except on a full disk: the directory then keeps its name and topic ID, and a new topic of that name
+/// or the next startup sets it aside.
 pub fn rename(directory: &LogDirectory, folder: &str, partition: &Partition, unique: u128) -> Option<String> {
     match directory.disk.exists(folder) {
         // Nothing was ever written.
@@ -61,11 +60,11 @@ pub fn rename(directory: &LogDirectory, folder: &str, partition: &Partition, uni
     }
 }
 
-/// What [`rename`] and [`settle_names`] do, for whoever reads that it failed.
+/// Describes [`rename`] and [`settle_names`] in error messages.
 const RENAMING: &str = "renaming the directory of a deleted partition";
 
-/// Makes new names of folders durable; a directory in which this fails goes offline. False also where it only could not be
-/// tried: then the files have to stay until the next start, because the old names may come back.
+/// Syncs renamed partition directories; a failure takes the log directory offline. Also returns false if the sync could not be
+/// attempted: the files must then stay until the next startup, because a power loss could restore the old names.
 pub fn settle_names(directory: &LogDirectory) -> bool {
     let synced = directory.disk.sync_dir("").map_err(|source| LogError::Io { path: String::new(), source });
     if let Err(error) = &synced {
@@ -78,7 +77,7 @@ pub fn settle_names(directory: &LogDirectory) -> bool {
     synced.is_ok()
 }
 
-/// Removes folders after `delay`, or as soon as the disk is full.
+/// Removes directories after `delay`, or as soon as the disk is full.
 pub fn remove_later(runtime: &Runtime, directory: &Arc<LogDirectory>, folders: Vec<String>, delay: Duration) {
     let (clock, directory) = (runtime.clone(), Arc::clone(directory));
     runtime.spawn_detached("delete folders", async move {

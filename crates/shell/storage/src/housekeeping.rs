@@ -1,4 +1,4 @@
-//! What is done with logs as time passes: lazy syncs, checkpoints, retention, closing files, forgetting producers.
+//! Periodic log maintenance: lazy syncs, checkpoints, retention, closing idle files, and producer expiration.
 //!
 //! All of it runs on the directories' background threads, and holds a partition's lock for short moments only.
 
@@ -12,16 +12,16 @@ use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Retired};
 use crate::{Storage, own_logs};
 
-/// The rest between two rounds of closing files: those of logs in use stay open, and closing them over and over costs time.
+/// Pause between rounds of closing files. Active logs keep reopening theirs, so closing them repeatedly wastes time.
 const FILES_REST: Duration = Duration::from_millis(100);
 /// The least time between two rounds of listing new partitions: each rewrites a file that names all of them.
 const LIST_REST: Duration = Duration::from_millis(100);
 /// Time between two checks of a full directory.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
-/// Fewer files than these are worth a warning at the start.
+/// An open file limit below this causes a warning at startup.
 const FEW_FILES: u64 = 10_000;
 
-/// Starts what syncs records that nobody waits for, and those whose sync had to be put off: a start waits for them already.
+/// Starts the timers for lazy and postponed syncs. They start before the other tasks, because startup itself waits for such syncs.
 #[must_use]
 pub fn spawn_lazy_syncs(storage: &Storage) -> Vec<TaskHandle<()>> {
     let runtime = &storage.runtime;
@@ -31,7 +31,7 @@ pub fn spawn_lazy_syncs(storage: &Storage) -> Vec<TaskHandle<()>> {
         .collect()
 }
 
-/// Starts all others; see [`Storage::spawn_tasks`].
+/// Starts the maintenance tasks other than lazy syncs; see [`Storage::spawn_tasks`].
 pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
     let runtime = &storage.runtime;
     let mut tasks = Vec::new();
@@ -69,7 +69,7 @@ async fn watch_space(runtime: Runtime, directory: Arc<LogDirectory>) {
     }
 }
 
-/// Forgets producers that have been silent for too long, again and again.
+/// Periodically expires idle producers.
 async fn expire_producers(storage: Arc<Storage>, interval: Duration) {
     loop {
         storage.runtime.sleep(interval).await;
@@ -80,8 +80,8 @@ async fn expire_producers(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Makes everything durable and writes the recovery points, again and again; for the first time at once where logs were
-/// looked through, so that a node that is killed over and over does not look through the same records over and over.
+/// Periodically syncs all logs and writes their recovery points. Recovered directories are checkpointed immediately, so that a node in
+/// a crash loop does not scan the same records at every startup.
 async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
     let of = async |directory: &Arc<LogDirectory>| {
         let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
@@ -99,9 +99,9 @@ async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Makes the logs of a directory durable with all that belongs to them, and writes down up to where.
+/// Syncs all files of the logs in a directory, and checkpoints their recovery points.
 pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
-    // After the start: what a power loss left half-done is put right by now.
+    // Startup has finished recovering from any power loss, so the boot ID can be stored.
     directory.note_boot(storage.runtime.boot_id().as_deref());
     let partitions = partitions_in(storage, directory);
     for partition in &partitions {
@@ -111,7 +111,7 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
         }
     }
     let written = directory.checkpoints.write(&*directory.disk, &partitions).and_then(|()| {
-        // A log that could not be opened has no recovery point that its next recovery could go by.
+        // A log that could not be opened has no up-to-date recovery point for its next recovery.
         if directory.unopened() == 0 { own_logs::mark(&*directory.disk) } else { Ok(()) }
     });
     if let Err(error) = written {
@@ -119,7 +119,7 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
     }
 }
 
-/// Writes down where the logs begin, again and again (`log.flush.start.offset.checkpoint.interval.ms`).
+/// Periodically checkpoints the log start offsets (`log.flush.start.offset.checkpoint.interval.ms`).
 async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
     loop {
         storage.runtime.sleep(interval).await;
@@ -138,8 +138,8 @@ async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Writes down up to where the logs are committed, again and again (`replica.high.watermark.checkpoint.interval.ms`). A leader that
-/// starts without its followers serves that much. A node that is alone needs none of it.
+/// Periodically checkpoints the high watermarks (`replica.high.watermark.checkpoint.interval.ms`). A leader that starts without its
+/// followers serves records up to that offset. A single-node cluster does not need this.
 pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
     let interval =
         Duration::from_millis(storage.config().replica_high_watermark_checkpoint_interval_ms().max(1));
@@ -177,7 +177,7 @@ async fn list_partitions(storage: Arc<Storage>) {
     }
 }
 
-/// Syncs records that have waited for `flush.ms`, again and again (`log.flush.scheduler.interval.ms`).
+/// Periodically syncs records that have been unsynced for `flush.ms` (`log.flush.scheduler.interval.ms`).
 async fn flush_old(storage: Arc<Storage>, interval: Duration) {
     loop {
         storage.runtime.sleep(interval).await;
@@ -186,8 +186,8 @@ async fn flush_old(storage: Arc<Storage>, interval: Duration) {
     }
 }
 
-/// Keeps half of the files that may be open free: where tens of thousands of logs are written between two checkpoints,
-/// those at rest give theirs back.
+/// Closes the files of idle logs to stay below half of the open file limit. Tens of thousands of logs may be written between two
+/// checkpoints.
 async fn close_files(storage: Arc<Storage>) {
     let (_, most) = storage.runtime.open_files();
     if most < FEW_FILES {
@@ -207,15 +207,15 @@ async fn close_files(storage: Arc<Storage>) {
         if let Some(unlogged) = lines.admit(storage.runtime.now()) {
             tracing::info!(open, left, most, unlogged, "closed the files of idle logs");
         }
-        // Where most logs are in use, the next look would find the same. Otherwise there is no time to lose: a client that reads
-        // one partition after the other opens hundreds of files in 100 ms.
+        // Pause only if most logs are active, because another round would free nothing. Otherwise stay ready: a client that reads
+        // partitions one after another opens hundreds of files in 100 ms.
         if left > most / 2 {
             storage.runtime.sleep(FILES_REST).await;
         }
     }
 }
 
-/// Lets segments go that the topics' configurations do not keep, again and again (`log.retention.check.interval.ms`).
+/// Periodically applies retention to all logs (`log.retention.check.interval.ms`).
 async fn retention(storage: Arc<Storage>, delay: Duration, interval: Duration) {
     storage.runtime.sleep(delay).await;
     loop {
@@ -226,7 +226,7 @@ async fn retention(storage: Arc<Storage>, delay: Duration, interval: Duration) {
     }
 }
 
-/// Lets segments of these partitions go that their configurations do not keep. All lie in one directory.
+/// Applies retention to these partitions, which must all be in `directory`.
 pub(crate) async fn retain(
     storage: &Arc<Storage>,
     directory: &Arc<LogDirectory>,
@@ -255,7 +255,7 @@ pub(crate) async fn retain(
     retired.into_iter().for_each(|retired| remove_later(&storage.runtime, retired));
 }
 
-/// Removes the files of segments that are gone, when readers had their time (`file.delete.delay.ms`).
+/// Deletes the files of removed segments after `file.delete.delay.ms`, which lets readers finish.
 fn remove_later(runtime: &Runtime, retired: Retired) {
     let Retired { directory, removal, delay } = retired;
     let clock = runtime.clone();
@@ -265,7 +265,7 @@ fn remove_later(runtime: &Runtime, retired: Retired) {
         let (segments, bytes) = (removal.segments, removal.bytes);
         match directory.background.run(move || removal.remove(&*disk)).await {
             Ok(()) => tracing::info!(dir = %directory.path, segments, bytes, "Deleted segment files"),
-            // They go at the next start.
+            // The next startup deletes the files.
             Err(error) => {
                 tracing::warn!(dir = %directory.path, %error, "cannot remove the files of old segments")
             }
@@ -273,7 +273,7 @@ fn remove_later(runtime: &Runtime, retired: Retired) {
     });
 }
 
-/// The partitions that lie in a directory.
+/// The partitions in a log directory.
 #[must_use]
 pub fn partitions_in(storage: &Storage, directory: &Arc<LogDirectory>) -> Vec<Arc<Partition>> {
     let mut partitions = storage.partitions.all();

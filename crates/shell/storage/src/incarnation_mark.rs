@@ -26,12 +26,12 @@ const MAX_BYTES: u64 = 256;
 /// Pause after a mark could not be written, for example on a full disk.
 const WRITE_AGAIN: Duration = Duration::from_secs(5);
 
-/// The content of the file.
+/// The contents of the incarnation mark file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct IncarnationMark {
     /// The incarnation id with which the process registers.
     pub incarnation: Uuid,
-    /// The previous epoch that it names then. It still holds if the process ends before it has registered.
+    /// The previous broker epoch that the process reports at registration. It stays valid if the process exits before registering.
     pub previous_epoch: i64,
 }
 
@@ -96,7 +96,7 @@ impl IncarnationMarks {
         self.mode_changes.load(Ordering::Acquire) % 2 == 1
     }
 
-    /// No partition is in memory mode any more.
+    /// Records that no partition is in memory mode any more.
     pub(crate) fn leave_memory_mode(&self) {
         self.mode_changes.fetch_add(1, Ordering::AcqRel);
         self.left_memory_mode.notify_one();

@@ -3,18 +3,18 @@
 //! ```text
 //! append    partition: check the batch (no lock) → sequence, offsets, one write (lock) → committer syncs → high watermark
 //! read      partition: plan (lock) → look into indexes and headers (no lock) → a range of a file
-//! metadata  replicas: logs are opened, led, configured anew and deleted
-//! in time   housekeeping: checkpoints, retention; cleaner: compaction; scrub: damage; moves: from one directory to another
+//! metadata  replicas: logs are opened, led, reconfigured and deleted
+//! periodic  housekeeping: checkpoints, retention; cleaner: compaction; scrub: damage; moves: from one directory to another
 //! ```
 //!
 //! Invariants
-//! - In disk mode nothing is committed, and nothing is shown to consumers, that is not durable.
+//! - In disk mode, only durable records are committed or visible to consumers.
 //! - A sync that failed is never repeated: the directory goes offline.
-//! - Where a partition stands is written down before anything relies on it, and taken out before its name is free.
-//! - Calls go down and values come up: the only signal upward is that a partition made progress.
+//! - A partition's offsets are checkpointed before anything relies on them, and removed before its name can be reused.
+//! - This crate does not call the layers above it, except to wake waiters when a partition makes progress.
 //!
-//! What it does not know: requests, connections, the controller, groups; the operating system and the executor (`runtime`);
-//! the formats of files (`log`).
+//! Not in this crate: requests, connections, the controller and groups; the operating system and the executor (`runtime`); file formats
+//! (`log`).
 
 mod boot;
 pub mod checkpoints;
@@ -52,19 +52,19 @@ use partition::table::PartitionTable;
 use replicas::Losses;
 pub use stop::StoppedLogs;
 
-/// What a node stores, and what works on it.
+/// A node's log directories and partitions, and the state of their background tasks.
 pub struct Storage {
-    /// The ground.
+    /// The runtime backend.
     pub runtime: Runtime,
-    /// The node's configuration as it holds now.
+    /// The node's current configuration.
     config: Arc<ArcSwap<NodeConfig>>,
     /// The log directories.
     pub data: Arc<DataDirectories>,
     /// The partitions of this node.
     pub partitions: Arc<PartitionTable>,
-    /// Partitions on their way from one directory to another.
+    /// The running moves between log directories.
     pub moves: Moves,
-    /// What compaction is at.
+    /// The log cleaner's state.
     pub cleaner: Cleaner,
     broker_epoch: AtomicI64,
     marks: IncarnationMarks,
@@ -74,7 +74,7 @@ pub struct Storage {
 }
 
 impl Storage {
-    /// Directories without partitions. Whoever changes `config` changes it for the storage too.
+    /// Creates the storage with no partitions open. Later updates of the shared `config` apply to it too.
     #[must_use]
     pub fn new(runtime: Runtime, config: Arc<ArcSwap<NodeConfig>>, data: Arc<DataDirectories>) -> Arc<Self> {
         let moves_at_once = config.load().replica_alter_log_dirs_threads();
@@ -92,7 +92,7 @@ impl Storage {
         })
     }
 
-    /// Starts what is done with logs as time passes, for as long as the node runs: housekeeping, scrub and compaction.
+    /// Starts the background tasks, which run for the node's lifetime: housekeeping, scrub and compaction.
     #[must_use]
     pub fn spawn_tasks(self: &Arc<Self>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
         let mut tasks = housekeeping::spawn(self, config);
@@ -115,12 +115,12 @@ impl Storage {
         self.broker_epoch.load(Ordering::Acquire)
     }
 
-    /// Takes note of that registration. It has to be known before the broker is unfenced.
+    /// Sets the broker epoch after registration. Must be called before the broker is unfenced.
     pub fn registered(&self, broker_epoch: i64) {
         self.broker_epoch.store(broker_epoch, Ordering::Release);
     }
 
-    /// The node's configuration as it holds now.
+    /// The node's current configuration.
     #[must_use]
     pub fn config(&self) -> Arc<NodeConfig> {
         self.config.load_full()

@@ -18,10 +18,10 @@ use crate::committer::Committer;
 use crate::room::DiskReserve;
 use headwater_runtime::LineLimit;
 
-/// Appends that took longer than this, and than their bytes explain, go through the directory's I/O threads, so that
-/// connections of the same core do not wait for the disk.
+/// If an append takes this much longer than its size explains, later appends run on the directory's I/O threads, so that other
+/// connections on the same core do not wait for the disk.
 pub const SLOW_APPEND_MICROS: u32 = 1_000;
-/// What an append copies in a microsecond on a machine that has much else to do.
+/// Bytes that an append is expected to copy per microsecond on a busy machine.
 const BYTES_A_MICRO: u64 = 250;
 
 /// The threads of a directory.
@@ -32,7 +32,7 @@ pub struct Threads {
     pub background: IoPool,
 }
 
-/// What has happened to the logs of a directory since the node started.
+/// Scrub, damage and repair counters of a log directory, since the node started.
 #[derive(Default)]
 pub struct IntegrityCounters {
     /// Bytes that the scrub has verified.
@@ -51,30 +51,30 @@ pub struct IntegrityCounters {
 
 /// A log directory in service.
 pub struct LogDirectory {
-    /// Its path as configured.
+    /// The directory's configured path.
     pub path: String,
     /// `directory.id` of its `meta.properties`.
     pub id: Uuid,
-    /// The files.
+    /// Access to the directory's files.
     pub disk: Arc<dyn Disk>,
-    /// Threads for what somebody waits for: syncs, slow appends. Nothing that takes long.
+    /// Threads for short jobs that requests wait for: syncs and slow appends.
     pub io: IoPool,
-    /// Threads for what may take long: opening and deleting many logs, checkpoints, compaction, moves, reports.
+    /// Threads for long jobs: opening and deleting many logs, checkpoints, compaction, moves, reports.
     pub background: IoPool,
     /// Makes its partitions' appends durable.
     pub committer: Arc<Committer>,
-    /// The files that say where its partitions stand.
+    /// The directory's checkpoint files.
     pub checkpoints: Checkpoints,
-    /// For the metrics.
+    /// Data integrity metrics.
     pub counters: IntegrityCounters,
-    /// Notified when the disk fills up or damage is found. For one waiter.
+    /// Notified when the disk fills up or damage is found. Supports a single waiter.
     pub impaired: Notify,
     replicas: AtomicUsize,
     unrecovered: Mutex<BTreeSet<TopicPartition>>,
     room: DiskReserve,
     /// Signals that `room` has become full.
     filled: watch::Sender<()>,
-    /// Lines about requests that its partitions refuse.
+    /// Rate limit for log messages about rejected requests.
     refusals: LineLimit,
     failure: OnceLock<String>,
     failed: Notify,
@@ -82,7 +82,7 @@ pub struct LogDirectory {
 }
 
 impl LogDirectory {
-    /// A directory that is online. Records leave `reserve` bytes of its file system free; `None` takes what suits it.
+    /// Creates an online directory. Appends leave `reserve` bytes of its file system free; `None` selects a default based on its size.
     #[must_use]
     pub fn new(
         runtime: &Runtime,
@@ -116,18 +116,18 @@ impl LogDirectory {
         })
     }
 
-    /// How many partitions lie here or are on their way here.
+    /// Number of replicas in this directory, including future replicas.
     #[must_use]
     pub fn replicas(&self) -> usize {
         self.replicas.load(Ordering::Relaxed)
     }
 
-    /// One more.
+    /// Increments the replica count.
     pub fn replica_came(&self) {
         self.replicas.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// One less.
+    /// Decrements the replica count.
     pub fn replica_went(&self) {
         self.replicas.fetch_sub(1, Ordering::Relaxed);
     }
@@ -136,8 +136,8 @@ impl LogDirectory {
         self.unrecovered.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes note of whether a log that lies here could be opened. One that could not is as its last process left it, so
-    /// nothing may be written down that says of all logs here that they are in order.
+    /// Records whether a log in this directory could be opened. If not, it is unrecovered, and no marker may be written that declares
+    /// all logs of the directory consistent.
     pub fn note_opening(&self, name: &TopicPartition, opened: bool) {
         let mut unrecovered = self.unrecovered();
         if opened {
@@ -153,7 +153,7 @@ impl LogDirectory {
         self.unrecovered().len()
     }
 
-    /// Whether a line about a refused request may be logged now, and how many were not since the last one.
+    /// If a message about a rejected request may be logged now, returns how many were suppressed since the last one.
     #[must_use]
     pub fn admit_line(&self) -> Option<u64> {
         self.refusals.admit(self.committer.now())
@@ -165,11 +165,11 @@ impl LogDirectory {
         self.failure.get().map(String::as_str)
     }
 
-    /// Takes the directory offline for good: what an operating system says after a failed sync cannot be trusted,
-    /// so only a restart, which reads everything again, brings it back.
+    /// Takes the directory offline until a restart, which reads everything again. The kernel's view of the files cannot be trusted
+    /// after a failed sync.
     pub fn fail(&self, why: &str) {
         if self.failure.set(why.to_owned()).is_ok() {
-            // What the system calls written may be lost after this, although it goes on running.
+            // Data that the kernel considers written may now be lost even without a reboot.
             boot::forget(&*self.disk);
             crate::incarnation_mark::discard(&*self.disk);
             tracing::error!(dir = %self.path, %why, "log directory goes offline");
@@ -177,8 +177,8 @@ impl LogDirectory {
         }
     }
 
-    /// What follows when housekeeping failed. A full disk may have room again the next time; everything else says that
-    /// the directory cannot be relied on.
+    /// Handles an error of a maintenance task. A transient one, such as a full disk, is only logged; any other takes the directory
+    /// offline.
     pub fn checkpoint_failed(&self, error: &LogError, what: &str) {
         if self.failure().is_none() && error.is_passing() {
             tracing::warn!(dir = %self.path, %error, "not enough free space for {what}; the next one will try again");
@@ -187,26 +187,26 @@ impl LogDirectory {
         }
     }
 
-    /// Takes note of the machine's boot id: what a power loss may have left half-done is put right. Not while there is a
-    /// log that could not be opened: its next recovery has to know of the power loss.
+    /// Stores the boot ID, which means that recovery from any power loss is complete. Skipped while a log could not be opened, because
+    /// its next recovery must still assume a power loss.
     pub fn note_boot(&self, current: Option<&str>) {
         if self.failure().is_none() && self.unopened() == 0 {
             boot::note(&*self.disk, current);
         }
         if self.failure().is_some() {
-            // It went offline meanwhile, and took away the note that was not yet there.
+            // The directory may have gone offline concurrently, and tried to delete the boot ID before it was written.
             boot::forget(&*self.disk);
         }
     }
 
-    /// Ends when the directory goes offline. For one waiter.
+    /// Completes when the directory goes offline. Supports a single waiter.
     pub async fn failed(&self) {
         while self.failure().is_none() {
             self.failed.notified().await;
         }
     }
 
-    /// Takes room for records of so many bytes; false if that would touch the reserve.
+    /// Claims disk space for `bytes` of records. Returns false if that would use the reserve.
     #[must_use]
     pub fn take_room(&self, bytes: u64) -> bool {
         let has_room = self.room.take(bytes, &*self.disk, &self.path);
@@ -216,13 +216,13 @@ impl LogDirectory {
         has_room
     }
 
-    /// The same for work that can wait. A refusal does not make the directory count as full: records may still fit.
+    /// Claims disk space for background work. A failure does not mark the directory full, because records may still fit.
     #[must_use]
     pub fn take_spare_room(&self, bytes: u64) -> bool {
         self.room.take(bytes, &*self.disk, &self.path)
     }
 
-    /// Notes that a batch of so many bytes found no space.
+    /// Records that a batch of `bytes` was rejected for lack of disk space.
     pub fn out_of_space(&self, bytes: u64) {
         if self.room.refused(bytes) {
             self.filled.send(());
@@ -236,7 +236,7 @@ impl LogDirectory {
         self.room.is_full()
     }
 
-    /// Ends when the directory is full.
+    /// Completes when the directory is full.
     pub async fn filled(&self) {
         // The sender lives as long as `self`.
         let _ = self.filled.subscribe().wait_for(|()| self.is_full()).await;
@@ -258,8 +258,7 @@ impl LogDirectory {
         }
     }
 
-    /// Remembers how long an append of so many bytes took: the worst of late counts, and fades by an eighth with each
-    /// append.
+    /// Records the latency of an append of `bytes`. The estimate is the recent maximum, which decays by an eighth with each append.
     pub fn append_took(&self, took: Duration, bytes: usize) {
         let waited = (took.as_micros() as u64).saturating_sub(bytes as u64 / BYTES_A_MICRO);
         let before = self.append_micros.load(Ordering::Relaxed);

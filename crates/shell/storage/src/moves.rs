@@ -1,14 +1,14 @@
 //! Moving partitions between the node's log directories (KIP-113, `ReplicaAlterLogDirsThread`).
 //!
 //! ```text
-//! copying    batches go from the log into a folder `…-future` of the other directory, while clients read and write
+//! copying    batches are copied to a `…-future` directory in the target log directory, while clients read and write
 //! assigned   the controller knows the new directory (AssignReplicasToDirs)
-//! exchanged  appends are held back, the rest is copied and synced, the folder gets the partition's name
+//! exchanged  appends are paused, the rest is copied and synced, the future directory gets the partition's name
 //! ```
 //!
-//! A kill leaves either the old folder beside a future one, and the copying goes on at the next start, or two folders
-//! with the partition's name, of which the assigned one counts. What the copy has and the log has lost, is cut by epochs.
-//! After a power loss the copying begins anew.
+//! A kill leaves either the old directory and a future one, and copying resumes at the next startup, or two directories with the
+//! partition's name, and the assigned one is used. Records that only the copy still has are truncated by leader epoch. After a power
+//! loss, copying starts over.
 
 mod copy;
 
@@ -33,63 +33,63 @@ use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Swapped};
 use crate::throttle::Throttle;
 
-/// How long between two looks whether appends or syncs have come to rest.
+/// The polling interval while waiting for appends or syncs to finish.
 const REST: Duration = Duration::from_millis(1);
-/// How often that is looked for before the exchange is put off.
+/// Number of polls before the switch to the future replica is postponed.
 const REST_LOOKS: usize = 5_000;
-/// How long a failed exchange waits before the next try.
+/// Delay before a failed switch to the future replica is retried.
 const RETRY: Duration = Duration::from_secs(1);
 /// `partition.metadata` is not longer than this.
 const MAX_TEXT: u64 = 1024;
-/// For whoever reads that it failed.
+/// Describes the operation in error messages.
 const CREATING: &str = "creating the directory of a future replica";
 
-/// The moves of a node.
+/// A node's replica moves between log directories.
 pub struct Moves {
     running: Mutex<BTreeMap<TopicIdPartition, Arc<Move>>>,
-    /// As many copy side by side as there are directories, or as the configuration says.
+    /// Limits concurrent moves to the configured number, by default the number of log directories.
     turns: Permits,
-    /// One request begins or ends a move at a time, so that the last one counts.
+    /// Serializes the requests that start or cancel moves, so that the last one wins.
     altering: Permits,
-    /// Together they copy no more than `replica.alter.log.dirs.io.max.bytes.per.second`.
+    /// Limits the combined rate of all moves to `replica.alter.log.dirs.io.max.bytes.per.second`.
     throttle: Throttle,
-    /// Those whose assignment nobody has asked the controller for yet.
+    /// Directory assignments that have not been sent to the controller yet.
     assignments: Mutex<Vec<Assignment>>,
     assigning: Notify,
 }
 
-/// The directory that a partition is moved to. The controller has to know it before the partition changes its place.
+/// The target directory of a move, which the controller must confirm before the partition switches to it.
 pub struct Assignment {
-    /// Where the partition will lie.
+    /// The partition and its target log directory.
     pub placed: Placed,
     done: oneshot::Sender<Result<(), String>>,
 }
 
 impl Assignment {
-    /// Lets the move go on, or ends it where the controller refuses.
+    /// Delivers the controller's response. An error cancels the move.
     pub fn answer(self, outcome: Result<(), String>) {
         // A move that was cancelled meanwhile waits for nothing.
         let _ = self.done.send(outcome);
     }
 }
 
-/// A partition on its way.
+/// A running move of a partition to another log directory.
 pub struct Move {
     /// The partition.
     pub partition: Arc<Partition>,
-    /// Where to.
+    /// The target log directory.
     pub target: Arc<LogDirectory>,
     folder: String,
-    /// The copy; none when the move is over.
+    /// The future replica's log; `None` once the move has ended.
     log: Mutex<Option<Log>>,
     over: AtomicBool,
 }
 
-/// Why a move ended without being done.
+/// Why a move did not complete.
 enum Failure {
-    /// Somebody ended it.
+    /// The move was cancelled, or the node is shutting down.
     Over,
-    /// The log that is copied cannot be read, or the controller refuses.
+    /// The source log cannot be read, or the controller rejected the assignment.
     Source(String),
     /// The copy cannot be written.
     Target(LogError),
@@ -100,7 +100,7 @@ impl Move {
         lock(&self.log)
     }
 
-    /// End offset and bytes of the copy.
+    /// The future replica's log end offset and size.
     #[must_use]
     pub fn standing(&self) -> Option<(Offset, u64)> {
         let log = self.log();
@@ -114,7 +114,7 @@ impl Move {
 }
 
 impl Moves {
-    /// No moves; so many may copy at a time.
+    /// Creates an empty set of moves, of which `at_once` may copy concurrently.
     #[must_use]
     pub fn new(at_once: usize) -> Self {
         Self {
@@ -127,7 +127,7 @@ impl Moves {
         }
     }
 
-    /// Waits for moves that need the controller's word, and takes them. For one waiter.
+    /// Waits for assignments that the controller must confirm, and takes them. Supports a single waiter.
     pub async fn assignments(&self) -> Vec<Assignment> {
         loop {
             let asked = std::mem::take(&mut *lock(&self.assignments));
@@ -145,7 +145,7 @@ impl Moves {
         match outcome.await {
             Ok(answer) => answer
                 .map_err(|why| Failure::Source(format!("the controller rejected the assignment: {why}"))),
-            // Nobody answers when the node stops: the move goes on at the next start.
+            // No response arrives during shutdown; the move resumes at the next startup.
             Err(_) => Err(Failure::Over),
         }
     }
@@ -166,7 +166,7 @@ impl Moves {
         self.running().values().cloned().collect()
     }
 
-    /// Takes a move out of the list, if it is still this one. Who did it cleans up.
+    /// Stops a move and unregisters it, unless another has replaced it. If this returns true, the caller must clean up.
     fn take(&self, moving: &Arc<Move>) -> bool {
         let mut running = self.running();
         let same = running.get(&moving.partition.id).is_some_and(|known| Arc::ptr_eq(known, moving));
@@ -178,8 +178,8 @@ impl Moves {
     }
 }
 
-/// Begins to move a partition, or ends its move where it is to stay. Answers when the move is begun, and goes on without whoever
-/// has asked: the next start would take the folder of a move that is half begun for one that was wanted.
+/// Starts moving a partition to `target`, or cancels its move if it is already there. Returns once the move has started. Completes even
+/// if the caller is dropped, because the next startup would resume a half-started move from its directory.
 ///
 /// # Errors
 /// KAFKA_STORAGE_ERROR, INVALID_TOPIC_EXCEPTION for a name that is too long.
@@ -195,7 +195,7 @@ pub async fn alter(
         let turn = storage.moves.altering.acquire(1).await;
         let altered = alter_now(&storage, &partition, &target).await;
         drop(turn);
-        // Whoever asked may have lost interest.
+        // The caller may have stopped waiting.
         let _ = done.send(altered);
     });
     outcome.await.unwrap_or(Err(ErrorCode::KafkaStorageError))
@@ -254,7 +254,7 @@ fn begin(
     let (of_task, runtime) = (Arc::clone(storage), storage.runtime.clone());
     runtime.spawn_on(runtime.control_core(), "move", move |_| async move {
         if let Some(before) = before {
-            // Two requests crossed; the later one counts.
+            // Two requests raced; the later one wins.
             before.over.store(true, Ordering::Release);
             discard(&of_task, &before).await;
         }
@@ -262,10 +262,10 @@ fn begin(
     });
 }
 
-/// Takes the moves up again that a stop or a kill has interrupted. After a power loss they begin anew: any part of a copy
-/// may be missing then, and nothing tells what is from what compaction took out of the log.
+/// Resumes the moves that a shutdown or kill interrupted. After a power loss they start over, because any part of a copy may be
+/// missing, and such gaps cannot be distinguished from compaction gaps.
 ///
-/// Must be over before the machine's boot id is noted, or the next start would trust a copy that this one does not.
+/// Must finish before the boot ID is stored, or the next startup would trust a copy that this one does not.
 pub fn resume(storage: &Arc<Storage>) {
     for (directory, folder, name, power_lost) in storage.data.take_futures() {
         let topic_id = topic_of(&directory, &folder);
@@ -290,13 +290,13 @@ pub fn resume(storage: &Arc<Storage>) {
     }
 }
 
-/// The topic that a copy says it is of. One without records does not say.
+/// The topic ID in a future replica's `partition.metadata`. A copy without records has none.
 fn topic_of(directory: &LogDirectory, folder: &str) -> Option<Uuid> {
     let path = format!("{folder}/{}", names::PARTITION_METADATA);
     parse_partition_metadata(&read_whole(&*directory.disk, &path, MAX_TEXT).ok()??)
 }
 
-/// Opens the copy of a process that ended while the machine went on.
+/// Opens the future replica that a previous process left, when the machine has not rebooted.
 fn reopen(storage: &Storage, directory: &LogDirectory, folder: &str, partition: &Partition) -> Option<Log> {
     let context = OpenContext {
         topic_id: Some(partition.id.topic_id),
@@ -311,7 +311,8 @@ fn reopen(storage: &Storage, directory: &LogDirectory, folder: &str, partition: 
     }
 }
 
-/// Removes the folder of a copy; its name goes at once. False where it stays: then the directory is not noted as recovered.
+/// Renames a future replica's directory and schedules its deletion. On failure returns false, and the log directory is not marked as
+/// recovered.
 fn remove_copy(
     storage: &Storage,
     directory: &Arc<LogDirectory>,
@@ -345,14 +346,14 @@ fn begin_anew(storage: &Arc<Storage>, partition: Arc<Partition>, target: Arc<Log
     }
 }
 
-/// Ends a move; its folder goes.
+/// Cancels a move and deletes its future replica.
 pub async fn cancel(storage: &Arc<Storage>, moving: Arc<Move>) {
     if storage.moves.take(&moving) {
         discard(storage, &moving).await;
     }
 }
 
-/// Leaves all copies as a stop in order leaves logs; they go on at the next start.
+/// Closes all future replicas for a clean shutdown. The moves resume at the next startup.
 pub fn stop(moves: &Moves) {
     for moving in moves.all() {
         moving.over.store(true, Ordering::Release);
@@ -380,7 +381,7 @@ async fn discard(storage: &Storage, moving: &Arc<Move>) {
     if let Err(error) = moving.target.background.run(remove).await {
         moving.target.checkpoint_failed(&error, "removing the directory of a future replica");
     }
-    // Unless the exchange was faster.
+    // Decrement the target's replica count, unless the partition has already switched to it.
     if !Arc::ptr_eq(&moving.partition.directory(), &moving.target) {
         moving.target.replica_went();
     }
@@ -411,8 +412,8 @@ async fn run(storage: Arc<Storage>, moving: Arc<Move>) {
     restore_assignment(&storage, &moving.partition).await;
 }
 
-/// Tells the controller where a partition is whose move has failed. The controller may have assigned the target already, and would
-/// then keep the replica as leader when its real directory goes offline. A later move takes this duty over.
+/// Reports a partition's actual directory to the controller after a failed move. The controller may have assigned the target already,
+/// and would then keep the replica as leader when its real directory goes offline. A later move takes over this task.
 async fn restore_assignment(storage: &Storage, partition: &Arc<Partition>) {
     while storage.moves.of(partition).is_none() && !is_reserved(partition.directory().id) {
         match storage
@@ -427,13 +428,13 @@ async fn restore_assignment(storage: &Storage, partition: &Arc<Partition>) {
 }
 
 async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure> {
-    // A compaction that is under way sees the move and ends; none begins as long as it is there.
+    // A running compaction aborts when it sees the move, and no new one starts during the move.
     while storage.cleaner.is_at(moving.partition.id) && !moving.is_over() {
         storage.runtime.sleep(REST).await;
     }
     in_background(moving, copy::align).await?;
     catch_up(storage, moving).await?;
-    // Everything that is copied becomes durable before appends are held back.
+    // Sync the copied data before appends are paused.
     in_background(moving, copy::settle).await?;
     let placed = Placed { partition: moving.partition.id, directory: moving.target.id };
     if !is_reserved(moving.target.id) {
@@ -477,7 +478,7 @@ async fn in_pool<T: Send + 'static>(
     pool.run(move || step(&of_job)).await
 }
 
-/// Copies until the copy has what the log has.
+/// Copies batches until the future replica has caught up.
 async fn catch_up(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure> {
     while let Some(bytes) = in_background(moving, copy::step).await? {
         let rate = || storage.config().alter_log_dirs_max_bytes_per_second();
@@ -503,7 +504,7 @@ async fn exchange(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<Swapped,
         storage.runtime.sleep(REST).await;
     }
     let source = partition.directory();
-    // Appends wait for this.
+    // Appends are paused meanwhile, so this uses the I/O threads and not the background threads.
     let swapped = in_pool(moving, &moving.target.io, copy::finish).await;
     if matches!(swapped, Ok(Swapped::Done)) {
         source.replica_went();

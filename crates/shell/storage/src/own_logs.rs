@@ -1,35 +1,35 @@
-//! Whether the logs of a directory are this program's own.
+//! The marker that only Headwater has written after the recovery points of a log directory.
 //!
-//! Apache Kafka leaves gaps behind its recovery points when it compacts, and nothing tells them from writes that a power loss
-//! has taken. Once all logs of a directory are recovered and their recovery points written, all such gaps lie before those,
-//! and a mark says so. It is durable before anything is appended that a power loss could take, and it stays: the start that
-//! needs it most comes after another one that was cut short, when no boot id is noted (see `boot.rs`).
+//! Apache Kafka's compaction leaves gaps after its recovery points, which cannot be distinguished from writes lost in a power failure.
+//! Once all logs of a directory are recovered and checkpointed, all such gaps are below the recovery points, and the marker records
+//! that. It is durable before any append that a power loss could drop. It is never removed, because it is needed most after an
+//! interrupted startup, when no boot ID is stored (see `boot.rs`).
 
 use headwater_log::LogError;
 use headwater_log::disk::{Disk, OpenMode};
 
-/// The mark: an empty file.
+/// The name of the marker, an empty file.
 const FILE: &str = ".headwater_logs";
 
-/// Whether the mark is there.
+/// Whether the marker file exists.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn are_marked(disk: &dyn Disk) -> Result<bool, LogError> {
     disk.exists(FILE).map_err(failed(FILE))
 }
 
-/// Makes the mark, durably, unless it is there.
+/// Durably creates the marker file, unless it exists.
 ///
 /// # Errors
-/// The disk's.
+/// I/O errors.
 pub fn mark(disk: &dyn Disk) -> Result<(), LogError> {
     if are_marked(disk)? {
         return Ok(());
     }
     disk.open(FILE, OpenMode::CreateNew).map_err(failed(FILE))?;
     disk.sync_dir("").map_err(|source| {
-        // Or the next call would take it for durable.
+        // Remove the unsynced marker, or the next call would assume that it is durable.
         let _ = disk.remove_file(FILE);
         failed("")(source)
     })

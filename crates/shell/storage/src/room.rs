@@ -1,8 +1,8 @@
-//! Room for records: a directory's file system keeps a reserve that records do not touch.
+//! The disk reserve: free space in a log directory's file system that records may not use.
 //!
-//! When a disk fills up, records are refused before anything else is: the metadata log, indexes, checkpoints and deletions
-//! still have room, so that an administrator can delete something, and the node goes on by itself when he has. Asking the
-//! file system costs a microsecond; far from the reserve it is asked once in many appends.
+//! When a disk fills up, records are rejected first. The metadata log, indexes, checkpoints and deletions still have space, so an
+//! administrator can delete data, and the node then resumes automatically. A free space query costs a microsecond; far from the
+//! reserve, one query covers many appends.
 //!
 //! After a refusal the directory counts as full until it has space for the refused batch and a margin. Its replicas stay out of their
 //! ISRs meanwhile; without the margin they would rejoin and leave with every batch.
@@ -15,11 +15,11 @@ use headwater_log::disk::{Disk, OpenMode, Space};
 pub const RESERVE_BYTES: u64 = 64 << 20;
 /// See [`RESERVE_BYTES`].
 pub const RESERVED_SHARE: u64 = 20;
-/// How much is appended at most between two looks at the file system.
+/// Maximum number of bytes that are appended between two free space checks.
 const LOOK_BYTES: u64 = 16 << 20;
-/// Of the room that is left, so much is taken between two looks: other directories and programs take from it too.
+/// At most the spare space divided by this is appended between two checks, because other directories and programs use it too.
 const LOOK_SHARE: u64 = 8;
-/// The margin, unless [`MARGIN_SHARE`] of the file system is less.
+/// The extra free space that ends the full state, capped at the file system's size divided by [`MARGIN_SHARE`].
 const MARGIN_BYTES: u64 = 64 << 20;
 const MARGIN_SHARE: u64 = 50;
 /// A file that is allocated and removed to test for space: quotas and a lack of inodes do not show in the free bytes.
@@ -28,7 +28,7 @@ const MIN_PROBE_BYTES: u64 = 64 << 10;
 
 pub struct DiskReserve {
     reserve: Option<u64>,
-    /// What may be appended before the next look.
+    /// Bytes that may be appended before the next free space check.
     left: AtomicI64,
     /// The last batch was refused.
     full: AtomicBool,
@@ -37,7 +37,7 @@ pub struct DiskReserve {
 }
 
 impl DiskReserve {
-    /// With a configured reserve, or one that suits the file system.
+    /// Uses the configured reserve or, for `None`, a default based on the file system's size.
     #[must_use]
     pub fn new(reserve: Option<u64>) -> Self {
         Self {
@@ -48,13 +48,13 @@ impl DiskReserve {
         }
     }
 
-    /// Takes room for `bytes`, if there is.
+    /// Claims space for `bytes`. Returns false if that would use the reserve.
     pub fn take(&self, bytes: u64, disk: &dyn Disk, path: &str) -> bool {
         let wanted = i64::try_from(bytes).unwrap_or(i64::MAX);
         if self.left.fetch_sub(wanted, Ordering::Relaxed) >= wanted {
             return true;
         }
-        // A disk that cannot say is asked again by the append itself.
+        // If the free space is unknown, allow the append: the write itself fails if the disk is full.
         let Ok(Some(space)) = disk.space() else {
             self.left.store(LOOK_BYTES as i64, Ordering::Relaxed);
             return true;
@@ -96,7 +96,7 @@ impl DiskReserve {
         let probed = disk
             .open(PROBE_FILE, OpenMode::Create)
             .and_then(|file| file.allocate(refused.max(MIN_PROBE_BYTES)));
-        // If it stays, the next probe reuses it.
+        // If the removal fails, the next probe reuses the file.
         let _ = disk.remove_file(PROBE_FILE);
         if probed.is_ok() {
             self.refused_bytes.store(0, Ordering::Relaxed);
@@ -110,7 +110,7 @@ impl DiskReserve {
         self.reserve.unwrap_or_else(|| RESERVE_BYTES.min(space.total / RESERVED_SHARE))
     }
 
-    /// One line when it begins, one when it ends.
+    /// Logs once when the disk becomes full, and once when it has space again.
     fn tell(&self, has_room: bool, space: Space, path: &str) {
         let Space { free, .. } = space;
         let reserve = self.reserve(space);
@@ -135,7 +135,7 @@ mod tests {
     use std::sync::Arc;
     use std::sync::atomic::AtomicU64;
 
-    /// A disk that is asked for nothing but its room.
+    /// A disk whose reported free space the test controls.
     struct Sized(MemDisk, AtomicU64, AtomicU64);
 
     impl Disk for Sized {
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn d6_records_never_touch_the_reserve_and_go_on_when_there_is_room() {
+    fn d6_appends_never_use_the_reserve_and_resume_when_space_is_freed() {
         let disk = Sized(MemDisk::new(), AtomicU64::new(200 << 20), AtomicU64::new(0));
         let room = DiskReserve::new(None);
         let mut taken = 0;

@@ -19,7 +19,7 @@ use crate::throttle::Throttle;
 const STEP_BYTES: u64 = 1 << 20;
 /// A segment counts as at least this many bytes, which bounds the files opened per second.
 const MIN_SEGMENT_BYTES: u64 = 64 << 10;
-/// The longest pause between two looks at the settings.
+/// Maximum interval between two checks of the scrub settings.
 const SETTINGS_INTERVAL: Duration = Duration::from_secs(30);
 
 struct Scrubber {
@@ -102,7 +102,7 @@ impl Scrubber {
         Some(end_offset)
     }
 
-    /// The directory stays online: no client needs these bytes yet.
+    /// Counts and logs a read error. The directory stays online, because no client needs these bytes yet.
     fn failed(&self, partition: &Partition, error: &LogError) {
         if Arc::ptr_eq(&partition.directory(), &self.directory) {
             self.directory.counters.scrub_errors.add_shared(1);

@@ -1,4 +1,4 @@
-//! The clean stop: all logs are closed, and the directories say so, so that the next start has nothing to recover.
+//! Clean shutdown: closes all logs and writes the clean shutdown markers, so that the next startup needs no recovery.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,17 +15,17 @@ use crate::{Storage, moves};
 
 /// Threads that close logs.
 const STOP_THREADS: usize = 16;
-/// How long a leader that stops waits for its followers. One that is frozen stays in sync for much longer.
+/// How long a stopping leader waits for its followers. A frozen follower would stay in the ISR for much longer.
 const DRAIN_WAIT: Duration = Duration::from_secs(3);
-/// Pause between two looks at them.
+/// The polling interval while waiting for followers.
 const DRAIN_LOOK: Duration = Duration::from_millis(2);
 
 /// Where the closed logs end, by log directory.
 pub struct StoppedLogs(BTreeMap<String, BTreeMap<TopicPartition, Stopped>>);
 
 impl Storage {
-    /// Waits until the followers in sync have all that this node has acknowledged as their leader, for a bounded time. Whichever of
-    /// them leads next then has it, also what was written with acks=1.
+    /// Waits, for a bounded time, until the in-sync followers have all records that this node acknowledged as leader. The next leader
+    /// then has them all, including those written with acks=1.
     pub async fn drain(&self) {
         let deadline = self.runtime.now() + DRAIN_WAIT;
         let mut behind: Vec<_> = self.partitions.all().into_iter().map(|it| (it.drain(), it)).collect();
@@ -47,7 +47,7 @@ impl Storage {
     /// offline, and no other.
     ///
     /// # Errors
-    /// If the system gives no threads for it.
+    /// The thread pool cannot be created.
     pub async fn stop(self: &Arc<Self>) -> io::Result<StoppedLogs> {
         let storage = Arc::clone(self);
         self.data.any().background.run(move || moves::stop(&storage.moves)).await;
@@ -70,7 +70,7 @@ impl Storage {
                 Ok(logs) => {
                     logs.into_iter().for_each(|(partition, outcome)| stopped.add(&partition, outcome))
                 }
-                // Only a ground that ends takes the task away, and this one with it.
+                // The task is cancelled only when the runtime shuts down, which cancels this task too.
                 Err(_) => std::future::pending().await,
             }
         }
@@ -80,7 +80,7 @@ impl Storage {
     /// Marks the directories as stopped cleanly, for a broker with this epoch. Nothing may write to them any more.
     ///
     /// # Errors
-    /// What a disk says. Its directory is left as after a kill; the others are marked all the same.
+    /// I/O errors. The failed directory is left as after a kill; the others are still marked.
     pub fn mark_stopped(&self, mut logs: StoppedLogs, broker_epoch: i64) -> Result<(), LogError> {
         let mut outcome = Ok(());
         for directory in self.data.all().filter(|directory| directory.failure().is_none()) {
@@ -106,8 +106,8 @@ impl StoppedLogs {
     }
 }
 
-/// Writes the checkpoints of a directory and the mark of a clean stop. There is no mark where a log could not be opened: the next
-/// start would take that log's files for whole, whatever a kill or a power loss has left in them.
+/// Writes a directory's checkpoints and clean shutdown marker. Omits the marker if a log could not be opened, because the next startup
+/// would then trust that log's unrecovered files.
 fn mark(
     directory: &LogDirectory,
     logs: &BTreeMap<TopicPartition, Stopped>,

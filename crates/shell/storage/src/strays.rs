@@ -1,4 +1,4 @@
-//! What a node finds in its directories at a start and does not know: folders that a kill left behind.
+//! Handles stray partition directories, which a kill has left and the metadata does not list, at startup.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -13,9 +13,8 @@ use crate::folders;
 use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 
-/// Renames the folders of partitions that the metadata does not know, as remain when a node dies in the middle of a
-/// deletion: a new topic of the same name must not find them. They are kept, for whoever knows better. What is left of a
-/// partition that was moved goes.
+/// Renames the directories of partitions that are not in the metadata, such as those left by a crash during a deletion, so that a new
+/// topic of the same name does not load them. They are kept for an operator to inspect. Leftovers of moved partitions are deleted.
 pub fn set_aside(storage: &Storage) {
     for (directory, name, known) in storage.data.take_unclaimed() {
         let folder = name.to_string();
@@ -43,7 +42,7 @@ pub fn set_aside(storage: &Storage) {
     }
 }
 
-/// Whether a second folder of the same partition has nothing that the partition has not.
+/// Whether a second directory of the partition has no records beyond the current log's end.
 fn is_left_of_move(
     storage: &Storage,
     partition: &Partition,
@@ -61,8 +60,7 @@ fn is_left_of_move(
     }
 }
 
-/// Takes out of the checkpoints what they say of partitions that are not there, so that a new topic of the same name does
-/// not begin where another one stood.
+/// Removes the checkpoint entries of absent partitions, so that a new topic of the same name does not inherit their offsets.
 pub fn forget(storage: &Storage, image: &Image) {
     let partitions = storage.partitions.all();
     for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {

@@ -1,18 +1,17 @@
-//! So many bytes a second, all that share it together (`log.cleaner.io.max.bytes.per.second`,
-//! `replica.alter.log.dirs.io.max.bytes.per.second`).
+//! A byte rate limit shared by several tasks (`log.cleaner.io.max.bytes.per.second`, `replica.alter.log.dirs.io.max.bytes.per.second`).
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use headwater_runtime::{Runtime, Tick};
 
-/// The longest pause at once, so that a rate that is raised is soon felt.
+/// The longest single sleep, so that a raised rate takes effect soon.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 struct Debt {
     bytes: f64,
-    /// When it was that much.
+    /// When `bytes` was last updated.
     at: Option<Tick>,
 }
 
@@ -22,8 +21,8 @@ pub struct Throttle {
 }
 
 impl Throttle {
-    /// Waits until everything that was moved, and `bytes` more, are within the rate, or the work is `over`. `rate` gives
-    /// the bytes a second of the moment; without one nobody has to wait, and nothing of before counts any more.
+    /// Accounts for `bytes`, and waits until the total is within the rate or `over` returns true. `rate` returns the current limit in
+    /// bytes per second; `None` disables throttling and clears the accumulated bytes.
     pub async fn moved(
         &self,
         runtime: &Runtime,

@@ -9,18 +9,18 @@ use crate::Storage;
 use crate::log_directory::LogDirectory;
 use crate::partition::{CompactionTerms, Partition};
 
-/// A log, and what of it.
+/// The log and range that were selected for compaction.
 pub(super) struct Chosen {
     pub(super) partition: Arc<Partition>,
     pub(super) directory: Arc<LogDirectory>,
     pub(super) range: Cleanable,
-    /// What held when the range was looked for.
+    /// The compaction settings at the time when the range was computed.
     pub(super) terms: CompactionTerms,
-    /// The time that holds for all of the compaction, in milliseconds.
+    /// The timestamp that the whole compaction uses as the current time, in milliseconds.
     pub(super) now_ms: i64,
 }
 
-/// The next one, if there is one.
+/// Selects the next log to compact, if any is due.
 pub(super) async fn next(storage: &Arc<Storage>) -> Option<Chosen> {
     let now_ms = storage.runtime.wall_clock_ms();
     let mut candidates = candidates(storage);
@@ -50,12 +50,12 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<Chosen> {
     best
 }
 
-/// The compacted logs that nobody is at, with where they lie.
+/// The compacted partitions that are not being cleaned or moved and are not uncleanable, with their log directories.
 pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirectory>)> {
     let mut partitions = storage.partitions.all();
     partitions.retain(|partition| partition.min_cleanable_ratio().is_some());
     let mut state = storage.cleaner.state();
-    // A partition that is gone needs no mark.
+    // Drop the uncleanable marks of partitions that no longer exist.
     let known = |id| storage.partitions.all().iter().any(|partition| partition.id == id);
     state.uncleanable.retain(|id, _| known(*id));
     state.awaiting_repair.retain(|id| known(*id));
@@ -68,7 +68,7 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
     partitions.retain(|partition| {
         let aside =
             state.in_progress.contains(&partition.id) || state.uncleanable.contains_key(&partition.id);
-        // A copy of what is half compacted could have an old value and not the marker that deleted it.
+        // Skip logs that are being moved: a copy made during compaction could get an old value but not its tombstone.
         !aside && storage.moves.of(partition).is_none()
     });
     let placed = partitions.into_iter().map(|partition| {
@@ -78,7 +78,7 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
     placed.filter(|(_, directory)| directory.failure().is_none()).collect()
 }
 
-/// What of these logs may be compacted. Runs on an I/O thread.
+/// Computes the cleanable ranges of these logs. Runs on an I/O thread.
 fn look(
     storage: &Storage,
     directory: &Arc<LogDirectory>,
@@ -103,7 +103,7 @@ fn look(
     found
 }
 
-/// A checkpoint that cannot be right gets the place where the next compaction begins.
+/// Resets an out-of-range cleaner checkpoint to the start of the next compaction.
 fn put_right(directory: &LogDirectory, partition: &Partition, range: &Cleanable, why: Reset) {
     let (name, start) = (&partition.name, range.first_dirty);
     match why {

@@ -1,22 +1,20 @@
-//! Compaction in the background (`LogCleaner`): chooses the dirtiest log, works on it a piece at a time on the I/O threads
-//! of its directory, and begins again.
+//! Background compaction (`LogCleaner`): repeatedly selects the dirtiest log and compacts it in chunks on its directory's I/O threads.
 //!
 //! ```text
-//! choose.rs    which log is next, and what of it
+//! choose.rs    selects the next log and its cleanable range
 //! work.rs      one compaction from its beginning to its checkpoint
 //! ```
 //!
-//! The configuration is read anew for each choice, so every key of `log.cleaner.` may change at any time. Between two
-//! pieces a compaction holds nothing: a partition that is closed, deleted, truncated or configured anew meanwhile ends it.
-//! Who changes one of these waits for the piece that is under way ([`Partition::reshaping`]), so that the compaction changes
-//! nothing behind the answer.
+//! The configuration is read for each selection, so every `log.cleaner.` setting may change at any time. A compaction holds no lock
+//! between chunks, and aborts if its partition is closed, deleted, truncated or reconfigured. Those operations wait for the current
+//! chunk ([`Partition::reshaping`]), so the compaction changes nothing after their response is sent.
 //!
 //! [`Partition::reshaping`]: crate::partition::Partition::reshaping
 //!
-//! After each round old segments of compacted logs go, as far as age, size and their beginnings let them.
+//! After each round, retention by time, size and log start offset is applied to the compacted logs.
 //!
-//! A log that cannot be compacted because of what is in it is set aside until the next start or its repair, with one line that says
-//! why; the others go on.
+//! A log whose contents cannot be compacted is marked uncleanable until a restart or its repair, and the reason is logged once. Other
+//! logs are unaffected.
 
 mod choose;
 mod work;
@@ -31,14 +29,14 @@ use headwater_runtime::sync::Notify;
 use crate::throttle::Throttle;
 use crate::{Storage, housekeeping};
 
-/// What compaction has done and is at, for whoever watches. Names as Kafka's gauges.
+/// The log cleaner's metrics, named after Kafka's gauges.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct CleanerGauges {
     /// Dirty share of the dirtiest log, in percent.
     pub max_dirty_percent: u32,
-    /// When a log was last looked for, wall clock in milliseconds; 0 for never.
+    /// When the cleaner last searched for a log to compact, in wall-clock milliseconds; 0 for never.
     pub last_run_ms: i64,
-    /// Share of the map that the last compaction used, in percent.
+    /// Offset map utilization of the last compaction, in percent.
     pub max_buffer_utilization_percent: u32,
     /// Share of the bytes that the last compaction wrote again, in percent.
     pub cleaner_recopy_percent: u32,
@@ -52,18 +50,18 @@ pub struct CleanerGauges {
 struct State {
     gauges: CleanerGauges,
     in_progress: BTreeSet<TopicIdPartition>,
-    /// With the directory's path.
+    /// The uncleanable partitions, with the path of their log directory.
     uncleanable: BTreeMap<TopicIdPartition, String>,
-    /// Uncleanable only until their damage is repaired.
+    /// Partitions that are uncleanable only until their damage is repaired.
     awaiting_repair: BTreeSet<TopicIdPartition>,
 }
 
-/// What compaction is at. See the module.
+/// The log cleaner's shared state. See the module docs.
 #[derive(Default)]
 pub struct Cleaner {
     state: Mutex<State>,
     throttle: Throttle,
-    /// A compaction has ended.
+    /// Notified when a compaction ends.
     ended: Notify,
 }
 
@@ -72,7 +70,7 @@ impl Cleaner {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The gauges.
+    /// The current values of the cleaner's metrics.
     #[must_use]
     pub fn gauges(&self) -> CleanerGauges {
         self.state().gauges
@@ -84,15 +82,14 @@ impl Cleaner {
         self.state().in_progress.contains(&partition)
     }
 
-    /// Partitions that were set aside, with the path of their directory.
+    /// The uncleanable partitions, with the path of their log directory.
     #[must_use]
     pub fn uncleanable(&self) -> BTreeMap<TopicIdPartition, String> {
         self.state().uncleanable.clone()
     }
 }
 
-/// Lets old segments of compacted logs go, where time and size count for them too: what has expired is not to be compacted
-/// over and over until the next look at the retention of all logs.
+/// Applies retention to compacted logs, so that expired segments are not compacted repeatedly until the next regular retention check.
 async fn retain(storage: &Arc<Storage>) {
     for directory in storage.data.all() {
         let placed = choose::candidates(storage).into_iter();
@@ -117,7 +114,7 @@ pub(crate) async fn run(storage: Arc<Storage>) {
                 runtime.spawn_detached("compact a log", async move {
                     let again = work::compact(&storage, chosen, hash_key).await;
                     if !again {
-                        // What went wrong would go wrong at once again.
+                        // Back off, because an immediate retry would fail in the same way.
                         storage.runtime.sleep(Duration::from_millis(config.backoff_ms.max(1))).await;
                     }
                     storage.cleaner.state().in_progress.remove(&id);

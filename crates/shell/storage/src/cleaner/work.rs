@@ -10,19 +10,19 @@ use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 use crate::{Storage, housekeeping};
 
-/// About so many bytes are read and written before others get the I/O thread.
+/// Approximate number of bytes read and written before a compaction yields its I/O thread.
 const PIECE_BYTES: u64 = 1 << 20;
-/// The least that is read at once.
+/// Minimum size of a read.
 const MIN_IO_BYTES: usize = 4 << 10;
 
-/// A compaction on its way from one I/O thread to the next.
+/// The state of a running compaction, passed from one I/O job to the next.
 struct Under {
     compaction: Compaction,
     /// Files of segments that were replaced.
     old: Vec<String>,
 }
 
-/// Compacts a log. False when it could not be done, and is not to be tried again at once.
+/// Compacts a log. Returns false if it failed or made no progress, and should not be retried immediately.
 pub(super) async fn compact(storage: &Arc<Storage>, chosen: Chosen, hash_key: [u64; 2]) -> bool {
     let began = storage.runtime.now();
     let (partition, directory) = (Arc::clone(&chosen.partition), Arc::clone(&chosen.directory));
@@ -30,7 +30,7 @@ pub(super) async fn compact(storage: &Arc<Storage>, chosen: Chosen, hash_key: [u
         Ok(outcome) => {
             let seconds = storage.runtime.now().since(began).as_secs();
             say(storage, &chosen, &outcome, seconds);
-            // With room for no key at all the next one would get no further.
+            // If the offset map cannot hold a single key, a retry would make no progress either.
             outcome.first_dirty > chosen.range.first_dirty
         }
         Err(error) => {
@@ -53,7 +53,7 @@ async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) ->
     let mut under = directory
         .background
         .run(move || {
-            // Only what lies before the recovery point may be replaced, and a start goes by what the file says.
+            // Only segments below the recovery point may be replaced, and startup uses the checkpointed value.
             if on_disk.checkpoints.recovery_point(&log.name) < range.first_uncleanable {
                 housekeeping::checkpoint(&storage_of_job, &on_disk);
             }
@@ -63,7 +63,7 @@ async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) ->
         .await?;
     loop {
         let rate = || storage.config().cleaner().io_max_bytes_per_second;
-        // A slow rate in small pieces, so that it is kept to at every moment.
+        // Use smaller chunks at low rates, so that the limit also holds over short intervals.
         let piece = (rate() / 10.0).clamp(1.0, PIECE_BYTES as f64) as u64;
         let (log, on_disk) = (Arc::clone(partition), Arc::clone(directory));
         let moving = storage.moves.of(partition).is_some();
@@ -103,14 +103,14 @@ async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) ->
     }
 }
 
-/// What is left of the disk is for what makes room again.
+/// The error for a compaction that would use the disk reserve, which is kept for operations that free space.
 fn no_room(partition: &Partition) -> LogError {
     let source =
         std::io::Error::new(std::io::ErrorKind::StorageFull, "what is left of the disk is a reserve");
     LogError::Io { path: partition.name.to_string(), source }
 }
 
-/// Removes the files of old segments, when readers had their time (`file.delete.delay.ms`).
+/// Deletes the files of replaced segments after `file.delete.delay.ms`, which lets readers finish.
 fn remove_later(storage: &Storage, chosen: &Chosen, paths: Vec<String>) {
     if paths.is_empty() {
         return;
@@ -120,25 +120,25 @@ fn remove_later(storage: &Storage, chosen: &Chosen, paths: Vec<String>) {
     storage.runtime.spawn_detached("delete replaced segments", async move {
         directory.delay_deletion(&runtime, delay).await;
         let disk = Arc::clone(&directory.disk);
-        // What is not removed, or lies in a folder that was deleted meanwhile, goes with the folder or at the next start.
+        // Ignore errors: any remaining file is removed with its partition directory or at the next startup.
         let remove = move || paths.iter().for_each(|path| drop(disk.remove_file(path)));
         directory.background.run(remove).await;
     });
 }
 
-/// Whether a partition is still where its compaction was begun.
+/// Whether the partition is still in the log directory where its compaction started.
 fn lies_in(partition: &Partition, directory: &LogDirectory) -> bool {
     std::ptr::eq(&*partition.directory(), directory)
 }
 
-/// What follows when a log cannot be compacted. Runs on an I/O thread.
+/// Handles a failed compaction. Runs on an I/O thread.
 pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Partition, error: &LogError) {
     if partition.standing().is_none() || directory.failure().is_some() {
-        // Deleted, or the node stops: whatever happened is no news.
+        // The partition was deleted or is offline, or the node is shutting down, so the error is expected.
         return;
     }
     match error {
-        // A move between directories takes the files away in the middle of a step; that is no failure of the disk.
+        // A move between log directories can remove the files in the middle of a step; that is not a disk failure.
         _ if storage.moves.of(partition).is_some() || !lies_in(partition, directory) => {
             tracing::info!(partition = %partition.name, "compaction cancelled: the log was moved meanwhile");
         }

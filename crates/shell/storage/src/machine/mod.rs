@@ -1,3 +1,3 @@
-//! What storage decides without a clock, a task or a lock: values in, values out.
+//! Pure storage logic, without clocks, tasks or locks.
 
 pub mod syncs;

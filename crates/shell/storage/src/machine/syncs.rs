@@ -1,28 +1,28 @@
-//! How many syncs of one disk run side by side.
+//! Adapts the number of concurrent syncs to the disk.
 //!
-//! A disk that does many at once is given all there are. One that does them one after the other, or a file system that
-//! commits its journal for each, is given few: who waits meanwhile shares the next sync, so fewer are needed for all.
-//! Which of the two it is shows in how long syncs take for their size: the longer the more there are, or not.
+//! A disk that handles syncs in parallel gets the maximum. A disk that serializes them, or a file system that commits its journal for
+//! each, gets few: appends that wait meanwhile share the next sync, so fewer syncs are needed in total. The two are distinguished by
+//! whether the sync time per byte grows with concurrency.
 
 use std::time::Duration;
 
-/// Side by side at most.
+/// Maximum number of concurrent syncs.
 pub const MOST: usize = 12;
 
-/// Syncs that are looked at before a disk is judged.
+/// Number of syncs that are sampled before a disk is classified.
 const FIRST: u32 = 64;
-/// The weight of one sync among those that went before.
+/// The weight of a new sample in the moving averages.
 const WEIGHT: f64 = 1.0 / 512.0;
-/// Without differences in how many there are nothing can be learnt.
+/// Minimum variance of the concurrency for a meaningful estimate.
 const DIFFERENT: f64 = 0.02;
-/// If one more makes all of them take longer by so much, as a logarithm, they wait for each other.
+/// A disk counts as serial if one more concurrent sync raises the logarithm of the sync time by more than this.
 const LONGER: f64 = 0.1;
-/// Below it they do not. What lies between changes nothing.
+/// A disk counts as parallel again below this slope. Between the two thresholds its classification is unchanged.
 const NOT_LONGER: f64 = 0.05;
-/// A sync takes as long as these bytes more would, on a disk of the ordinary kind.
+/// The fixed cost of a sync on a typical disk, as an equivalent number of bytes.
 const FIXED_BYTES: u64 = 64 << 10;
 
-/// What has been seen of a disk: how many syncs there were at once, and the logarithm of how long a byte took in each.
+/// Moving statistics of a disk's syncs: their concurrency, and the logarithm of their time per byte.
 #[derive(Debug, Default)]
 pub struct Syncs {
     seen: u32,
@@ -34,7 +34,7 @@ pub struct Syncs {
 }
 
 impl Syncs {
-    /// Takes note of a sync that began as one of `count` and took so long. True if the disk is judged anew.
+    /// Records a sync that started as one of `count` concurrent ones. Returns whether the disk's classification changed.
     pub fn note(&mut self, count: usize, bytes: u64, took: Duration) -> bool {
         self.seen = self.seen.saturating_add(1);
         let weight = WEIGHT.max(1.0 / f64::from(self.seen));
@@ -53,7 +53,7 @@ impl Syncs {
         std::mem::replace(&mut self.one_by_one, one_by_one) != one_by_one
     }
 
-    /// How many may run while so many logs wait for one.
+    /// The limit on concurrent syncs while `waiting` logs are queued.
     #[must_use]
     pub fn most(&self, waiting: usize) -> usize {
         if self.one_by_one { (2 + waiting / 8).min(MOST) } else { MOST }
@@ -64,13 +64,14 @@ impl Syncs {
 mod tests {
     use super::*;
 
-    /// Runs syncs, as many at once as may be, up to six, which share 600 KB; `time` says how long 64 KB take among so many.
+    /// Simulates up to six concurrent syncs, within the limit, that share 600 KB. `time` maps the concurrency to the duration for 64
+    /// KB.
     fn run(syncs: &mut Syncs, rounds: u64, time: fn(f64) -> f64) {
         let mut state = 7u64;
         for _ in 0..rounds {
             state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             let count = 1 + (state >> 33) as usize % syncs.most(4).min(6);
-            // One in sixteen takes twenty times as long; the others differ by half.
+            // One sync in sixteen takes twenty times as long; the others vary by up to 50%.
             let noise = if state >> 60 == 0 { 20.0 } else { 1.0 + (state >> 40 & 0xff) as f64 / 512.0 };
             let bytes = 600_000 / count as u64;
             let took = time(count as f64) * noise * (1.0 + bytes as f64 / 65_536.0);
@@ -79,21 +80,21 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_that_does_many_at_once_gets_all() {
+    fn a_parallel_disk_gets_the_maximum_concurrency() {
         let mut syncs = Syncs::default();
         run(&mut syncs, 5_000, |_| 1.0);
         assert_eq!(syncs.most(4), MOST);
     }
 
     #[test]
-    fn one_that_does_them_in_turn_gets_few_unless_many_wait() {
+    fn a_serial_disk_gets_few_syncs_unless_many_logs_wait() {
         let mut syncs = Syncs::default();
         run(&mut syncs, 5_000, |count| count);
         assert_eq!((syncs.most(4), syncs.most(40), syncs.most(1_000)), (2, 7, MOST));
     }
 
     #[test]
-    fn a_disk_may_change() {
+    fn a_disk_is_reclassified_when_its_behaviour_changes() {
         let mut syncs = Syncs::default();
         run(&mut syncs, 5_000, |count| count);
         run(&mut syncs, 5_000, |_| 1.0);
@@ -103,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_learnt_from_one_at_a_time() {
+    fn syncs_without_concurrency_do_not_change_the_limit() {
         let mut syncs = Syncs::default();
         for micros in 1..1_000 {
             syncs.note(1, 100, Duration::from_micros(micros));

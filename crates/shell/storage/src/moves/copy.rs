@@ -1,4 +1,4 @@
-//! The steps of a move that touch disks; they run on the I/O threads of the directory that is moved to.
+//! The disk operations of a move. They run on the target directory's I/O threads.
 
 use std::sync::Arc;
 
@@ -12,7 +12,7 @@ use crate::partition::{Copied, Swapped};
 /// Most bytes that are copied in one step.
 const STEP_BYTES: u64 = 1 << 20;
 
-/// Cuts off what the copy of an interrupted move has and the log has not, by the epoch of its last batch.
+/// Truncates the future replica of an interrupted move to match the source log, using the epoch of its last batch.
 pub(super) fn align(moving: &Move) -> Result<(), Failure> {
     with_log(moving, |log| {
         if log.log_end_offset() == Offset::ZERO {
@@ -55,20 +55,20 @@ pub(super) fn settle(moving: &Move) -> Result<(), Failure> {
     with_log(moving, Log::close)
 }
 
-/// Copies what is left and puts the copy in the log's place. Nobody appends meanwhile.
+/// Copies the remaining batches and switches the partition to the future replica. Appends must be paused.
 pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     let partition = &moving.partition;
-    // Nor is the log cut.
+    // Also block truncation of the source log.
     let _reshaping = partition.reshaping();
     while step(moving)?.is_some() {}
     let (start, _) = partition.extent();
     let compacted_to = partition.compacted_to();
-    // Held to the end: whoever ends the move meanwhile must not take the folder away that gets its name here.
+    // Hold the lock to the end, so that a concurrent cancellation cannot delete the directory that is being renamed.
     let mut copy = moving.log();
     let settle = |log: &mut Log| {
         log.increase_log_start_offset(start)?;
         log.close()?;
-        // Or a power loss would take the holes for losses, and everything behind them would go.
+        // Otherwise recovery after a power loss would treat compaction gaps as lost writes, and truncate at the first.
         log.copied_from_compacted(compacted_to)
     };
     settle(copy.as_mut().ok_or(Failure::Over)?).map_err(Failure::Target)?;
@@ -90,7 +90,7 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     swapped.map_err(Failure::Target)
 }
 
-/// Takes the partition's name off a copy that did not get its place, and opens it again.
+/// Undoes a failed switch: restores the future replica's directory name and reopens it.
 fn give_back(moving: &Move, renamed: bool) -> Option<Log> {
     let target = &moving.target;
     let name = &moving.partition.name;
@@ -114,7 +114,7 @@ fn give_back(moving: &Move, renamed: bool) -> Option<Log> {
 
 fn with_log<T>(moving: &Move, work: impl FnOnce(&mut Log) -> Result<T, LogError>) -> Result<T, Failure> {
     let mut log = moving.log();
-    // Ended meanwhile.
+    // The log is `None` if the move has ended meanwhile.
     let log = log.as_mut().ok_or(Failure::Over)?;
     work(log).map_err(Failure::Target)
 }

@@ -1,11 +1,9 @@
-//! Appending what a producer sent.
+//! Appends producer batches to a partition.
 //!
-//! A batch is checked without the partition's lock (bytes, CRC, records), then written under it (sequence, offsets,
-//! one write). In a healthy directory both happen on the connection's thread. In a slow one the append is queued and an
-//! I/O thread makes it; as long as something is queued, later appends queue behind it, so the order of arrival is kept
-//! in both cases and across the change between them. An append of a bulk request, see [`DeferredAppends`], is queued too
-//! if it has to open files first: those of thousands of partitions would hold the connection's thread, and all other
-//! connections of that thread.
+//! A batch is validated without the partition's lock (size, CRC, records), then written under it (sequence, offsets, one write). In a
+//! healthy directory both run on the connection's thread. In a slow one the append is queued for an I/O thread. While the queue is not
+//! empty, later appends join it, so arrival order is always preserved. An append of a bulk request (see [`DeferredAppends`]) is also
+//! queued if it must open files first: doing that for thousands of partitions would block all connections of the thread.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -26,17 +24,17 @@ use super::waiters::Waiter;
 use super::{Committed, Partition, State, Wakes};
 use crate::committer::Urgency;
 
-/// How many appends may queue in front of a slow partition.
+/// Maximum number of queued appends per partition.
 const MAX_QUEUED: usize = 1_024;
 
-/// When a producer is answered.
+/// When a producer gets its response (`acks`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Acks {
-    /// Never (0).
+    /// No response (acks=0).
     None,
-    /// When the leader has the batch (1).
+    /// When the leader has the batch (acks=1).
     Leader,
-    /// When it is committed (−1).
+    /// When the batch is committed (acks=−1).
     All,
 }
 
@@ -53,14 +51,14 @@ struct AppendOptions {
     verification: Option<Verification>,
 }
 
-/// What an append has to say beside its records.
+/// The parameters of a produce append, other than its records.
 #[derive(Default)]
 pub struct ProduceTerms<'a> {
-    /// The batch belongs to a transaction that the coordinator was asked about.
+    /// The verification guard, if the batch's transaction was verified with the coordinator.
     pub verification: Option<Verification>,
-    /// Where a bulk request leaves what was queued.
+    /// Collects the partitions on which a bulk request has queued appends.
     pub deferred: Option<&'a mut DeferredAppends>,
-    /// Who waits for the commit.
+    /// The kind of caller that waits for the commit.
     pub waiter: Waiter,
 }
 
@@ -69,7 +67,7 @@ pub struct ProduceTerms<'a> {
 pub struct DeferredAppends(Vec<Arc<Partition>>);
 
 impl DeferredAppends {
-    /// Makes the queued appends on one I/O thread, so that one request never takes all of them.
+    /// Runs the queued appends on one I/O thread, so that a single request never occupies all threads.
     pub fn run(self, runtime: &Runtime) {
         let Some(first) = self.0.first() else { return };
         let (io, runtime) = (first.directory().io.clone(), runtime.clone());
@@ -82,37 +80,37 @@ impl DeferredAppends {
 /// Where a batch was written.
 #[derive(Debug)]
 pub struct Appended {
-    /// Offset of its first record; of a duplicate the one that the original got.
+    /// Offset of the batch's first record; for a duplicate, that of the original.
     pub base_offset: Offset,
     /// The broker's time if the topic stamps records at the append, else −1.
     pub log_append_time_ms: i64,
     /// First offset that the log still has.
     pub log_start_offset: Offset,
-    /// Tells of the commit, where the producer waits for it and it has not happened yet.
+    /// Signals the commit, if the producer waits for it and it has not happened yet.
     pub commit: Option<oneshot::Receiver<Committed>>,
 }
 
 /// Why a batch was not appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refused {
-    /// Kafka's code.
+    /// The Kafka error code.
     pub code: ErrorCode,
-    /// Kafka's words, where it has words.
+    /// The error message, if Kafka has one for this case.
     pub message: Option<String>,
     /// Which records are at fault, and why.
     pub records: Vec<RecordError>,
-    /// First offset of the log, where the refusal tells it; else −1.
+    /// The log start offset if the error response includes it, otherwise −1.
     pub log_start_offset: Offset,
 }
 
 impl Refused {
-    /// A refusal with the code alone.
+    /// A rejection with only an error code.
     #[must_use]
     pub fn code(code: ErrorCode) -> Self {
         Self { code, message: None, records: Vec::new(), log_start_offset: Offset::NONE }
     }
 
-    /// Tells the log's start where the reference does: in every refusal but those that it expects of a broker at work.
+    /// Adds the log start offset as Apache Kafka does: for all errors except those that it treats as expected.
     fn at(self, log_start_offset: Offset) -> Self {
         match self.code {
             ErrorCode::CorruptMessage
@@ -126,14 +124,14 @@ impl Refused {
     }
 }
 
-/// What became of an append.
+/// The result of an append.
 pub type AppendResult = Result<Appended, Refused>;
 
-/// An append that was made, or that an I/O thread will make.
+/// An append that has run, or is queued for an I/O thread.
 pub enum PendingAppend {
-    /// Made.
+    /// The append has run, with this result.
     Made(AppendResult),
-    /// Queued.
+    /// The append is queued; the receiver yields its result.
     Queued(oneshot::Receiver<AppendResult>),
 }
 
@@ -151,7 +149,7 @@ impl PendingAppend {
     /// Waits until the batch is in the log.
     ///
     /// # Errors
-    /// Why it is not.
+    /// The reason why the batch was rejected.
     pub async fn made(self) -> AppendResult {
         match self {
             PendingAppend::Made(result) => result,
@@ -161,10 +159,10 @@ impl PendingAppend {
         }
     }
 
-    /// Waits until the batch is in the log, and for its commit until `deadline`, if the producer wants to know of that.
+    /// Waits until the batch is in the log and, if the producer requires it, until its commit or `deadline`.
     ///
     /// # Errors
-    /// Why it is not committed; REQUEST_TIMED_OUT at the deadline.
+    /// The append or commit error; REQUEST_TIMED_OUT at the deadline.
     pub async fn committed(self, runtime: &Runtime, deadline: Tick) -> AppendResult {
         let mut appended = self.made().await?;
         let Some(commit) = appended.commit.take() else { return Ok(appended) };
@@ -184,22 +182,22 @@ struct QueuedAppend {
     done: oneshot::Sender<AppendResult>,
 }
 
-/// Appends in front of a slow partition.
+/// A partition's appends that wait for an I/O thread.
 #[derive(Default)]
 pub(super) struct AppendQueue {
     waiting: VecDeque<QueuedAppend>,
-    /// An I/O thread works on the queue, or will; or appends are held back.
+    /// Whether an I/O thread is processing the queue or is scheduled to, or appends are paused.
     pub(super) worker_running: bool,
 }
 
 thread_local! {
-    /// Where compressed records pass by while they are checked.
+    /// Decompression buffers for batch validation.
     static SCRATCH: RefCell<Scratch> = RefCell::new(Scratch::new());
 }
 
 impl Partition {
-    /// Appends the records of one partition of a Produce request of `version`. Offsets, epoch and, where the topic says
-    /// so, timestamps are written into `request` itself. A bulk request has what was queued made by [`DeferredAppends::run`].
+    /// Appends one partition's records from a Produce request of `version`. Writes offsets, the leader epoch and any log append time
+    /// into `request` in place. A bulk request must then call [`DeferredAppends::run`] for its queued appends.
     pub fn append(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -248,13 +246,13 @@ impl Partition {
         }
     }
 
-    /// How subjects are named, if the topic's records must fit their schemas.
+    /// The subject name strategy, if the topic has schema validation enabled.
     #[must_use]
     pub fn schema_validation(&self) -> Option<SubjectNameStrategy> {
         self.settings.load().topic.headwater_schema_validation
     }
 
-    /// Counts and logs a batch of so many bytes that the caller has refused.
+    /// Counts and logs a batch of `bytes` that the caller has rejected.
     #[must_use]
     pub fn refuse(&self, refused: Refused, bytes: usize) -> Refused {
         self.count_refused(refused.code, bytes as u64);
@@ -262,8 +260,7 @@ impl Partition {
         refused
     }
 
-    /// Appends a batch that a coordinator of this node has built: records of its own, or the end of a transaction. The result
-    /// tells of the commit.
+    /// Appends a batch from a coordinator of this node: its own records or a transaction marker. The result signals the commit.
     pub fn append_as_coordinator(
         self: &Arc<Self>,
         runtime: &Runtime,
@@ -296,7 +293,7 @@ impl Partition {
         let opens_files = || options.bulk && !self.state().log.is_at_hand();
         let mut queue = lock(&self.queue);
         if !queue.worker_running && !self.directory().is_slow() && !opens_files() {
-            // The queue's lock is held on: no other append gets between.
+            // Keep holding the queue's lock, so that no other append can overtake this one.
             return PendingAppend::Made(self.write(runtime, batch, log_append_time_ms, options));
         }
         if queue.waiting.len() >= MAX_QUEUED {
@@ -313,7 +310,7 @@ impl Partition {
         PendingAppend::Queued(result)
     }
 
-    /// Makes the queued appends. Runs on an I/O thread.
+    /// Executes the queued appends. Runs on an I/O thread.
     pub(super) fn run_append_queue(self: Arc<Self>, runtime: &Runtime) {
         loop {
             let next = {
@@ -325,7 +322,7 @@ impl Partition {
                 next
             };
             let QueuedAppend { mut batch, log_append_time_ms, options, done } = next;
-            // Fails where the connection has ended: then nobody waits for the result.
+            // Sending fails if the connection has closed, and then the result is not needed.
             let _ = done.send(self.write(runtime, &mut batch, log_append_time_ms, options));
         }
     }
@@ -390,7 +387,7 @@ impl Partition {
         }
         let (place, bytes, log_append_time_ms) = match state.log.append_as_leader(batch, context) {
             Ok(Append::Appended(place)) => (place, batch.len() as u64, log_append_time_ms),
-            // The original batch's timestamp. The reference gives it also where the topic keeps the producer's times.
+            // Return the original batch's timestamp, as Apache Kafka does even for CreateTime topics.
             Ok(Append::Duplicate(place)) => (place, 0, place.max_timestamp),
             Err(error) => {
                 return (Err(self.append_failed(error, batch.len()).at(log_start_offset)), Wakes::default());
@@ -410,8 +407,8 @@ impl Partition {
         (Ok(Appended { base_offset, log_append_time_ms, log_start_offset, commit }), wakes)
     }
 
-    /// Has `bytes` that were appended up to `end` synced, as soon as the topic and those who wait want it, and commits them
-    /// where that needs no sync. Gives the ticket for the commit, if the producer waits for it.
+    /// Schedules the sync of `bytes` appended up to `end`, as urgently as the topic and the waiters require, and commits them if that
+    /// needs no sync. Returns a receiver for the commit if the producer waits for it.
     fn start_commit(
         self: &Arc<Self>,
         state: &mut State,
@@ -421,7 +418,7 @@ impl Partition {
     ) -> (Option<oneshot::Receiver<Committed>>, Wakes) {
         let AppendOptions { acks, waiter, .. } = options;
         let settings = self.settings.load();
-        // `flush.messages`: the producer of the record that is one too many waits until all are synced, also at acks=1.
+        // The producer whose record reaches `flush.messages` waits until all records are synced, even with acks=1.
         let unflushed = state.log.log_end_offset() - state.log.durable_offset();
         let flush = bytes > 0 && unflushed >= settings.topic.flush_messages;
         let on_disk = settings.acks_on_disk();
@@ -474,7 +471,7 @@ impl Partition {
         Refused::code(code)
     }
 
-    /// One line for a batch that was refused, or one for many.
+    /// Logs a rejected batch, subject to a rate limit.
     fn log_refused(&self, code: ErrorCode, why: &str) {
         if let Some(unlogged) = self.directory().admit_line() {
             tracing::info!(partition = %self.name, code = code.name(), why, unlogged, "records refused");

@@ -1,5 +1,4 @@
-//! What compaction needs of a partition. All of it is short under the partition's lock; files are read and renamed
-//! without it.
+//! Partition support for compaction. The partition's lock is held only briefly; files are read and renamed without it.
 
 use headwater_base::Offset;
 use headwater_log::compact::{
@@ -10,20 +9,20 @@ use headwater_log::{AbortedTransaction, LogError, SyncKind};
 use super::{CompactionTerms, Partition};
 
 impl Partition {
-    /// Whether the topic is compacted, and from which share of dirty bytes on.
+    /// `min.cleanable.dirty.ratio`, or `None` if the topic is not compacted.
     #[must_use]
     pub fn min_cleanable_ratio(&self) -> Option<f64> {
         let settings = self.settings.load();
         settings.topic.cleanup_compact.then_some(settings.topic.min_cleanable_dirty_ratio)
     }
 
-    /// What a compaction that begins now has to go by.
+    /// The current compaction settings.
     #[must_use]
     pub fn compaction_terms(&self) -> CompactionTerms {
         self.settings.load().compaction_terms()
     }
 
-    /// A compaction ends with the partition, with the settings that it was begun for, and when damage is found.
+    /// Aborts a compaction if the partition is closed, its compaction settings have changed, or damage was found.
     fn check_terms(&self, terms: &CompactionTerms) -> Result<(), LogError> {
         let is_open = self.state().check_open(self).is_ok();
         if is_open && self.damage().is_empty() && self.compaction_terms() == *terms {
@@ -33,16 +32,16 @@ impl Partition {
         }
     }
 
-    /// Whether segments also go by age or size.
+    /// Whether `cleanup.policy` includes `delete`.
     #[must_use]
     pub fn is_deleted_from(&self) -> bool {
         self.settings.load().topic.cleanup_delete
     }
 
-    /// What may be compacted now, if anything. Runs on an I/O thread.
+    /// The current cleanable range, if any. Runs on an I/O thread.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn cleanable(&self, checkpoint: Option<Offset>, now_ms: i64) -> Result<Option<Cleanable>, LogError> {
         let extent = {
             let state = self.state();
@@ -56,13 +55,13 @@ impl Partition {
             state.log.extent(state.high_watermark)
         };
         let found = match extent.cleanable(checkpoint, now_ms) {
-            // Retention was quicker. There will be another look.
+            // Retention removed a segment meanwhile. The next round tries again.
             Err(LogError::Replaced(_)) => Ok(None),
             found => found,
         };
         let state = self.state();
         if !state.log.is_dirty(SyncKind::Checkpoint) {
-            // Looking at them has opened files of logs that rest.
+            // Close the files that this check has opened in an idle log.
             state.log.close_idle()?;
         }
         found
@@ -71,7 +70,7 @@ impl Partition {
     /// Begins a compaction. Runs on an I/O thread.
     ///
     /// # Errors
-    /// What the disk says; [`LogError::Replaced`] when the partition is offline, or is configured anew.
+    /// I/O errors; [`LogError::Replaced`] if the partition is offline or was reconfigured.
     pub fn compaction(
         &self,
         range: Cleanable,
@@ -84,9 +83,9 @@ impl Partition {
         Compaction::new(&self.state().log, range, limits, now_ms)
     }
 
-    /// Goes on with a compaction for about `bytes`. `Ready` is seen to here: the new files take their place. Gives the
-    /// files of old segments, renamed, which are to be removed when readers had their time. Meanwhile the folder keeps its
-    /// name: the files are written by name, and a new topic may have the same.
+    /// Continues a compaction for about `bytes`, and swaps in segments that are `Ready`. Adds the renamed files of old segments to
+    /// `old`, for delayed deletion. Blocks renames of the directory meanwhile, because files are written by path, and a new topic could
+    /// reuse it.
     ///
     /// # Errors
     /// As [`Compaction::step`], [`Replacement::run`] and [`Partition::compaction`].
@@ -115,7 +114,7 @@ impl Partition {
         }
     }
 
-    /// Ends a compaction before its time. The files of a partition that is closed go with its folder, or at the next start.
+    /// Aborts a compaction. In a closed partition, its files are deleted with the directory or at the next startup.
     pub fn give_up(&self, compaction: &mut Compaction) {
         let _reshaping = self.reshaping();
         if self.state().check_open(self).is_ok() {
@@ -186,7 +185,7 @@ mod tests {
             let step = partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
             assert!(matches!(step, Step::Moved(_)));
         }
-        // Some of the next segment too.
+        // Also compact part of the next segment.
         for _ in 0..2 {
             partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
         }
@@ -202,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_compaction_ends_with_the_settings_that_it_was_begun_for() {
+    fn a_compaction_is_aborted_when_its_settings_change() {
         let ending: [&[(&str, &str)]; 4] = [
             &[("cleanup.policy", "delete")],
             &[("min.compaction.lag.ms", "5000")],
@@ -239,7 +238,7 @@ mod tests {
         assert!(partition.size_bytes().expect("a size") < before, "it was not over");
     }
 
-    /// The folder's name is free when the partition is closed: what is written there may be another one's.
+    /// A closed partition's directory name can be reused, so the files at that path may belong to a new topic.
     #[test]
     fn a_compaction_touches_nothing_of_a_partition_that_is_closed() {
         let sim = Sim::new(1);

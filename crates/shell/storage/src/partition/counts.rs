@@ -1,7 +1,7 @@
-//! What is counted of a partition (`kafka.server:type=BrokerTopicMetrics`, there by topic).
+//! Per-partition counters, which `kafka.server:type=BrokerTopicMetrics` reports by topic.
 //!
-//! What happens under the partition's lock is counted there, in plain numbers. The rest is counted beside it, with
-//! atomics: bytes that leave when the lock is long free, and requests that were refused.
+//! Events under the partition's lock use plain integers. Atomics count the others: bytes sent after the lock is released, and rejected
+//! requests.
 
 use std::ops::AddAssign;
 
@@ -13,22 +13,22 @@ use super::{Partition, Role, State};
 use headwater_replica::Strength;
 use headwater_runtime::metrics::Counter;
 
-/// Counts since the partition was opened; sums of such.
+/// A partition's counters since it was opened, or a sum over partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Records that producers sent, those of repeated batches included.
     pub messages_in: u64,
-    /// Bytes of their batches.
+    /// Bytes of the produced batches.
     pub bytes_in: u64,
     /// Bytes of batches that consumers got.
     pub bytes_out: u64,
-    /// Parts of Produce requests.
+    /// Produce requests that included this partition.
     pub produce_requests: u64,
-    /// Those refused for what Kafka calls unexpected: bad records, sequences and epochs of producers.
+    /// Produce requests rejected with errors that Kafka treats as unexpected: invalid records, sequences and producer epochs.
     pub failed_produce_requests: u64,
     /// Reads, those of fetches that waited included.
     pub fetch_requests: u64,
-    /// Those that the disk failed.
+    /// Reads that failed with a storage error.
     pub failed_fetch_requests: u64,
     /// Bytes of batches that were refused.
     pub bytes_rejected: u64,
@@ -47,7 +47,7 @@ impl AddAssign for Counts {
     }
 }
 
-/// What is counted without the lock.
+/// Counters that are updated without the partition's lock.
 #[derive(Debug, Default)]
 pub(super) struct SharedCounts {
     bytes_out: Counter,
@@ -57,40 +57,40 @@ pub(super) struct SharedCounts {
     failed_fetch: Counter,
 }
 
-/// How a partition stands at some moment.
+/// A snapshot of a partition's metrics.
 #[derive(Clone, Copy, Debug)]
 pub struct PartitionStats {
-    /// What was counted.
+    /// The request and byte counters.
     pub counts: Counts,
-    /// First offset.
+    /// The log start offset.
     pub log_start_offset: Offset,
-    /// Offset behind the last record.
+    /// The offset after the last record.
     pub log_end_offset: Offset,
-    /// Bytes of all segments; 0 where the disk does not say.
+    /// Total size of the segments; 0 if it cannot be read.
     pub size_bytes: u64,
     /// How many segments there are.
     pub segments: usize,
-    /// It serves.
+    /// Whether the partition is online.
     pub online: bool,
-    /// How well it is replicated, where this node leads it.
+    /// The replica and ISR counts, if this node is the leader.
     pub strength: Option<Strength>,
-    /// How many committed records are missing here, where this node follows another one.
+    /// Number of committed records that this replica lacks, if it is a follower.
     pub lag: Option<i64>,
-    /// It has damage or files that were set aside; see [`Partition::damage`] and [`Partition::truncated_committed`].
+    /// Whether the log has damage or set-aside files; see [`Partition::damage`] and [`Partition::truncated_committed`].
     pub has_findings: bool,
 }
 
 impl Partition {
-    /// Bytes of this partition left for a consumer.
+    /// Counts bytes that were sent to a consumer.
     pub fn sent(&self, bytes: u64) {
         self.shared_counts.bytes_out.add_shared(bytes);
     }
 
-    /// A batch of so many bytes was refused.
+    /// Counts a rejected batch of `bytes`.
     pub(super) fn count_refused(&self, code: ErrorCode, bytes: u64) {
         self.shared_counts.refused.add_shared(1);
         self.shared_counts.bytes_rejected.add_shared(bytes);
-        // Kafka counts only what it does not expect.
+        // Kafka counts only unexpected errors as failed Produce requests.
         let expected = matches!(
             code,
             ErrorCode::UnknownTopicOrPartition
@@ -110,7 +110,7 @@ impl Partition {
         self.shared_counts.failed_fetch.add_shared(1);
     }
 
-    /// What was counted so far.
+    /// The current counters.
     #[must_use]
     pub fn counts(&self) -> Counts {
         self.with_aside(self.state().counts)
@@ -128,7 +128,7 @@ impl Partition {
         }
     }
 
-    /// How the partition stands. May ask the disk for sizes that nobody has asked for yet.
+    /// A snapshot of the partition's metrics. May read uncached segment sizes from the disk.
     #[must_use]
     pub fn look(&self) -> PartitionStats {
         let state = self.state();
@@ -153,7 +153,7 @@ impl State {
             .then(|| self.leading.as_ref().map_or(alone, Leading::strength))
     }
 
-    /// As the leader's last answer says.
+    /// The follower's lag relative to the high watermark in the leader's last response.
     pub(super) fn lag(&self) -> Option<i64> {
         let is_following = matches!(self.role, Role::Follower { leader, .. } if leader != NodeId::NONE);
         let leader = self.leader.filter(|_| is_following)?;

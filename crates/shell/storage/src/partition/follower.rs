@@ -1,8 +1,8 @@
-//! What a follower does with its log: appends what it has fetched, and cuts off what its leader does not have.
+//! A follower's log operations: appending fetched records, and truncating those that the leader lacks.
 //!
-//! Everything is done in the epoch in which it was asked for, and is refused when the role has changed meanwhile. It may wait for the
-//! disk, so it runs on an I/O thread; a truncation does without the partition's lock, because it may take seconds. A follower holds a record when its promise says so: in disk mode when it is synced. Only then it
-//! fetches on, because its next fetch tells the leader that it holds everything before.
+//! Each operation is tied to the leader epoch of its fetch, and is rejected if the role has changed since. Operations may block, so
+//! they run on an I/O thread; truncation can take seconds and runs without the partition's lock. In disk mode a follower syncs its
+//! records before it fetches again, because the next fetch acknowledges all records below its offset.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,47 +16,47 @@ use headwater_runtime::sync::{lock, oneshot};
 use super::{Committed, Partition, Refetch, Role, State, Wakes};
 use crate::committer::Urgency;
 
-/// Where a leader's log begins, and up to where it is committed.
+/// The leader's high watermark and log start offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LeaderOffsets {
-    /// Records below it are committed.
+    /// Records below this offset are committed.
     pub high_watermark: Offset,
-    /// Records before it are deleted.
+    /// Records below this offset are deleted.
     pub log_start_offset: Offset,
 }
 
-/// From where on a follower fetches.
+/// A follower's fetch position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FollowerPosition {
-    /// First offset.
+    /// The follower's log start offset.
     pub log_start_offset: Offset,
-    /// Where the log ends.
+    /// The follower's log end offset, which is the fetch offset.
     pub log_end_offset: Offset,
     /// Epoch of the last record, or [`LeaderEpoch::NONE`].
     pub last_epoch: LeaderEpoch,
 }
 
-/// How far a follower is.
+/// Whether, and from which offset, a follower can fetch.
 #[derive(Debug)]
 pub enum Following {
-    /// It can fetch from here on.
+    /// The follower can fetch from this position.
     From(FollowerPosition),
-    /// It fetches below its log end first.
+    /// The follower must first fetch below its log end.
     Below(Refetch),
-    /// Not all that it has is on disk; this tells when that changes.
+    /// The follower has unsynced records; the receiver signals the sync.
     Syncing(oneshot::Receiver<Committed>),
-    /// It does not follow in this epoch, or not any more, or its log is being cut, or its disk is full.
+    /// The replica cannot fetch: it is not a follower in this epoch, its log is being truncated, or its disk is full.
     Ended,
 }
 
-/// Why a follower's log is as it was, or has taken a part only.
+/// Why a follower's log operation failed, completely or partly.
 #[derive(Debug)]
 pub enum FollowError {
-    /// The role has changed, or the log is not where the fetch has found it.
+    /// The role or the log end offset has changed since the fetch was sent.
     Outdated,
     /// The disk is full. The directory has logged that.
     NoSpace,
-    /// The log is being moved, or a resource is exhausted: later.
+    /// The log is being moved, or a resource is exhausted. Retry later.
     NotNow(String),
     /// The records are damaged, or do not continue the log.
     Corrupt(String),
@@ -77,7 +77,7 @@ impl fmt::Display for FollowError {
 }
 
 impl Partition {
-    /// From where on this replica fetches in `epoch`.
+    /// This replica's fetch state in `epoch`.
     pub fn following(self: &Arc<Self>, epoch: LeaderEpoch) -> Following {
         let mut state = self.state();
         if state.check_follows(self, epoch).is_err() || state.is_being_cut() {
@@ -101,7 +101,7 @@ impl Partition {
         self.refetch(&state, epoch).unwrap_or(Following::From(position))
     }
 
-    /// How many committed records are missing here; none where this node does not follow.
+    /// Number of committed records that this replica lacks; `None` if it is not a follower.
     #[must_use]
     pub fn lag(&self) -> Option<i64> {
         self.state().lag()
@@ -113,8 +113,8 @@ impl Partition {
         self.state().log.end_offset_for_epoch(epoch)
     }
 
-    /// Appends what was fetched from offset `from` on in `epoch`. A batch that was cut off is left out, and so is everything from the
-    /// first batch of a newer epoch on: the leader may have got it after its answer was due (KAFKA-18723).
+    /// Appends the records fetched at offset `from` in `epoch`. Omits a partial last batch, and everything from the first batch with a
+    /// newer epoch: the former leader may have received those after it built the response (KAFKA-18723).
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -163,7 +163,7 @@ impl Partition {
         })
     }
 
-    /// Has what was appended synced where that is promised, and commits what needs no sync.
+    /// Schedules a sync of the appended records in disk mode, and advances the high watermark as far as possible without it.
     fn start_sync(self: &Arc<Self>, state: &mut State, bytes: u64, now_ms: i64) -> Wakes {
         if bytes > 0 {
             state.unflushed_since_ms.get_or_insert(now_ms);
@@ -172,13 +172,13 @@ impl Partition {
             return state.advance_to(state.log.log_end_offset());
         }
         if bytes > 0 {
-            // The leader cannot say whether somebody waits.
+            // Always urgent, because a Fetch response does not show whether a producer is waiting.
             state.sync = self.directory().committer.appended(self, state.sync, bytes, Urgency::Urgent);
         }
         state.advance_to(state.log.durable_offset())
     }
 
-    /// Cuts the log at `offset`, where it parts from that of the leader in `epoch`.
+    /// Truncates the log at `offset`, where it diverges from the log of the leader of `epoch`.
     ///
     /// Below the high watermark, the leader has lost committed records and this may be their last copy, so they are set aside. A log
     /// that would become empty is set aside too: after a crash its high watermark is that of the last checkpoint.
@@ -219,7 +219,7 @@ impl Partition {
         })
     }
 
-    /// Drops the whole log and begins it anew at `offset`, where that of the leader in `epoch` begins.
+    /// Deletes the whole log and restarts it at `offset`, the log start offset of the leader of `epoch`.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -232,7 +232,7 @@ impl Partition {
         self.cut(epoch, offset, |log| log.truncate_fully_and_start_at(offset, now_ms))
     }
 
-    /// Changes the log's end, and writes down where it stands before anything is appended behind that.
+    /// Runs a truncation, and checkpoints the new offsets before any further append.
     fn cut(
         self: &Arc<Self>,
         epoch: LeaderEpoch,
@@ -264,7 +264,7 @@ impl Partition {
         written.map_err(|error| self.disk_failed("a checkpoint", &error))
     }
 
-    /// Nothing else changes the log: it is not about to change its directory.
+    /// Fails if the partition is about to switch to another log directory.
     pub(super) fn check_at_rest(&self) -> Result<(), FollowError> {
         let is_moving = lock(&self.queue).worker_running;
         if is_moving { Err(FollowError::NotNow("the log is being moved".to_owned())) } else { Ok(()) }
@@ -292,17 +292,17 @@ impl State {
         }
     }
 
-    /// The log is truncated somewhere else, and what is here only stands for it.
+    /// Whether the log has been moved out for truncation, so that `log` is only a substitute.
     pub(super) fn is_being_cut(&self) -> bool {
         self.cuts % 2 == 1
     }
 
-    /// Goes on with a log that was cut. Those who waited for what is gone hear of it.
+    /// Reinstalls the log after a truncation, and fails all waiters.
     fn take_back(&mut self, log: Log) -> Wakes {
         (self.log, self.cuts) = (log, self.cuts + 1);
         let (start, end) = (self.log.log_start_offset(), self.log.log_end_offset());
         self.truncated_to = Some(self.truncated_to.map_or(end, |earlier| earlier.min(end)));
-        // It goes back where the leader was elected out of sync, and only there.
+        // The high watermark decreases only after an unclean leader election.
         self.high_watermark = self.high_watermark.clamp(start, end);
         if let Some(leader) = &mut self.leader {
             leader.high_watermark = leader.high_watermark.min(end);
@@ -310,11 +310,11 @@ impl State {
         self.waiters.failed(ErrorCode::NotLeaderOrFollower)
     }
 
-    /// Deletes what the leader has deleted, as far as it is committed here.
+    /// Advances the log start offset to the leader's, capped at the local high watermark.
     pub(super) fn follow_log_start(&mut self) {
         if let Some(leader) = self.leader {
             let start = leader.log_start_offset.min(self.high_watermark);
-            // A log that takes no change any more says so at the next append.
+            // A poisoned log reports its error at the next append.
             let _ = self.log.increase_log_start_offset(start);
         }
     }
@@ -360,7 +360,7 @@ mod tests {
     use super::super::{Copied, FetchBound, ReadRequest, sample};
     use super::*;
 
-    /// A truncation takes as long as the disk does, and readers, metrics and other changes of the metadata do not wait for it.
+    /// A truncation can be slow, so reads, metrics and other metadata changes must not wait for it.
     #[test]
     fn a_log_is_cut_without_the_lock() {
         const EPOCH: LeaderEpoch = LeaderEpoch(2);

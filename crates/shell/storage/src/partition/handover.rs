@@ -19,13 +19,13 @@ const MIN_TENURE_MS: u64 = 3_000;
 /// Why a replica should leave the ISR.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Impairment {
-    /// It cannot append.
+    /// The replica cannot append.
     DiskFull,
-    /// It leads and cannot serve some records.
+    /// The replica is the leader and cannot serve some records.
     Damaged,
 }
 
-/// What became of a request to leave the ISR.
+/// The result of a request to leave the ISR.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HandoverOutcome {
     /// The replica has left.
@@ -106,7 +106,7 @@ impl Partition {
         })
     }
 
-    /// Ends what [`Partition::begin_handover`] started.
+    /// Records the outcome of a handover that [`Partition::begin_handover`] started.
     pub fn end_handover(&self, impairment: Impairment, outcome: HandoverOutcome) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         let handover = &mut state.handover;

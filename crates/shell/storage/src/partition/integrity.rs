@@ -9,13 +9,13 @@ use headwater_log::{AsideKind, Damage, Inspection, LogError, SetAside, Verificat
 
 use super::{Partition, State};
 
-/// Bytes that an inspection verifies between two looks at the partition, when a reader waits for it.
+/// Bytes that an inspection verifies between checks of the partition's state, when a reader waits for it.
 const STEP_BYTES: u64 = 16 << 20;
 
 /// The scrub of one closed segment.
 pub struct SegmentScrub {
     inspection: Inspection,
-    /// The partition's count of truncations when it was planned.
+    /// The partition's truncation counter when the scrub was planned.
     cuts: u64,
     /// False for the inspection after a failed operation, whose caller may hold locks.
     is_background: bool,
@@ -78,7 +78,7 @@ impl Partition {
     /// Plans the scrub of the first closed segment that ends after `from`.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn plan_scrub(&self, from: Offset) -> Result<Option<SegmentScrub>, LogError> {
         let state = self.state();
         if state.check_open(self).is_err() {
@@ -95,7 +95,7 @@ impl Partition {
     /// I/O thread.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn scrub(&self, scrub: &mut SegmentScrub, max_bytes: u64) -> Result<u64, LogError> {
         let mut stepped = scrub.inspection.step(max_bytes);
         if matches!(&stepped, Err(LogError::Io { source, .. }) if source.kind() == ErrorKind::NotFound)
@@ -161,7 +161,7 @@ impl Partition {
                 Err(_) => return false,
             }
         }
-        // If the batches are valid, an index has pointed between them.
+        // If the batches are valid, the error came from an index entry that does not point at a batch boundary.
         scrub.inspection.distrust_indexes();
         true
     }

@@ -1,6 +1,6 @@
-//! What a leader knows of the other replicas, and asks the controller about them. The rules are `core/replica`'s.
+//! A leader's tracking of its followers, and its ISR proposals. The logic is in `core/replica`.
 //!
-//! There is nothing of this where the partition has one replica: then records are committed as soon as they are held here.
+//! A partition with one replica has no such state: its records are committed as soon as they are synced or, in memory mode, appended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,13 +13,13 @@ use headwater_runtime::sync::oneshot;
 
 use super::{Committed, Partition, PartitionSettings, Role, State, Wakes};
 
-/// Brokers that may be in sync, neither fenced nor about to stop, with the epochs of their registrations.
+/// The brokers that are eligible for an ISR (neither fenced nor shutting down), with their broker epochs.
 pub type EligibleBrokers = Arc<BTreeMap<NodeId, i64>>;
 
 /// The state of a leader with followers.
 pub(super) struct Leading {
     rules: Leader,
-    /// So much of the log is held here as acks=all promises.
+    /// The offset below which the local log meets the durability of acks=all.
     held: Offset,
     eligible: EligibleBrokers,
     now_ms: i64,
@@ -27,17 +27,17 @@ pub(super) struct Leading {
 }
 
 impl Leading {
-    /// Everything that this replica has is held as it promises.
+    /// Whether the whole local log meets the durability of acks=all.
     pub(super) fn is_held(&self, log_end: Offset) -> bool {
         self.held >= log_end
     }
 
-    /// Fewer replicas are in sync than acks=all asks for.
+    /// Whether the ISR is too small for acks=all.
     pub(super) fn is_under_min_isr(&self) -> bool {
         self.rules.is_under_min_isr()
     }
 
-    /// What is committed, now that everything below `held` is held here.
+    /// Records that the local log meets the durability of acks=all below `held`, and returns the new high watermark.
     pub(super) fn advance(&mut self, log_end: Offset, held: Offset) -> Offset {
         self.held = self.held.max(held);
         self.rules.appended(log_end, self.held);
@@ -60,18 +60,18 @@ impl Leading {
 }
 
 impl State {
-    /// The node stops, and another replica will lead: a record that this one acknowledges alone would be lost.
+    /// Whether the node is shutting down and another replica will lead, so that a record acknowledged with acks=1 could be lost.
     pub(super) fn is_draining(&self) -> bool {
         self.is_stopping && self.leading.as_ref().is_some_and(|leading| leading.strength().in_sync > 1)
     }
 
-    /// Where the logs of all replicas at work begin.
+    /// The lowest log start offset of all live replicas.
     fn low_watermark(&self) -> Offset {
         let start = self.log.log_start_offset();
         self.leading.as_ref().map_or(start, |it| it.rules.low_watermark(start, &it.eligible))
     }
 
-    /// Ends the waits for deletions that are made everywhere.
+    /// Completes the DeleteRecords waiters whose offset the low watermark has reached.
     fn starts_moved(&mut self, wakes: &mut Wakes) {
         if self.waiters.has_deletions() {
             let low_watermark = self.low_watermark();
@@ -79,7 +79,7 @@ impl State {
         }
     }
 
-    /// Takes over the replicas of a partition that this node leads.
+    /// Applies the replicas and ISR from the metadata to a partition that this node leads.
     pub(super) fn lead_replicas(
         &mut self,
         node: NodeId,
@@ -114,10 +114,11 @@ impl State {
 }
 
 impl Partition {
-    /// A replica on `node` has fetched in `epoch`. In a later one this log may have other records before that offset.
+    /// Records a fetch by the follower on `node`. It counts only in `epoch`: in a later one, this log may have different records below
+    /// the fetch offset.
     ///
     /// # Errors
-    /// NOT_LEADER_OR_FOLLOWER where the partition has no replica there, or is not led here; an epoch that is not ours.
+    /// NOT_LEADER_OR_FOLLOWER if `node` has no replica or this node is not the leader; a leader epoch mismatch.
     pub fn fetched_by(
         &self,
         node: NodeId,
@@ -139,11 +140,11 @@ impl Partition {
         Ok(wakes)
     }
 
-    /// Where the logs of all replicas begin, and a ticket for the moment when that is `start` or later, if it is not yet. Of
-    /// replicas on brokers that are not `at_work` nobody knows when they delete, so they do not count.
+    /// Returns the low watermark and, if it is below `start`, a receiver that signals when it gets there. Only replicas on the brokers
+    /// `at_work` count, because it is unknown when the others will delete.
     ///
     /// # Errors
-    /// Why the partition serves nobody.
+    /// The partition is offline, or this node is not its leader.
     pub fn wait_for_deletion(
         &self,
         start: Offset,
@@ -159,20 +160,19 @@ impl Partition {
         Ok((low_watermark, ticket))
     }
 
-    /// The follower from which a consumer shall read on at `offset`, where the brokers `nearby` are in its rack; none where it
-    /// is to read here.
+    /// The preferred read replica for a consumer at `offset`, among the brokers `nearby` in its rack; `None` for the leader.
     #[must_use]
     pub fn closest_replica(&self, nearby: &BTreeSet<NodeId>, offset: Offset) -> Option<NodeId> {
         self.state().leading.as_ref()?.rules.closest_replica(nearby, offset)
     }
 
-    /// Whether `node` has a replica of the partition that this one leads.
+    /// Whether this node is the leader and `node` has a follower replica.
     #[must_use]
     pub fn is_followed_by(&self, node: NodeId) -> bool {
         self.state().leading.as_ref().is_some_and(|leading| leading.rules.has_replica(node))
     }
 
-    /// The change of the in-sync replicas that the controller is to be asked for, if one is due, with the leader's epoch.
+    /// The ISR change to send to the controller, if one is due, with the leader epoch.
     pub fn propose_isr(&self, eligible: &EligibleBrokers, now_ms: i64) -> Option<(LeaderEpoch, Proposal)> {
         let mut state = self.state();
         let Role::Leader { epoch, .. } = state.role else { return None };
@@ -180,7 +180,7 @@ impl Partition {
         leading.now_ms = leading.now_ms.max(now_ms);
         leading.eligible = Arc::clone(eligible);
         let proposal = leading.rules.propose(eligible, now_ms);
-        // A broker that is gone holds no deletion up, nor, unless it is in sync, the high watermark.
+        // An ineligible broker no longer delays DeleteRecords, or the high watermark unless it is in the ISR.
         let held = leading.held;
         let mut wakes = state.advance_to(held);
         state.starts_moved(&mut wakes);
@@ -189,7 +189,7 @@ impl Partition {
         Some((epoch, proposal?))
     }
 
-    /// What became of a proposal that was made in `epoch`.
+    /// Handles the controller's response to an ISR proposal from `epoch`.
     pub fn isr_answered(&self, epoch: LeaderEpoch, number: u64, answer: Answer) -> Verdict {
         let mut state = self.state();
         match (state.role, &mut state.leading) {
@@ -205,27 +205,27 @@ impl Partition {
         }
     }
 
-    /// Takes no more records with acks=1 where another replica can lead. Gives the offset that the followers have to reach.
+    /// Starts rejecting acks=1 appends if another replica can lead. Returns the offset that the followers must reach.
     pub fn drain(&self) -> Offset {
         let mut state = self.state();
         state.is_stopping = true;
         state.log.log_end_offset()
     }
 
-    /// Whether each replica that may lead next has the records below `end`. True where this one does not lead.
+    /// Whether each replica that may lead next has the records below `end`. True if this node is not the leader.
     #[must_use]
     pub fn is_replicated_to(&self, end: Offset) -> bool {
         let state = self.state();
         state.is_offline() || state.leading.as_ref().is_none_or(|it| it.rules.is_replicated_to(end))
     }
 
-    /// The replicas in sync, as last confirmed; none where this one is alone or does not lead.
+    /// The last confirmed ISR; empty if this is the only replica or not the leader.
     #[must_use]
     pub fn isr(&self) -> BTreeSet<NodeId> {
         self.state().leading.as_ref().map(|leading| leading.rules.isr().clone()).unwrap_or_default()
     }
 
-    /// The same with the epochs, and with a replica that is about to join.
+    /// The leader's partition state with the maximal ISR, which includes a replica that is about to join.
     #[must_use]
     pub fn maximal_registration(&self) -> Option<headwater_replica::Registration> {
         self.state().leading.as_ref().map(|leading| leading.rules.maximal_registration())

@@ -1,4 +1,4 @@
-//! New settings of a partition, and its clean stop.
+//! Reconfiguration and clean shutdown of a partition.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,8 +11,8 @@ use super::{Partition, PartitionSettings};
 use crate::checkpoints::{CheckpointedLog, Checkpoints, Stopped};
 
 impl Partition {
-    /// Takes over a changed configuration. True if a compaction that is under way is over with it: once
-    /// [`Partition::reshaping`] was free, it changes nothing any more.
+    /// Applies new settings. Returns true if they abort any running compaction, which makes no more changes once the caller has
+    /// acquired [`Partition::reshaping`].
     pub fn configure(&self, settings: PartitionSettings) -> bool {
         let terms = settings.compaction_terms();
         let mut state = self.state();
@@ -20,17 +20,17 @@ impl Partition {
         if let Some(leading) = &mut state.leading {
             leading.configure(&settings);
         }
-        // Under the lock: another log that takes this one's place has its settings from here.
+        // Swap under the lock, because a future replica that replaces the log reads its settings from here.
         self.settings.swap(Arc::new(settings)).compaction_terms() != terms
     }
 
-    /// What its log takes from the configuration.
+    /// The settings of the partition's log.
     #[must_use]
     pub fn log_config(&self) -> LogConfig {
         self.settings.load().log_config()
     }
 
-    /// What it takes from the configuration.
+    /// The partition's current settings.
     #[must_use]
     pub fn settings(&self) -> Arc<PartitionSettings> {
         self.settings.load_full()
@@ -41,13 +41,13 @@ impl Partition {
         Duration::from_millis(u64::try_from(self.settings.load().topic.file_delete_delay_ms).unwrap_or(0))
     }
 
-    /// Everything durable, indexes and producer state written: what a clean stop leaves behind.
+    /// Closes the partition for a clean shutdown: syncs its records, indexes and producer state.
     ///
     /// # Errors
-    /// What the disk says.
+    /// I/O errors.
     pub fn stop(&self) -> Result<Stopped, LogError> {
         let _ = self.close(ErrorCode::NotLeaderOrFollower);
-        // A checkpoint under way writes temporary files of the same names.
+        // Wait for a running checkpoint, which writes temporary files with the same names.
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         let mut state = self.state();
         state.log.close()?;
@@ -59,14 +59,14 @@ impl Partition {
         })
     }
 
-    /// Forgets producers that were silent for `producer.id.expiration.ms`.
+    /// Expires producers that have been idle for `producer.id.expiration.ms`.
     pub fn expire_producers(&self, now_ms: i64) {
         self.state().log.expire_producers(now_ms);
     }
 }
 
 impl Partition {
-    /// Where the log stands, for the checkpoints; none of a partition that serves nobody any more.
+    /// The log's offsets for the checkpoints; `None` if the partition is offline.
     pub fn standing(&self) -> Option<Stopped> {
         let state = self.state();
         (!state.is_offline()).then(|| Stopped {

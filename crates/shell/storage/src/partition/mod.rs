@@ -1,14 +1,14 @@
-//! A partition of which this node has a replica: its log, its role, its high watermark, and who waits for it.
+//! A local replica of a partition: its log, role, high watermark and waiters.
 //!
-//! A partition knows no request and no socket. Producers and consumers come in through [`Partition::append`]
-//! (`append.rs`) and [`Partition::read`] (`read.rs`); the committer through [`Partition::sync`] (`sync.rs`); the
-//! metadata through [`Partition::follow_registration`] (`role.rs`). Upward goes one signal only: waiters are woken at progress.
+//! A partition does not depend on requests or sockets. Producers and consumers call [`Partition::append`] (`append.rs`) and
+//! [`Partition::read`] (`read.rs`), the committer calls [`Partition::sync`] (`sync.rs`), and metadata changes call
+//! [`Partition::follow_registration`] (`role.rs`). Its only signal to upper layers is waking waiters on progress.
 //!
-//! Everything that changes lies under one short lock. Where the directory is slow, appends queue in front of that lock
-//! and an I/O thread makes them, in the order in which they came (`append.rs`).
+//! One briefly held lock protects all mutable state. If the log directory is slow, appends are queued, and an I/O thread runs them in
+//! arrival order (`append.rs`).
 //!
-//! In disk mode the high watermark is the durable end of the log, in memory mode its end. Where other nodes have replicas too it is never
-//! more than the leader says.
+//! The high watermark is the log's durable offset in disk mode, and its end offset in memory mode. In a replicated partition it never
+//! exceeds the offset that the leader has committed.
 
 mod append;
 mod compaction;
@@ -67,38 +67,38 @@ use waiters::Waiters;
 
 /// A replica of a partition on this node.
 pub struct Partition {
-    /// Topic and index by name.
+    /// The topic name and partition index.
     pub name: TopicPartition,
-    /// Topic and index by id.
+    /// The topic ID and partition index.
     pub id: TopicIdPartition,
-    /// Where its files lie; changes when it is moved between the node's directories.
+    /// The partition's log directory, which changes when the partition is moved.
     directory: ArcSwap<LogDirectory>,
-    /// What [`Partition::leader_epoch`] tells without the lock. Appends and reads go by the role.
+    /// A lock-free copy of the epoch for [`Partition::leader_epoch`]. Appends and reads check the role instead.
     leader_epoch: AtomicI32,
     settings: ArcSwap<PartitionSettings>,
     queue: Mutex<AppendQueue>,
     state: Mutex<State>,
     shared_counts: counts::SharedCounts,
-    /// Held while the disk syncs: of two syncs of one file, the second would not hear of the first one's failure. Also
-    /// while the folder is renamed for good, because a sync writes files by name.
+    /// Serializes syncs, because of two concurrent syncs of a file, the second would miss the first one's failure. Also held while the
+    /// directory is renamed, because a sync writes files by path.
     syncing: Mutex<()>,
-    /// Held while segments leave the log or are replaced: retention, each piece of a compaction, the end of a move. Taken
-    /// before all other locks.
+    /// Held while segments are removed or replaced: by retention, each compaction chunk, and the end of a move. Acquired before all
+    /// other locks.
     reshaping: Mutex<()>,
-    /// Held while a follower's log is cut at its end. The log is elsewhere then: nobody leads with what stands for it.
+    /// Held while a follower's log is moved out for truncation, so that the replica cannot become leader with the substitute log.
     cutting: Mutex<()>,
 }
 
 struct State {
     log: Log,
-    /// How often the log began and ceased to be cut at its end.
+    /// Incremented before and after each truncation, so it is odd during one.
     cuts: u64,
     /// The lowest offset to which the log was truncated since a move last copied from it.
     truncated_to: Option<Offset>,
     high_watermark: Offset,
-    /// What the leader says, as long as that is another node.
+    /// The leader's offsets, while this replica is a follower.
     leader: Option<LeaderOffsets>,
-    /// What this leader knows of the other replicas, if there are any.
+    /// The state of the followers, if this replica is the leader and has any.
     leading: Option<Leading>,
     role: Role,
     /// The node is about to stop.
@@ -107,7 +107,7 @@ struct State {
     /// When the oldest record was appended that is not synced, wall clock in milliseconds.
     unflushed_since_ms: Option<i64>,
     waiters: Waiters,
-    /// Transactions that begin here as soon as the coordinator has said yes.
+    /// Transactions that may begin in this partition once the coordinator has verified them.
     verifications: Verifications,
     reconciliation: Reconciliation,
     handover: Handover,
@@ -116,8 +116,8 @@ struct State {
 }
 
 impl Partition {
-    /// A partition over an open log. It leads once the metadata says so. What a killed process wrote may lie in the page cache
-    /// alone: it becomes visible when it is synced, which starts here.
+    /// Creates a partition from an open log; the metadata assigns its role later. Records from a killed process may be only in the page
+    /// cache, so this starts a sync, after which they become visible.
     #[must_use]
     pub fn new(
         name: TopicPartition,
@@ -129,8 +129,8 @@ impl Partition {
         Self::with_committed(name, id, directory, log, settings, None)
     }
 
-    /// The same where other nodes have replicas too: only records below `high_watermark` are known to be committed, and what lies
-    /// behind may have to go.
+    /// Creates a partition that has replicas on other nodes. Only records below `high_watermark` are known to be committed; later ones
+    /// may be truncated.
     #[must_use]
     pub fn replicated(
         name: TopicPartition,
@@ -197,7 +197,7 @@ impl Partition {
         partition
     }
 
-    /// Where its files lie.
+    /// The partition's log directory.
     #[must_use]
     pub fn directory(&self) -> Arc<LogDirectory> {
         self.directory.load_full()
@@ -215,13 +215,13 @@ impl Partition {
         self.leader_epoch() != LeaderEpoch::NONE
     }
 
-    /// Keeps everybody else from taking segments out of the log, replacing them or renaming its folder. Waits for as long
-    /// as it takes to rename some files, or to compact about a megabyte.
+    /// Blocks other threads from removing or replacing segments, or renaming the directory. May wait for a few file renames, or for
+    /// about a megabyte of compaction.
     pub fn reshaping(&self) -> MutexGuard<'_, ()> {
         lock(&self.reshaping)
     }
 
-    /// Waits for a sync that is under way, and keeps others away. Of a closed partition none begins afterwards.
+    /// Waits for a running sync and blocks new ones. If the partition is closed, no sync starts afterwards.
     pub(crate) fn syncing(&self) -> MutexGuard<'_, ()> {
         lock(&self.syncing)
     }
@@ -231,7 +231,7 @@ impl Partition {
         self.directory.load().committer.now().as_millis()
     }
 
-    /// A panic anywhere stops the process, so a poisoned lock is never seen by a survivor.
+    /// Locks the partition's state. Any panic stops the process, so lock poisoning can be ignored.
     fn state(&self) -> MutexGuard<'_, State> {
         lock(&self.state)
     }

@@ -1,8 +1,8 @@
-//! A partition that is moved between the node's log directories: what it is copied from, and the moment at which the copy
-//! takes its place (`Partition.maybeReplaceCurrentWithFutureReplica`).
+//! The source side of a move between log directories: reading batches for the future replica, and switching to it
+//! (`Partition.maybeReplaceCurrentWithFutureReplica`).
 //!
-//! For that moment appends are held back: they queue as in front of a slow directory. Reads go on. Then all syncs come to
-//! their ends, the copy takes over what is left, and log and directory change under the partition's lock.
+//! During the switch, appends are queued as for a slow directory, and reads continue. Pending syncs finish, the remaining batches are
+//! copied, and the log and directory are replaced under the partition's lock.
 
 use std::sync::Arc;
 
@@ -16,27 +16,27 @@ use super::{Partition, State};
 use crate::committer::SyncState;
 use crate::log_directory::LogDirectory;
 
-/// What a copy gets next.
+/// The result of reading the source log for a future replica.
 pub enum Copied {
     /// Whole batches.
     Batches(Vec<u8>),
-    /// It has everything, or the log is being cut.
+    /// The copy has caught up, or the source log is being truncated.
     Nothing,
-    /// What it has is not in the log any more: the log begins behind it, here.
+    /// The source log now starts at this offset, after the copy's end.
     BeginsAt(Offset),
-    /// It has what the log has lost, which ends here.
+    /// The source log ends at this offset, before the copy's end.
     EndsAt(Offset),
-    /// It has what a follower has cut off. This is the end of the last epoch that both may have.
+    /// The copy has diverged because of a follower truncation. Holds the end of the last epoch that both logs may have.
     PartsAt(LogEnd),
-    /// The partition serves nobody any more.
+    /// The partition is offline.
     Closed,
 }
 
-/// How an exchange ended.
+/// The result of a switch to the future replica.
 pub enum Swapped {
-    /// The partition lies in the other directory.
+    /// The partition is now in the target directory.
     Done,
-    /// It is not the partition's place to be moved any more: it is closed, or the copy is not the same.
+    /// The switch was not made, for example because the partition is closed or the copy differs from the log.
     Refused(&'static str),
 }
 
@@ -44,7 +44,7 @@ impl Partition {
     /// Batches from `from` on, up to the log's end, for a copy whose last batch is of `last_epoch`.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn copy_from(
         &self,
         from: Offset,
@@ -94,8 +94,8 @@ impl Partition {
         Ok(if bytes.is_empty() { Copied::Nothing } else { Copied::Batches(bytes) })
     }
 
-    /// Where log and copy part: the end of the copy's last epoch here, or the log's start when it is not known. The epochs of a
-    /// compacted replica can start too late to show it.
+    /// The offset up to which a copy matches this log: the local end of the copy's last epoch, or the log start offset if that is
+    /// unknown. The epochs of a compacted replica can start too late to show a divergence.
     #[must_use]
     pub fn end_of_copied_epoch(&self, epoch: Option<LeaderEpoch>) -> Offset {
         let state = self.state();
@@ -111,26 +111,26 @@ impl Partition {
         (state.log.log_start_offset(), state.log.log_end_offset())
     }
 
-    /// Up to here compaction may have left offsets without a batch.
+    /// The offset below which compaction may have left gaps.
     #[must_use]
     pub fn compacted_to(&self) -> Offset {
         self.state().log.compacted_to()
     }
 
-    /// Holds appends back until [`Partition::resume_appends`]. False while others hold them back.
+    /// Pauses appends until [`Partition::resume_appends`]. Returns false if they are already paused or the append queue is busy.
     #[must_use]
     pub fn pause_appends(&self) -> bool {
         let mut queue = lock(&self.queue);
         !std::mem::replace(&mut queue.worker_running, true)
     }
 
-    /// Makes the appends that came meanwhile, on an I/O thread.
+    /// Resumes appends, and runs the queued ones on an I/O thread.
     pub fn resume_appends(self: &Arc<Self>, runtime: &Runtime) {
         let (partition, runtime) = (Arc::clone(self), runtime.clone());
         self.directory().io.submit_now(Box::new(move || partition.run_append_queue(&runtime)));
     }
 
-    /// Whether no sync is under way nor waits; if one does, it is hurried.
+    /// Whether no sync is running or pending. Makes a pending sync urgent.
     #[must_use]
     pub fn is_at_rest(self: &Arc<Self>) -> bool {
         let mut state = self.state();
@@ -138,11 +138,11 @@ impl Partition {
         state.sync == SyncState::Clean
     }
 
-    /// Puts a copy in the log's place. Appends are paused and syncs at rest; the copy is durable, and `open` gives its log
-    /// once its folder has the partition's name.
+    /// Replaces the log with its future replica. Appends must be paused, syncs finished, and the copy durable. `open` returns the
+    /// copy's log after giving its directory the partition's name.
     ///
     /// # Errors
-    /// What `open` says; the partition is as it was.
+    /// The error from `open`; the partition is unchanged.
     pub fn exchange(
         &self,
         directory: &Arc<LogDirectory>,
@@ -167,7 +167,7 @@ impl Partition {
         if state.check_open(self).is_err() || state.log.is_claimed() {
             return Ok(Swapped::Refused("the partition is closed or being compacted"));
         }
-        // Clients delete records without waiting for anybody, and were told that they are gone.
+        // DeleteRecords does not wait for the switch, and a deletion that was acknowledged must not be undone.
         if (state.log.log_start_offset(), state.log.log_end_offset()) != expected {
             return Ok(Swapped::Refused("records were deleted meanwhile"));
         }
@@ -182,7 +182,7 @@ impl Partition {
 }
 
 impl State {
-    /// What a leader would tell a follower that ends as the copy does, if the logs part. Only logs with other replicas are ever cut.
+    /// The diverging epoch that a leader would return to a follower at the copy's end, if any. Only replicated logs are ever truncated.
     fn parts_from(&self, copy: LogEnd) -> Option<LogEnd> {
         if (self.cuts == 0 && self.decides_alone()) || copy.offset <= self.log.log_start_offset() {
             return None;
@@ -192,7 +192,7 @@ impl State {
     }
 }
 
-/// Bytes of the whole batches at the beginning.
+/// The length of the prefix of `bytes` that consists of complete batches.
 fn whole_batches(bytes: &[u8]) -> usize {
     let mut whole = 0;
     for batch in headwater_records::batches(bytes) {
@@ -227,7 +227,7 @@ mod tests {
         });
         assert!(matches!(swapped, Ok(Swapped::Refused(_))), "the client was told that they are gone");
         assert_eq!(partition.extent(), (Offset(2), Offset(3)));
-        // The same with a copy that knows of it.
+        // The switch succeeds with a copy that has the new log start offset.
         let to = directory(&runtime, "again");
         let swapped = partition.exchange(&to, || {
             let mut log = log(&to, &settings);

@@ -1,4 +1,4 @@
-//! Reading: a range of the log for a fetch, and offsets for those who ask where to begin.
+//! Partition reads: log ranges for Fetch, and offset lookups.
 
 use std::io;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use headwater_runtime::sync::oneshot;
 use super::waiters::Waiter;
 use super::{Committed, ParkedFetch, Partition, State};
 
-/// How often a read looks again because its segment was replaced meanwhile, which takes a compaction each time.
+/// Maximum attempts of a read whose segment is replaced meanwhile. Each failed attempt takes another compaction.
 const MAX_LOOKS: usize = 8;
 
 /// How far a reader may read.
@@ -29,55 +29,55 @@ pub enum FetchBound {
     LogEnd,
 }
 
-/// What a fetch asks of one partition.
+/// The parameters of a fetch for one partition.
 #[derive(Clone, Copy, Debug)]
 pub struct ReadRequest {
-    /// From which offset on.
+    /// The fetch offset.
     pub from: Offset,
-    /// At most so many bytes,
+    /// The maximum number of bytes to return.
     pub max_bytes: u64,
-    /// unless the first batch alone is larger and this is set.
+    /// Whether to return the first batch even if it exceeds `max_bytes`.
     pub min_one_batch: bool,
-    /// How far.
+    /// The upper bound of the read.
     pub bound: FetchBound,
-    /// Also where another node leads: a consumer that reads from the closest replica.
+    /// Whether a follower may serve the read, for consumers that fetch from the closest replica.
     pub from_follower: bool,
-    /// The epoch that the client believes in.
+    /// The current leader epoch known to the client.
     pub current_leader_epoch: LeaderEpoch,
-    /// The epoch of the last record that the client has; −1 if it does not tell.
+    /// The epoch of the client's last fetched record; −1 if the request has none.
     pub last_fetched_epoch: LeaderEpoch,
 }
 
-/// What a fetch gets of one partition.
+/// The result of a fetch for one partition.
 pub struct PartitionRead {
-    /// Kafka's code.
+    /// The Kafka error code.
     pub error: ErrorCode,
-    /// −1 with an error.
+    /// The high watermark; −1 on error.
     pub high_watermark: Offset,
-    /// −1 with an error.
+    /// The last stable offset; −1 on error.
     pub last_stable_offset: Offset,
-    /// −1 with an error.
+    /// The log start offset; −1 on error.
     pub log_start_offset: Offset,
-    /// Where the batches lie, if there are any that fit.
+    /// The file region of the batches, if any fit the size limit.
     pub slice: Option<LogSlice>,
-    /// Bytes that the consumer may read in the segment of its offset, whether they fit or not.
+    /// Readable bytes from the fetch offset on in its segment, ignoring the size limit.
     pub available: u64,
-    /// The consumer may read on in a later segment, where this read does not reach.
+    /// Whether a later segment has more readable data.
     pub goes_on: bool,
     /// Aborted transactions that overlap the slice, in offset order; only with [`FetchBound::LastStable`].
     pub aborted: Vec<AbortedTransaction>,
-    /// The client's last epoch ended here earlier: what it has behind this is not in the log (KIP-595).
+    /// The diverging epoch and its end offset: the client's records after it are not in this log (KIP-595).
     pub diverging: Option<(LeaderEpoch, Offset)>,
     /// The consumer is to read from this broker instead.
     pub preferred_replica: Option<NodeId>,
-    /// Records lie behind the bound that only wait for a sync.
+    /// Whether records above the read's bound only need a sync to become visible.
     pub unsynced: bool,
-    /// Whose bytes these are, where there are any; counts those that leave.
+    /// The partition that the records are from, if there are any. Used to count the bytes sent.
     pub of: Option<Arc<Partition>>,
 }
 
 impl PartitionRead {
-    /// An answer that is an error alone.
+    /// A result with only an error code.
     #[must_use]
     pub fn error(error: ErrorCode) -> Self {
         Self {
@@ -103,41 +103,40 @@ impl PartitionRead {
     }
 }
 
-/// A read was to wait for nothing, and the page cache does not hold all that it needs.
+/// A non-blocking read needed data that is not in the page cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NotCached;
 
 /// A record that was found by its time, and the epoch of its batch.
 pub type Timed = Option<(TimestampOffset, LeaderEpoch)>;
 
-/// Where a partition's offsets stand.
+/// A partition's current offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offsets {
-    /// First offset.
+    /// The log start offset.
     pub log_start: Offset,
-    /// Offset behind the last record.
+    /// The offset after the last record.
     pub log_end: Offset,
-    /// Offset behind the last committed record.
+    /// The offset after the last committed record.
     pub high_watermark: Offset,
-    /// Offset behind the last record of no open transaction.
+    /// The offset below which all transactions are complete.
     pub last_stable: Offset,
-    /// Where the leader's epoch begins. Behind the high watermark after a kill, until what was found is synced: then
-    /// nobody can tell how far records were committed before.
+    /// The start offset of the leader epoch. After a kill it is above the high watermark until the recovered records are synced; the
+    /// previous high watermark is unknown during that time.
     pub epoch_start: Offset,
 }
 
 impl Partition {
-    /// Reads for a fetch. With `park`, the fetch hangs here from now on and hears of the next progress; nothing can
-    /// happen between the reading and the parking. May wait for the disk.
+    /// Reads for a fetch, and may block on the disk. With `park`, the fetch is registered to be woken at the next progress, atomically
+    /// with the read.
     pub fn read(self: &Arc<Self>, request: &ReadRequest, park: Option<&Arc<ParkedFetch>>) -> PartitionRead {
         self.read_in(ReadMode::MayWait, request, park).expect("only a read that must not wait is not cached")
     }
 
-    /// The same in a mode.
+    /// As [`Partition::read`], with the given [`ReadMode`].
     ///
     /// # Errors
-    /// [`NotCached`] with [`ReadMode::CachedOnly`]: the read has to be made again where waiting holds nobody up. The fetch
-    /// may be parked already.
+    /// [`NotCached`] with [`ReadMode::CachedOnly`]: retry on a thread that may block. The fetch may already be parked.
     pub fn read_in(
         self: &Arc<Self>,
         mode: ReadMode,
@@ -154,8 +153,8 @@ impl Partition {
         Ok(PartitionRead::error(ErrorCode::KafkaStorageError))
     }
 
-    /// `None` when the segment was replaced, or has left the log, since the read was planned, and after it was `inspected` for damage,
-    /// which happens once per read.
+    /// One attempt at a read. `None` means retry: the segment was replaced or removed since the read was planned, or it was just
+    /// `inspected` for damage, which happens once per read.
     fn try_read(
         self: &Arc<Self>,
         mode: ReadMode,
@@ -190,11 +189,11 @@ impl Partition {
             }
             (planned.0, planned.1, state.cuts)
         };
-        // Where nothing may be given there is nothing to look for.
+        // Skip the lookup if the request allows no bytes.
         let Some(plan) = plan.filter(|_| request.max_bytes > 0 || request.min_one_batch) else {
             return Ok(Some(read));
         };
-        // Indexes and headers of batches are looked at without the lock: an append does not wait for a reader's disk.
+        // Read indexes and batch headers without the lock, so that appends do not wait for a reader's disk I/O.
         let found = plan.resolve(request.max_bytes, request.min_one_batch, mode).and_then(|found| {
             if let (Some(slice), FetchBound::LastStable) = (&found.slice, request.bound) {
                 read.aborted = self.aborted_in(&plan, slice, mode)?;
@@ -208,11 +207,11 @@ impl Partition {
             }
             Err(error) if mode == ReadMode::CachedOnly && error.is_not_cached() => return Err(NotCached),
             Err(LogError::Replaced(_)) => None,
-            // It was moved since the read was planned.
+            // The partition moved to another log directory after the read was planned.
             Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => None,
-            // What it was to read has been cut off.
+            // The log was truncated after the read was planned.
             Err(_) if self.state().cuts != cuts => None,
-            // The segment has left the log since the read was planned, and its file its name.
+            // The segment was deleted, and its file renamed, after the read was planned.
             Err(_) if self.state().log.log_start_offset() > request.from => {
                 Some(PartitionRead::error(ErrorCode::OffsetOutOfRange))
             }
@@ -222,7 +221,7 @@ impl Partition {
         })
     }
 
-    /// The aborted transactions of what a read has found.
+    /// The aborted transactions that overlap a slice.
     fn aborted_in(
         &self,
         plan: &ReadPlan,
@@ -235,24 +234,24 @@ impl Partition {
         if mode == ReadMode::CachedOnly {
             return Err(LogError::not_cached(&self.name.to_string()));
         }
-        // An index is missing, as in most folders of the reference. To build it a whole segment is read, for which no append
-        // shall wait.
+        // A transaction index is missing, as in most logs written by Apache Kafka. Rebuilding it reads a whole segment, which must not
+        // block appends.
         let sealed = self.state().log.sealed();
         sealed.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
         let aborted = self.state().log.aborted_transactions(slice.base_offset, slice.end_offset_bound)?;
-        // Of a segment that was compacted meanwhile the log knows less than belongs to the old one.
+        // If the segment was compacted meanwhile, the log may lack aborted transactions of the old slice.
         if plan.is_outdated(slice) { Err(LogError::Replaced(self.name.to_string())) } else { Ok(aborted) }
     }
 
-    /// Takes a fetch away that was answered.
+    /// Unregisters a parked fetch that has completed.
     pub fn unpark(&self, fetch: &Arc<ParkedFetch>) {
         self.state().waiters.unpark(fetch);
     }
 
-    /// Where the offsets stand.
+    /// The partition's current offsets.
     ///
     /// # Errors
-    /// Why the partition serves nobody, or an epoch that is not ours.
+    /// The partition is offline, this node is not its leader, or the leader epoch does not match.
     pub fn offsets(&self, client_epoch: LeaderEpoch) -> Result<Offsets, ErrorCode> {
         let state = self.state();
         let epoch_start = state.check_epoch(self, client_epoch)?;
@@ -265,14 +264,13 @@ impl Partition {
         })
     }
 
-    /// Whether records are committed as soon as they are held here: no other node has a replica.
+    /// Whether this is the only replica, so that commits do not depend on other nodes.
     #[must_use]
     pub fn is_alone(&self) -> bool {
         self.state().decides_alone()
     }
 
-    /// A ticket for the moment when everything appended so far is committed; none if it is, and none where that is for another node to
-    /// say.
+    /// A receiver that signals when all records appended so far are committed. `None` if they already are, or on a follower.
     pub fn wait_for_end(self: &Arc<Self>) -> Option<oneshot::Receiver<Committed>> {
         let mut state = self.state();
         let end = state.log.log_end_offset();
@@ -286,7 +284,7 @@ impl Partition {
     /// The first record that is not older than `timestamp_ms`. May wait for the disk.
     ///
     /// # Errors
-    /// KAFKA_STORAGE_ERROR if the log cannot be read, or why the partition serves nobody.
+    /// KAFKA_STORAGE_ERROR if the log cannot be read. Also fails if the partition is offline or this node is not its leader.
     pub fn offset_for_timestamp(&self, timestamp_ms: i64) -> Result<Timed, ErrorCode> {
         self.search_times(|search| search.offset_for_timestamp(timestamp_ms))
     }
@@ -299,7 +297,7 @@ impl Partition {
         self.search_times(TimeSearch::max_timestamp)
     }
 
-    /// Searches without the lock: an append does not wait for a reader's disk.
+    /// Searches without the lock, so that appends do not wait for a reader's disk I/O.
     fn search_times(
         &self,
         find: impl Fn(&TimeSearch) -> Result<Timed, LogError>,
@@ -314,7 +312,7 @@ impl Partition {
             };
             match find(&search).and_then(|found| self.verify_timed(found)) {
                 Ok(found) => return Ok(found),
-                // A segment was replaced, the log was moved, or its oldest records have left it: there is a new one to ask.
+                // Retry if a segment was replaced, the log was moved, or its oldest records were deleted.
                 Err(LogError::Replaced(_)) => {}
                 Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => {}
                 Err(_) if self.state().log.log_start_offset() > search.from() => {}
@@ -346,11 +344,10 @@ impl Partition {
         state.log.epoch_for_offset(offset).unwrap_or(LeaderEpoch::NONE)
     }
 
-    /// Where an epoch ended: the largest epoch not above the one asked for, and the offset behind its last record
-    /// (KIP-101, KIP-279).
+    /// The largest known epoch that is at most `epoch`, and its end offset (KIP-101, KIP-279).
     ///
     /// # Errors
-    /// Why the partition serves nobody, or an epoch that is not ours.
+    /// The partition is offline, this node is not its leader, or the leader epoch does not match.
     pub fn end_offset_for_epoch(
         &self,
         client_epoch: LeaderEpoch,
@@ -364,7 +361,7 @@ impl Partition {
     /// Bytes of the log's segments.
     ///
     /// # Errors
-    /// The disk's.
+    /// I/O errors.
     pub fn size_bytes(&self) -> Result<u64, LogError> {
         let state = self.state();
         let size = state.log.size_bytes()?;
@@ -374,10 +371,10 @@ impl Partition {
         Ok(size)
     }
 
-    /// Looks at what is known of the producers.
+    /// Calls `look` with the producer state, under the partition's lock.
     ///
     /// # Errors
-    /// Why the partition serves nobody.
+    /// The partition is offline.
     pub fn with_producers<T>(&self, look: impl FnOnce(&ProducerState) -> T) -> Result<T, ErrorCode> {
         let state = self.state();
         state.check_open(self)?;
@@ -387,7 +384,7 @@ impl Partition {
     fn read_failed(&self, error: &ReadError) -> ErrorCode {
         match error {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
-            // It was logged when it was found.
+            // The damage was already logged when it was found.
             ReadError::Log(LogError::Damaged(_)) => {
                 self.count_failed_fetch();
                 self.state().damage_error()
@@ -403,14 +400,14 @@ impl Partition {
         }
     }
 
-    /// A range that [`Partition::read`] gave could not be read.
+    /// Reports an I/O error from reading a range that [`Partition::read`] returned.
     pub fn range_failed(&self, source: io::Error) {
         self.read_failed(&ReadError::Log(LogError::Io { path: self.name.to_string(), source }));
     }
 }
 
 impl State {
-    /// Everything about a read but the look-up in the files.
+    /// Validates and plans a read, without the file lookup.
     fn plan(&self, request: &ReadRequest) -> Result<(PartitionRead, Option<ReadPlan>), ReadError> {
         let (high_watermark, log_start_offset) = (self.high_watermark, self.log.log_start_offset());
         let last_stable_offset = self.log.last_stable_offset(high_watermark);
@@ -423,7 +420,7 @@ impl State {
             high_watermark,
             last_stable_offset,
             log_start_offset,
-            // What waits for other replicas does not wait for a sync here, nor does what the leader has not called committed.
+            // False if the records wait only for followers or, on a follower, for the leader's high watermark.
             unsynced: self.log.log_end_offset() > high_watermark
                 && request.bound != FetchBound::LogEnd
                 && self.leader.is_none()
@@ -433,7 +430,7 @@ impl State {
         if request.last_fetched_epoch != LeaderEpoch::NONE {
             match self.log.end_offset_for_epoch(request.last_fetched_epoch) {
                 None => return Ok((PartitionRead::error(ErrorCode::OffsetOutOfRange), None)),
-                // What has left the log is gone, whether or not the histories part there.
+                // An offset below the log start offset is out of range, whether or not the logs diverge there.
                 Some(_) if request.from < log_start_offset => {
                     return Ok((PartitionRead::error(ErrorCode::OffsetOutOfRange), None));
                 }

@@ -31,7 +31,7 @@ pub enum Purpose {
 /// A fetch below the log end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refetch {
-    /// What the response is for.
+    /// The reason for the fetch.
     pub purpose: Purpose,
     /// The fetch offset.
     pub offset: Offset,
@@ -39,7 +39,7 @@ pub struct Refetch {
     pub log_start_offset: Offset,
 }
 
-/// What a follower has established in one leader epoch.
+/// A follower's progress in checking and repairing its log against the leader's, in one leader epoch.
 #[derive(Default)]
 pub(super) struct Reconciliation {
     /// `None` until the leader has responded without a divergence.
@@ -62,7 +62,7 @@ impl Reconciliation {
 }
 
 impl Partition {
-    /// What the follower does instead of fetching from its log end, if anything.
+    /// The follower's next step if it must not fetch from its log end.
     pub(super) fn refetch(&self, state: &State, epoch: LeaderEpoch) -> Option<Following> {
         let log_start_offset = state.log.log_start_offset();
         let below = |purpose, offset| Following::Below(Refetch { purpose, offset, log_start_offset });
@@ -84,7 +84,8 @@ impl Partition {
         }
     }
 
-    /// Judges the log by a response without divergence to a fetch from `from`. Returns whether records may be appended.
+    /// Checks whether the log is a prefix of the leader's, using a response without divergence to a fetch at `from`. Returns whether
+    /// records may be appended.
     ///
     /// # Errors
     /// See [`FollowError`].

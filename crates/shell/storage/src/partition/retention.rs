@@ -1,4 +1,4 @@
-//! What leaves a log at its beginning: by age, by size, and because a client deleted it (`UnifiedLog.deleteOldSegments`,
+//! Deletion of a log's oldest records by time, by size and by DeleteRecords (`UnifiedLog.deleteOldSegments`,
 //! `Partition.deleteRecordsOnLeader`).
 
 use std::sync::Arc;
@@ -11,21 +11,21 @@ use headwater_log::{DeletableSegment, LogError, Reason, Removal, SetAside, SyncK
 use super::Partition;
 use crate::log_directory::LogDirectory;
 
-/// Segments that left a log: their files are renamed, and may be removed when readers had their time.
+/// Segments that were removed from a log. Their files are renamed, and are deleted after a delay for readers.
 pub struct Retired {
-    /// Where the files lie.
+    /// The log directory of the files.
     pub directory: Arc<LogDirectory>,
-    /// The files.
+    /// The files to delete.
     pub removal: Removal,
-    /// How long they stay (`file.delete.delay.ms`).
+    /// The delay before deletion (`file.delete.delay.ms`).
     pub delay: Duration,
 }
 
 impl Partition {
-    /// Lets the segments go that the topic's configuration does not keep. Runs on an I/O thread.
+    /// Removes the segments that breach the topic's retention settings. Runs on an I/O thread.
     ///
     /// # Errors
-    /// What the disk says; after it the segments that kept their names come back at the next start.
+    /// I/O errors. Segments that were not renamed are loaded again at the next startup.
     pub fn retain(&self, now_ms: i64) -> Result<Vec<Retired>, LogError> {
         let _reshaping = self.reshaping();
         let directory = self.directory();
@@ -57,7 +57,7 @@ impl Partition {
         let old = {
             let mut state = self.state();
             if !state.log.is_dirty(SyncKind::Checkpoint) {
-                // Looking at them has opened files of logs that rest.
+                // Close the files that the retention check has opened in an idle log.
                 state.log.close_idle()?;
             }
             state.log.take_old_set_aside(now_ms)
@@ -67,7 +67,7 @@ impl Partition {
                 Ok(()) => {
                     tracing::info!(dir = %directory.path, %file, bytes, "deleted a file that was set aside")
                 }
-                // It goes at the next start.
+                // The next startup deletes the file.
                 Err(error) => {
                     tracing::warn!(dir = %directory.path, %file, %error, "cannot delete a file that was set aside")
                 }
@@ -76,7 +76,7 @@ impl Partition {
         Ok(retired)
     }
 
-    /// One line for each segment that goes, with the limit that it broke.
+    /// Logs each deleted segment with the retention limit that it breached.
     fn say(&self, reason: Reason, deletable: &[DeletableSegment], left: u64) {
         let settings = self.settings.load();
         let (start, end) = {
@@ -106,12 +106,12 @@ impl Partition {
         }
     }
 
-    /// Lets the log begin at `offset`, or at the high watermark for −1, and gives that offset: followers hear of it
-    /// ([`Partition::wait_for_deletion`]). The files go with the next look at the retention.
+    /// Advances the log start offset to `offset` (−1 for the high watermark) and returns that offset. [`Partition::wait_for_deletion`]
+    /// waits for the followers. The next retention check deletes the files.
     ///
     /// # Errors
-    /// OFFSET_OUT_OF_RANGE behind the high watermark or for other negative offsets, POLICY_VIOLATION for topics that are
-    /// compacted only, or why the partition serves nobody.
+    /// OFFSET_OUT_OF_RANGE above the high watermark or for other negative offsets; POLICY_VIOLATION for compact-only topics. Also fails
+    /// if the partition is offline or this node is not its leader.
     pub fn delete_records(&self, offset: Offset) -> Result<Offset, ErrorCode> {
         let mut state = self.state();
         state.check_leads(self)?;

@@ -1,12 +1,12 @@
-//! What part this node has in a partition.
+//! This node's role in a partition.
 //!
 //! | Role | Entered | Appends and reads of clients |
 //! | --- | --- | --- |
 //! | `Leader` | the registration names this node as the leader, in a new epoch | served |
-//! | `Follower` | it names another node, or none; before the first registration too | NOT_LEADER_OR_FOLLOWER, but for consumers that read from the closest replica |
-//! | `Offline` | the topic was deleted, the replica taken away, the directory failed, or the node stops; for good | the reason |
+//! | `Follower` | it names another node, or none; also before the first registration | NOT_LEADER_OR_FOLLOWER, except for consumers that fetch from the closest replica |
+//! | `Offline` | permanently, when the topic is deleted, the replica is reassigned, the directory fails, or the node stops | the error code for that cause |
 //!
-//! The role lies under the partition's lock, so an append of an older epoch never lands behind the end of that epoch.
+//! The partition's lock protects the role, so an append of an older epoch is never written after that epoch's end offset.
 
 use std::sync::atomic::Ordering;
 
@@ -21,27 +21,27 @@ use super::{LeaderOffsets, Partition, State, Wakes};
 pub enum Role {
     /// Clients append and read here.
     Leader {
-        /// In which epoch.
+        /// The leader epoch.
         epoch: LeaderEpoch,
-        /// Where it begins: the log's end of then.
+        /// The log end offset at which the epoch began.
         epoch_start: Offset,
     },
     /// Another node leads, or none does.
     Follower {
-        /// In which epoch.
+        /// The leader epoch.
         epoch: LeaderEpoch,
-        /// Who leads, or [`NodeId::NONE`].
+        /// The leader, or [`NodeId::NONE`].
         leader: NodeId,
     },
-    /// The log serves nobody.
+    /// The partition serves no requests.
     Offline {
-        /// What clients are told.
+        /// The error that clients receive.
         why: ErrorCode,
     },
 }
 
 impl Role {
-    /// Before the metadata has said anything.
+    /// The role before the first metadata update.
     pub(super) const UNREGISTERED: Role = Role::Follower { epoch: LeaderEpoch::NONE, leader: NodeId::NONE };
 }
 
@@ -52,18 +52,18 @@ impl Partition {
         self.state().role
     }
 
-    /// Takes the role that the metadata gives `node`, which is this one. A leader in a new epoch begins at the log's end, also
-    /// as long as the epoch has no records: consumers ask where the one before it ended.
+    /// Assumes the role that the metadata gives `node`, the local node. A new leader epoch is recorded at the log end even before it
+    /// has records, because consumers request the end offset of the previous epoch.
     pub fn follow_registration(&self, node: NodeId, registration: &Registration) -> Wakes {
         let epoch = registration.leader_epoch;
         let leads = registration.leader == node;
         let (settings, now_ms) = (self.settings.load(), self.directory().committer.now().as_millis() as i64);
-        // Only who is to lead needs the log at once.
+        // Only a leader must wait for a running truncation, because it needs the log immediately.
         let _whole = leads.then(|| lock(&self.cutting));
         let mut state = self.state();
         self.leader_epoch.store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
         match state.role {
-            // The partition has changed, and its leadership has not.
+            // The partition's registration has changed, but not its leader or leader epoch.
             Role::Leader { epoch: known, .. } if leads && known == epoch => {
                 state.lead_replicas(node, registration, &settings, now_ms);
                 let held = self.held_end(&state);
@@ -80,7 +80,7 @@ impl Partition {
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
                 state.lead_replicas(node, registration, &settings, now_ms);
-                // Who waits for a commit waits on: the records are there.
+                // Commit waiters keep waiting, because their records are still in the log.
                 let _ = state.assume(Role::Leader { epoch, epoch_start });
                 let held = self.held_end(&state);
                 state.advance_to(held)
@@ -100,7 +100,7 @@ impl Partition {
         }
     }
 
-    /// Up to where the log is held as acks=all promises.
+    /// The offset below which the local log meets the durability of acks=all.
     fn held_end(&self, state: &State) -> Offset {
         if self.settings.load().acks_on_disk() {
             state.log.durable_offset()
@@ -109,20 +109,20 @@ impl Partition {
         }
     }
 
-    /// Serves nobody from now on: those who wait, and those who come, are told `why`.
+    /// Takes the partition offline. Current waiters and later requests fail with `why`.
     pub fn close(&self, why: ErrorCode) -> Wakes {
         self.state().assume(Role::Offline { why })
     }
 }
 
 impl State {
-    /// Changes the role; the only place where leading begins or ends. Gives those who waited for what the old role promised.
+    /// Changes the role; the only place where leadership begins or ends. Returns the waiters that the change has failed.
     fn assume(&mut self, role: Role) -> Wakes {
         if !self.is_offline() {
             self.role = role;
         }
         match self.role {
-            // Who waits for a commit waits on: the records are there.
+            // Commit waiters keep waiting, because their records are still in the log.
             Role::Leader { .. } => Wakes::default(),
             Role::Follower { .. } => self.waiters.failed(ErrorCode::NotLeaderOrFollower),
             Role::Offline { why } => self.waiters.failed(why),
@@ -133,7 +133,7 @@ impl State {
         matches!(self.role, Role::Offline { .. })
     }
 
-    /// Why the log cannot be used, if it cannot. A directory that went offline serves nobody from that moment on.
+    /// Fails if the partition or its log directory is offline.
     pub(super) fn check_open(&self, partition: &Partition) -> Result<(), ErrorCode> {
         match self.role {
             Role::Offline { why } => Err(why),
@@ -142,7 +142,7 @@ impl State {
         }
     }
 
-    /// The epoch in which clients are served, and where it began.
+    /// Returns the leader epoch and its start offset, or fails if this replica is not an online leader.
     pub(super) fn check_leads(&self, partition: &Partition) -> Result<(LeaderEpoch, Offset), ErrorCode> {
         self.check_open(partition)?;
         match self.role {
@@ -151,8 +151,8 @@ impl State {
         }
     }
 
-    /// The same for a client that says in which epoch it believes (KIP-320): FENCED_LEADER_EPOCH for an older one,
-    /// UNKNOWN_LEADER_EPOCH for a newer one.
+    /// Checks leadership and the client's current leader epoch (KIP-320): FENCED_LEADER_EPOCH for an older one, UNKNOWN_LEADER_EPOCH
+    /// for a newer one.
     pub(super) fn check_epoch(
         &self,
         partition: &Partition,
@@ -163,7 +163,7 @@ impl State {
         Ok(epoch_start)
     }
 
-    /// The same for a consumer that may read from a follower too.
+    /// Checks the role and the leader epoch for a consumer that may also fetch from a follower.
     pub(super) fn check_reads(&self, partition: &Partition, client: LeaderEpoch) -> Result<(), ErrorCode> {
         match self.role {
             Role::Follower { epoch, .. } if epoch != LeaderEpoch::NONE && !self.is_being_cut() => {

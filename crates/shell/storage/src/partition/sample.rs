@@ -1,4 +1,4 @@
-//! What tests of partitions begin with, here and in the crates above.
+//! Partition fixtures for tests in this crate and in crates that depend on it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub fn directory(runtime: &Runtime, path: &str) -> Arc<LogDirectory> {
     LogDirectory::new(runtime, path.to_owned(), Uuid(7), Arc::new(MemDisk::new()), threads, None)
 }
 
-/// The settings of a topic with these of its own.
+/// The default topic settings with these overrides.
 #[must_use]
 pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
     let needed = [
@@ -59,7 +59,7 @@ pub fn log(directory: &LogDirectory, settings: &PartitionSettings) -> Log {
     log
 }
 
-/// The node of tests.
+/// The ID of the local node in tests.
 pub const NODE: NodeId = NodeId(1);
 
 /// A registration of a partition whose one replica is [`NODE`]'s.
@@ -80,12 +80,12 @@ pub fn registration(leader: NodeId, epoch: i32) -> Registration {
     }
 }
 
-/// Lets a partition lead in an epoch.
+/// Makes the local replica the leader in `epoch`.
 pub fn lead(partition: &super::Partition, epoch: i32) {
     partition.follow_registration(NODE, &registration(NODE, epoch)).wake();
 }
 
-/// Lets another node lead a partition.
+/// Makes another node the leader in `epoch`.
 pub fn resign(partition: &super::Partition, epoch: i32) {
     partition.follow_registration(NODE, &registration(NodeId(2), epoch)).wake();
 }

@@ -1,4 +1,4 @@
-//! What a partition takes from its topic's configuration.
+//! A partition's settings, derived from its topic's configuration.
 
 use headwater_base::config::{AcksAll, CompressionType, TimestampType, TopicConfigValues};
 use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition};
@@ -6,9 +6,9 @@ use headwater_log::LogConfig;
 use headwater_records::validate::{Rules, decompressed_limit};
 use headwater_records::{Codec, Compression};
 
-/// The most that a log writes ahead in zeros, where syncs are small.
+/// Maximum number of zero bytes that a log with small syncs writes ahead of its appends.
 const HEADROOM_BYTES: u32 = 1 << 20;
-/// The most that a log reserves ahead, where they are large.
+/// Maximum space that a log with large syncs reserves ahead of its appends.
 const RESERVE_BYTES: u32 = 32 << 20;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -19,11 +19,11 @@ pub struct PartitionSettings {
     pub producer_id_expiration_ms: i64,
     /// `replica.lag.time.max.ms` of the node.
     pub replica_lag_time_max_ms: i64,
-    /// A bug for the simulation to find.
+    /// A deliberate bug that the simulation must detect.
     pub planted: PlantedBug,
 }
 
-/// What a compaction goes by from its beginning to its end.
+/// The settings that must not change during a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CompactionTerms {
     compacted: bool,
@@ -34,7 +34,7 @@ pub struct CompactionTerms {
 }
 
 impl PartitionSettings {
-    /// What a compaction that begins now has to go by.
+    /// The settings for a new compaction.
     #[must_use]
     pub fn compaction_terms(&self) -> CompactionTerms {
         let topic = &self.topic;
@@ -59,13 +59,13 @@ impl PartitionSettings {
         self.topic.follower_throttled_replicas.has(partition, node)
     }
 
-    /// True if acks=all promises the disk.
+    /// Whether acks=all requires records to be synced to disk.
     #[must_use]
     pub fn acks_on_disk(&self) -> bool {
         self.topic.headwater_acks_all == AcksAll::Disk
     }
 
-    /// What a batch that comes now must be like.
+    /// The validation rules for a batch that is produced at `now_ms`.
     #[must_use]
     pub fn rules<'a>(&self, name: &'a TopicPartition, produce_version: i16, now_ms: i64) -> Rules<'a> {
         let topic = &self.topic;
@@ -86,14 +86,14 @@ impl PartitionSettings {
         }
     }
 
-    /// What the log takes from it.
+    /// The settings of the partition's log.
     #[must_use]
     pub fn log_config(&self) -> LogConfig {
         let topic = &self.topic;
-        // Without `delete` nothing goes by itself but what lies before the log's start.
+        // Without the `delete` cleanup policy, retention removes only segments below the log start offset.
         let unless_kept = |limit| if topic.cleanup_delete { limit } else { -1 };
         let segment_bytes = u32::try_from(topic.segment_bytes).unwrap_or(u32::MAX);
-        // What has to be compacted by a time must have left the active segment before.
+        // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`.
         let must_roll = topic.cleanup_compact && topic.max_compaction_lag_ms > 0;
         let most_ms = if must_roll { topic.max_compaction_lag_ms } else { i64::MAX };
         LogConfig {

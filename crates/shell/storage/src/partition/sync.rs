@@ -1,4 +1,4 @@
-//! What the committer does with a partition: sync what is dirty, then say so to whoever waits.
+//! Syncs a partition for the committer, and wakes its waiters.
 
 use std::sync::Arc;
 
@@ -12,12 +12,12 @@ use super::{Committed, Partition, State, Wakes};
 use crate::committer::{Committer, SyncState, SyncedLog, Urgency};
 
 impl SyncedLog for Partition {
-    /// The partition's lock is free while this waits for the disk. A sync that fails is not tried again: the kernel may have dropped the pages and would call the next
-    /// one a success, so the directory goes offline. One that does not come about, for lack of a descriptor, is.
+    /// Syncs without the partition's lock. A failed sync takes the directory offline and is not retried: the kernel may have dropped
+    /// the pages and would report success the next time. A sync that could not start for lack of a file descriptor is retried.
     fn sync(self: Arc<Self>, committer: &Arc<Committer>) {
         match &mut self.state().sync {
             waiting @ (SyncState::Lazy | SyncState::Queued) => *waiting = SyncState::Syncing,
-            // Already synced with another entry of the queue, or being so right now.
+            // Another queue entry has already synced this partition, or is syncing it now.
             SyncState::Clean | SyncState::Syncing | SyncState::SyncingMore { .. } => return,
         }
         let _syncing = self.syncing();
@@ -39,14 +39,14 @@ impl SyncedLog for Partition {
 }
 
 impl Partition {
-    /// What there is to sync. Nothing of a closed log: its folder may have another name by now, and nobody waits.
+    /// Plans a data sync. `None` for a closed log, which has no waiters and whose directory may have been renamed.
     fn plan_sync(&self) -> Option<Result<SyncPlan, LogError>> {
         let mut state = self.state();
         if state.is_offline() {
             state.sync = SyncState::Clean;
             return None;
         }
-        // What came while a checkpoint was under way is part of it.
+        // The plan also covers appends that arrived while this sync waited for a checkpoint.
         state.sync = SyncState::Syncing;
         Some(state.log.dirty(SyncKind::Data))
     }
@@ -56,7 +56,7 @@ impl Partition {
         run.map_err(|source| LogError::Io { path: self.name.to_string(), source })
     }
 
-    /// Syncs a little later what no file could be opened for. No sync has failed, so the next one is as good as the first.
+    /// Postpones a sync whose files could not be opened. No sync has failed, so a retry is safe.
     fn put_off(self: &Arc<Self>, error: &LogError, committer: &Arc<Committer>) {
         if let Some(unlogged) = self.directory().admit_line() {
             tracing::warn!(partition = %self.name, %error, unlogged, "a sync is delayed");
@@ -68,7 +68,7 @@ impl Partition {
         let mut state = self.state();
         let more = std::mem::replace(&mut state.sync, SyncState::Clean);
         if let Err(why) = state.check_open(self) {
-            // Another sync of this directory failed. What this one said may be the answer to nothing.
+            // Another sync in this log directory failed, so this one's success cannot be trusted.
             return state.waiters.failed(why);
         }
         state.log.mark_durable(plan);
@@ -87,11 +87,11 @@ impl Partition {
         }
     }
 
-    /// Makes everything durable that a start relies on, indexes and producer state too, so that the recovery point
-    /// moves to the end; false if it was there already. Runs on an I/O thread.
+    /// Syncs records, indexes and producer state, and advances the recovery point to the log end. Returns false if it was already
+    /// there. Runs on an I/O thread.
     ///
     /// # Errors
-    /// What the disk says; the directory is to be taken offline.
+    /// I/O errors. Unless the error is transient, the directory must be taken offline.
     pub fn checkpoint(&self) -> Result<bool, LogError> {
         let _syncing = self.syncing();
         let plan = {
@@ -100,7 +100,7 @@ impl Partition {
                 return Ok(false);
             }
             if !state.log.is_dirty(SyncKind::Checkpoint) {
-                // Whoever read it meanwhile left handles open; the next use opens what it needs.
+                // Close any files that readers have opened since; they are reopened on demand.
                 state.log.close_idle()?;
                 return Ok(false);
             }
@@ -108,7 +108,7 @@ impl Partition {
         };
         if let Err(error) = self.run(&plan) {
             if !error.is_passing() {
-                // At once: nobody may sync these files again.
+                // Go offline immediately, so that no other thread syncs these files again.
                 self.directory().fail(&format!("a sync failed: {error}"));
             }
             return Err(error);
@@ -120,8 +120,8 @@ impl Partition {
             }
             state.log.mark_durable(&plan);
             if !state.log.is_dirty(SyncKind::Checkpoint) {
-                // A log that rests holds no file descriptor. Only now: a handle that is closed over unsynced bytes may
-                // take the news of their loss with it.
+                // An idle log keeps no file descriptors. Close them only after the sync, because closing a file with unsynced data can
+                // lose its writeback error.
                 state.log.close_idle()?;
             }
             state.now_durable()
@@ -130,7 +130,7 @@ impl Partition {
         Ok(true)
     }
 
-    /// Syncs soon what was appended more than `flush.ms` ago.
+    /// Schedules a sync if a record has been unsynced for `flush.ms`.
     pub fn flush_if_old(self: &Arc<Self>, now_ms: i64) {
         let mut state = self.state();
         let limit = self.settings.load().topic.flush_ms;
@@ -140,9 +140,9 @@ impl Partition {
         }
     }
 
-    /// Gives the file handles back of a log whose records are all synced; the next use opens what it needs. Index entries
-    /// may be written, not synced, for this; their error, if there is one, is told to the next checkpoint's sync. Where
-    /// no handle is left to write them with they wait in memory, and nobody needs to hear of it.
+    /// Closes the files of a log whose records are all synced; they are reopened on demand. This may write index entries without a
+    /// sync; the next checkpoint's sync reports any error. If no descriptor is available, the entries stay buffered and no warning is
+    /// logged.
     pub fn rest(&self) {
         let state = self.state();
         if state.check_open(self).is_ok()
@@ -154,7 +154,7 @@ impl Partition {
         }
     }
 
-    /// Starts a sync and returns a ticket for it, unless the records below `end` are on disk or the log is closed.
+    /// Starts a sync and returns a receiver for its result, unless the records below `end` are on disk or the log is closed.
     pub(crate) fn wait_for_sync(self: &Arc<Self>, end: Offset) -> Option<oneshot::Receiver<Committed>> {
         let mut state = self.state();
         let log_end = state.log.log_end_offset();
@@ -165,7 +165,7 @@ impl Partition {
         Some(state.waiters.wait_for_flush(log_end))
     }
 
-    /// Asks for a sync at once, because somebody waits for what is appended already.
+    /// Makes a pending sync urgent, because a request now waits for its records.
     pub(super) fn hurry(self: &Arc<Self>, state: &mut State) {
         if state.sync != SyncState::Clean {
             state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Urgent);
@@ -174,7 +174,7 @@ impl Partition {
 }
 
 impl State {
-    /// What follows from a sync that was noted: committed records, and the ends of waits for it.
+    /// After a sync, advances the high watermark and collects the waiters to wake.
     fn now_durable(&mut self) -> Wakes {
         let durable = self.log.durable_offset();
         if durable == self.log.log_end_offset() {
@@ -185,7 +185,7 @@ impl State {
         wakes
     }
 
-    /// Whether no other node has a say in what is committed.
+    /// Whether commits are independent of other nodes, because this is the only replica.
     pub(super) fn decides_alone(&self) -> bool {
         self.leader.is_none() && self.leading.is_none()
     }

@@ -16,7 +16,7 @@ pub struct TopicPartitions {
     pub name: Arc<str>,
     /// The topic's id.
     pub id: Uuid,
-    /// By index; `None` for partitions of other nodes, and where a log could not be opened.
+    /// The partitions by index; `None` for those of other nodes, and for logs that could not be opened.
     pub partitions: Vec<Option<Arc<Partition>>>,
     /// Indexes of partitions of which only other nodes have replicas.
     pub elsewhere: BTreeSet<usize>,
@@ -49,7 +49,7 @@ impl TopicPartitions {
 struct Tables {
     by_name: BTreeMap<Arc<str>, Arc<TopicPartitions>>,
     by_id: BTreeMap<Uuid, Arc<TopicPartitions>>,
-    /// What was counted of partitions that are gone: sums over all topics do not go back.
+    /// The counters of removed partitions, kept so that the totals over all topics never decrease.
     gone: Counts,
 }
 
@@ -82,7 +82,7 @@ impl PartitionTable {
         self.topic(&name.topic)?.partitions.get(index)?.clone()
     }
 
-    /// Puts a topic in, in place of what was known of it.
+    /// Inserts or replaces a topic.
     pub fn put(&self, topic: TopicPartitions) {
         let topic = Arc::new(topic);
         let mut tables = self.tables.write().unwrap_or_else(PoisonError::into_inner);
@@ -90,7 +90,7 @@ impl PartitionTable {
         tables.by_id.insert(topic.id, topic);
     }
 
-    /// Takes a topic out.
+    /// Removes a topic.
     pub fn remove(&self, id: Uuid) -> Option<Arc<TopicPartitions>> {
         let mut tables = self.tables.write().unwrap_or_else(PoisonError::into_inner);
         let topic = tables.by_id.remove(&id)?;
@@ -102,7 +102,7 @@ impl PartitionTable {
         Some(topic)
     }
 
-    /// Takes a partition out that this node has no more, while its topic goes on.
+    /// Removes a partition that is no longer assigned to this node, and keeps its topic.
     pub fn take(&self, topic: Uuid, index: PartitionIndex) -> Option<Arc<Partition>> {
         let mut tables = self.tables.write().unwrap_or_else(PoisonError::into_inner);
         let slot = usize::try_from(index.0).ok()?;
@@ -119,7 +119,7 @@ impl PartitionTable {
         Some(taken)
     }
 
-    /// All topics, in the order of names, and what was counted of partitions that are gone.
+    /// All topics, sorted by name, and the counters of removed partitions.
     #[must_use]
     pub fn topics(&self) -> (Vec<Arc<TopicPartitions>>, Counts) {
         let tables = self.tables();

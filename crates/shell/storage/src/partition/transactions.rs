@@ -1,15 +1,14 @@
-//! Whether a batch may begin a transaction here.
+//! Transaction verification: decides whether a batch may begin a transaction in this partition.
 //!
-//! A transaction that its coordinator does not know of would never end, and `read_committed` consumers would stop in front of it. So the
-//! coordinator is asked before the first batch of a transaction is appended. The answer may be late: if the transaction's
-//! marker comes first, the batch would begin another one. A [`Verification`] begins before the question and ends with the
-//! next marker of the producer, and only with one that has not ended a batch may begin a transaction
-//! (`VerificationGuard`, KIP-890).
+//! A transaction that is unknown to its coordinator would never end, and would block `read_committed` consumers. The first batch of a
+//! transaction is therefore verified with the coordinator. If the transaction's marker arrives before the response, the batch would
+//! begin a hanging transaction. So a [`Verification`] starts before the request and is invalidated by the producer's next marker, and a
+//! batch needs a valid one to begin a transaction (`VerificationGuard`, KIP-890).
 //!
-//! The log accepts any sequence from a producer that it has no state for, so a second batch could overtake a first one that
-//! failed with a retriable error. Under transaction version 2 every transaction has its own epoch and must start at sequence 0
-//! (`ProducerAppendInfo.checkSequence`). Under earlier versions it must start at the lowest sequence that was verified. Unlike in the
-//! reference, that rule does not apply to a producer whose sequence is known: one long-delayed request would block all later ones.
+//! The log accepts any sequence from a producer that it has no state for, so a second batch could overtake a first one that failed with
+//! a retriable error. Under transaction version 2 every transaction has its own epoch and must start at sequence 0
+//! (`ProducerAppendInfo.checkSequence`). Under earlier versions it must start at the lowest sequence that was verified. Unlike in
+//! Apache Kafka, that rule does not apply to a producer whose sequence is known: one long-delayed request would block all later ones.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +21,7 @@ use super::{Partition, State};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Verification(u64);
 
-/// Verifications that are kept; the oldest of those that nobody used goes first.
+/// Maximum number of pending verifications. The oldest is evicted first.
 const MAX_KEPT: usize = 10_000;
 
 /// The verifications under way in a partition, by producer.
@@ -72,7 +71,8 @@ impl Verifications {
         verification
     }
 
-    /// These batches of another leader are in the log. They end what was begun while this node led.
+    /// Handles batches replicated from another leader. They invalidate the verifications that their producers started while this node
+    /// led.
     pub(super) fn replicated(&mut self, appended: &[u8]) {
         if self.by_producer.is_empty() {
             return;
@@ -84,15 +84,15 @@ impl Verifications {
         }
     }
 
-    /// The log skips batches, and any of them may have been a marker.
+    /// Invalidates all verifications when the log skips batches, because any of them may have been a marker.
     pub(super) fn end_all(&mut self) {
         self.by_producer.clear();
     }
 
-    /// A batch or a marker of the producer is in the log.
+    /// Ends a producer's verification after its batch or marker was appended.
     pub(super) fn written(&mut self, written: TransactionalBatch) {
         let entry = self.by_producer.get(&written.producer);
-        // In the second protocol a marker has the epoch of the transaction that comes next, which may be asked about already.
+        // Under transaction version 2, a marker has the epoch of the next transaction, whose verification may already have started.
         let is_of_the_one_before =
             |entry: &Entry| written.is_marker && entry.epoch_of_its_own && entry.epoch == written.epoch;
         if !entry.is_some_and(is_of_the_one_before) {
@@ -101,12 +101,12 @@ impl Verifications {
     }
 }
 
-/// What concerns transactions in the header of a batch.
+/// The transaction-related fields of a batch header.
 #[derive(Clone, Copy, Debug)]
 pub struct TransactionalBatch {
     /// The producer.
     pub producer: ProducerId,
-    /// Its epoch.
+    /// The producer epoch.
     pub epoch: ProducerEpoch,
     sequence: i32,
     is_marker: bool,
@@ -144,7 +144,7 @@ impl State {
         entry.is_some_and(|entry| entry.epoch == batch.epoch && !entry.batches().is_empty())
     }
 
-    /// Whether a batch goes on with an open transaction, or may begin one.
+    /// Checks that a batch continues an open transaction, or is verified to begin one.
     pub(super) fn check_transaction(
         &self,
         batch: TransactionalBatch,
@@ -165,9 +165,9 @@ impl State {
 }
 
 impl Partition {
-    /// Has to be called before the coordinator is asked whether this partition belongs to the transaction of a batch. `None` if
-    /// the transaction is open here: then there is nothing to ask. Each transaction has an `epoch_of_its_own` if the client
-    /// speaks the second protocol.
+    /// Starts a verification. Call it before sending the verification request to the coordinator. Returns `None` if the transaction is
+    /// already open here and needs none. `epoch_of_its_own` is true under transaction version 2, where each transaction has its own
+    /// epoch.
     #[must_use]
     pub fn start_verification(
         &self,

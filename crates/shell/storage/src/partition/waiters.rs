@@ -1,6 +1,6 @@
-//! Who waits for a partition's progress: producers for an offset, consumers for anything new.
+//! The requests that wait for a partition's progress: producers for an offset, and fetches for new records.
 //!
-//! Waiters are woken after the partition's lock is released; [`Wakes`] carries them out of it.
+//! Waiters are collected in [`Wakes`] under the partition's lock, and woken after it is released.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,25 +9,26 @@ use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_runtime::sync::{Notify, oneshot};
 
-/// What a producer that waits for its offset hears.
+/// The result of waiting for a commit.
 pub type Committed = Result<(), ErrorCode>;
 
-/// A consumer's parked fetch; it hangs on every partition that it asks for.
+/// A fetch that waits for records. It is registered with every partition that it requests.
 #[derive(Debug, Default)]
 pub struct ParkedFetch {
     /// Notified at each progress of one of the partitions.
     pub progress: Notify,
-    /// It is a replica's: for that an append is progress.
+    /// Whether the fetch is from a follower, for which an uncommitted append also counts as progress.
     pub of_replica: bool,
 }
 
-/// Who waits for a commit.
+/// The kind of caller that waits for a commit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Waiter {
-    /// A client's producer. It is told when too few replicas are left in sync.
+    /// A client's producer. Its wait fails if the ISR falls below `min.insync.replicas`.
     #[default]
     Producer,
-    /// A coordinator or a reader. It waits on: a coordinator has applied its records, and they are committed when replicas return.
+    /// A coordinator or a reader, which keeps waiting under min ISR: a coordinator has already applied its records, and they are
+    /// committed when replicas return.
     Patient,
 }
 
@@ -41,13 +42,13 @@ struct Commit {
 /// The waiters of one partition.
 #[derive(Debug, Default)]
 pub struct Waiters {
-    /// In the order of their offsets, because appends come in that order.
+    /// Waiters for a commit, in offset order.
     producers: VecDeque<Commit>,
-    /// Those who wait for a sync, in the order of their offsets.
+    /// Waiters for a sync, in offset order.
     flushes: VecDeque<(Offset, oneshot::Sender<Committed>)>,
-    /// The same for those who go on to wait for the commit.
+    /// Waiters for a sync and then a commit, in offset order.
     flushes_before_commits: VecDeque<Commit>,
-    /// Those who wait until all replicas have deleted what lies before an offset.
+    /// DeleteRecords waiters, each with the offset that the low watermark must reach.
     deletions: Vec<(Offset, oneshot::Sender<Committed>)>,
     fetches: Vec<Arc<ParkedFetch>>,
 }
@@ -61,10 +62,10 @@ pub struct Wakes {
 }
 
 impl Wakes {
-    /// Wakes them all.
+    /// Wakes all collected waiters.
     pub fn wake(self) {
         for (sender, result) in self.producers {
-            // Whoever gave up waiting needs no answer.
+            // The waiter may have given up.
             let _ = sender.send(result);
         }
         for fetch in self.fetches {
@@ -88,7 +89,7 @@ impl Waiters {
     }
 
     fn add_producer(&mut self, commit: Commit) {
-        // Only a wait for an older end, as that of a duplicate, is not the last.
+        // This is the end of the queue, except when waiting for an older offset, such as that of a duplicate batch.
         let at = self.producers.partition_point(|other| other.end <= commit.end);
         self.producers.insert(at, commit);
     }
@@ -107,7 +108,7 @@ impl Waiters {
         receiver
     }
 
-    /// Adds those whose wait ends with this sync.
+    /// Adds the waiters that this sync completes to `wakes`.
     pub fn flushed(&mut self, durable: Offset, high_watermark: Offset, wakes: &mut Wakes) {
         let reached = self.flushes_before_commits.partition_point(|commit| commit.end <= durable);
         let synced: Vec<_> = self.flushes_before_commits.drain(..reached).collect();
@@ -130,44 +131,44 @@ impl Waiters {
         receiver
     }
 
-    /// True if somebody waits for a deletion.
+    /// Whether a DeleteRecords request is waiting.
     #[must_use]
     pub fn has_deletions(&self) -> bool {
         !self.deletions.is_empty()
     }
 
-    /// Adds those whose deletion is made everywhere, and takes those out who have stopped waiting.
+    /// Adds the DeleteRecords waiters that `low_watermark` completes to `wakes`, and drops cancelled ones.
     pub fn deleted(&mut self, low_watermark: Offset, wakes: &mut Wakes) {
         self.deletions.retain(|(_, sender)| !sender.is_closed());
         let reached = self.deletions.extract_if(.., |(start, _)| *start <= low_watermark);
         wakes.producers.extend(reached.map(|(_, sender)| (sender, Ok(()))));
     }
 
-    /// Hangs a fetch here until the next progress or [`Waiters::unpark`].
+    /// Registers a fetch until the next progress or [`Waiters::unpark`].
     pub fn park(&mut self, fetch: &Arc<ParkedFetch>) {
         if !self.fetches.iter().any(|parked| Arc::ptr_eq(parked, fetch)) {
             self.fetches.push(Arc::clone(fetch));
         }
     }
 
-    /// Takes a fetch away that was answered.
+    /// Unregisters a fetch that has completed.
     pub fn unpark(&mut self, fetch: &Arc<ParkedFetch>) {
         self.fetches.retain(|parked| !Arc::ptr_eq(parked, fetch));
     }
 
-    /// Adds the replicas that wait for what was appended.
+    /// Adds the parked follower fetches to `wakes` after an append.
     pub fn appended(&mut self, wakes: &mut Wakes) {
         wakes.fetches.extend(self.fetches.extract_if(.., |fetch| fetch.of_replica));
     }
 
-    /// Takes those out whose wait ends at this high watermark.
+    /// Removes and returns the waiters that this high watermark completes.
     pub fn advanced(&mut self, high_watermark: Offset) -> Wakes {
         let reached = self.producers.partition_point(|commit| commit.end <= high_watermark);
         let producers = self.producers.drain(..reached).map(|commit| (commit.sender, Ok(()))).collect();
         Wakes { producers, fetches: std::mem::take(&mut self.fetches) }
     }
 
-    /// Adds the producers of clients, because the high watermark stands still.
+    /// Fails the waiting client producers, because the high watermark cannot advance under min ISR.
     pub fn too_few_in_sync(&mut self, wakes: &mut Wakes) {
         for commit in std::mem::take(&mut self.producers) {
             match commit.waiter {
@@ -179,7 +180,7 @@ impl Waiters {
         }
     }
 
-    /// Takes everybody out, because the partition cannot serve any more.
+    /// Removes and fails all waiters, because the partition can no longer serve them.
     pub fn failed(&mut self, why: ErrorCode) -> Wakes {
         let commits = self.producers.drain(..).chain(self.flushes_before_commits.drain(..));
         let others = self.flushes.drain(..).chain(self.deletions.drain(..));

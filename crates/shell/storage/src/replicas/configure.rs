@@ -1,4 +1,4 @@
-//! Lets partitions follow the configuration of their topics.
+//! Applies topic configuration changes to partitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use super::Replicas;
 use crate::partition::PartitionSettings;
 
 impl Replicas {
-    /// Takes over changed settings. A compaction that they end has ended when this is over.
+    /// Applies changed settings, and waits until any compaction that they abort has stopped.
     pub(super) async fn configure_topics(&self, image: &Image, changes: &Changes, all: bool) {
         let named = changes.configs.iter().filter(|resource| resource.kind == ResourceType::TOPIC);
         let mut names: BTreeSet<Arc<str>> = named.map(|resource| Arc::clone(&resource.name)).collect();

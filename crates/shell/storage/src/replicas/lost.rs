@@ -1,4 +1,4 @@
-//! Finds out at a start which replicas have lost records, and whether the broker has all that it has acknowledged.
+//! Finds out at startup which replicas have lost records, and whether the broker has all that it has acknowledged.
 //!
 //! | Found | The replica has lost records |
 //! |---|---|
@@ -26,22 +26,22 @@ use super::rollback::{Run, is_rolled_back};
 use crate::Storage;
 use crate::incarnation_mark::IncarnationMark;
 
-/// What the start has found.
+/// The data losses that were detected at startup.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
     /// Replicas that have lost records which other brokers may have, until the controller knows.
     unreported: BTreeSet<TopicIdPartition>,
-    /// Any replica has lost records, also the only one of a partition.
+    /// Whether any replica has lost records, even one that is its partition's only replica.
     found_any: bool,
     /// All replicas of the previous process have been checked. Those that come later are new.
     is_complete: bool,
     /// The ids of the directories that were rolled back; `None` before the first metadata.
     rolled_back: Option<BTreeSet<Uuid>>,
-    /// The number of this process.
+    /// This process's run number; see `rollback.rs`.
     run: Run,
 }
 
-/// What a broker tells the controller about its logs when it registers.
+/// The state of a broker's logs, which it reports to the controller at registration.
 #[derive(Debug)]
 pub struct LogEvidence {
     /// The id with which the process must register.
@@ -53,7 +53,7 @@ pub struct LogEvidence {
 }
 
 impl Storage {
-    /// Ends the checks of the start. `image` is the metadata by which the logs were opened, and `random` makes the incarnation id
+    /// Completes the startup checks. `image` is the metadata with which the logs were opened, and `random` makes the incarnation ID
     /// unique.
     pub async fn prepare_registration(self: &Arc<Self>, image: &Image, random: Uuid) -> LogEvidence {
         let incarnation = self.begin_run(image).await.incarnation(random);
@@ -97,7 +97,7 @@ impl Storage {
         lock(&self.losses).rolled_back.as_ref().is_some_and(|ids| ids.contains(&directory))
     }
 
-    /// Chooses the number of this process, and stores it in the directories that are up to date.
+    /// Chooses this process's run number, and stores it in the directories that are up to date.
     async fn begin_run(&self, image: &Image) -> Run {
         let registration = image.cluster.broker(self.config().node_id);
         let registered = registration.and_then(|it| Run::of_incarnation(it.incarnation_id));
@@ -121,7 +121,7 @@ impl Storage {
         }
     }
 
-    /// The metadata shows the losses of [`LogEvidence::lost`].
+    /// Records that the metadata now includes the losses in [`LogEvidence::lost`].
     pub fn losses_reported(&self) {
         lock(&self.losses).unreported.clear();
     }
@@ -153,7 +153,7 @@ impl Storage {
         lock(&self.losses).unreported.contains(&id)
     }
 
-    /// Whether a replica that the metadata assigns to this directory has no folder, and may have had one.
+    /// Whether a replica that the metadata assigns to this log directory has no partition directory, but may have had one.
     pub(super) fn is_missing(&self, name: &TopicPartition, assigned: Uuid) -> bool {
         let folder = name.to_string();
         if self.data.all().any(|directory| directory.disk.exists(&folder).unwrap_or(false)) {
@@ -193,10 +193,10 @@ impl Storage {
     }
 }
 
-/// What a replica has lost.
+/// The kind of data that a replica has lost.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Loss {
-    /// Everything.
+    /// The whole partition directory.
     Directory,
     /// Records in the middle of its log.
     Corrupt,

@@ -1,16 +1,16 @@
-//! This node's replicas follow the metadata.
+//! Applies metadata changes to this node's replicas.
 //!
 //! ```text
-//! remove.rs     topics that were deleted, and replicas that were taken away
+//! remove.rs     topics that were deleted, and replicas that were reassigned
 //! open.rs       logs of replicas that are new here
 //! lost.rs       which replicas have lost records since the previous process
 //! rollback.rs   which log directories were restored from an old copy
-//! roles.rs      who leads, and since when
+//! roles.rs      leader and follower roles
 //! configure.rs  settings
 //! ```
 //!
-//! A replica that was never written to is a folder without files. A removed one loses its name at once (the folder is
-//! renamed) and its files after `file.delete.delay.ms`.
+//! A replica that was never written to is an empty directory. A removed replica's directory is renamed immediately, and deleted after
+//! `file.delete.delay.ms`.
 
 mod configure;
 mod lost;
@@ -42,8 +42,7 @@ impl Replicas {
         Self { storage, was_registered: false }
     }
 
-    /// Follows a change of the metadata. `configured`: the node's own configuration, from which topics inherit, has changed
-    /// with it.
+    /// Applies a metadata change. `configured` means that the node's own configuration, from which topics inherit, has changed too.
     pub async fn changed(&mut self, loaded: &Loaded, configured: bool) {
         let Loaded { base, image, changes } = loaded;
         self.storage.detect_rollbacks(image);

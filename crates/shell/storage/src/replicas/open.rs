@@ -16,7 +16,7 @@ use crate::folders;
 use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, PartitionSettings};
 
-/// Logs that are opened one after the other before the work is dealt to several threads.
+/// Up to this many logs are opened sequentially; more are spread over several threads.
 const OPEN_INLINE: usize = 16;
 
 /// A log that is to be opened.
@@ -27,7 +27,7 @@ struct Opening {
     known: RecoveryHints,
     settings: PartitionSettings,
     is_replicated: bool,
-    /// Another replica leads, and none that is elected in order can be this one before it has caught up.
+    /// Whether the log may be discarded: another replica leads, and this one cannot be elected cleanly until it has caught up.
     is_replaceable: bool,
     /// The log is compared with its checkpoints (`lost.rs`).
     is_checked: bool,
@@ -95,7 +95,7 @@ impl Replicas {
                 if directory.id != assigned && !is_reported_lost && !is_reserved(directory.id) {
                     self.storage.data.place_differs(Placed { partition: id, directory: directory.id });
                 }
-                // Before its registration the node may not know yet what the process before it has become.
+                // Before it has registered, the node's metadata may not show the latest role of its previous process.
                 let is_replaceable = is_registered && is_replaceable(state, node);
                 openings.push(Opening {
                     name,
@@ -138,7 +138,7 @@ impl Replicas {
     }
 }
 
-/// Whether the partition has a leader, and no promise rests on this node's replica.
+/// Whether the partition has a leader, and this node's replica is in none of the ISR, ELR and last known ELR.
 pub(super) fn is_replaceable(state: &Registration, node: NodeId) -> bool {
     let electable = [&state.isr, &state.eligible_leader_replicas, &state.last_known_elr];
     state.leader != NodeId::NONE && !electable.iter().any(|replicas| replicas.contains(&node))
@@ -173,7 +173,7 @@ fn open(storage: &Storage, opening: Opening, now_ms: i64) -> Option<(TopicIdPart
             directory.replica_went();
             let exists = |source: &std::io::Error| source.kind() == std::io::ErrorKind::AlreadyExists;
             if !known.has_folder && matches!(&error, LogError::Io { source, .. } if exists(source)) {
-                // A log that could not be opened before: the node has said so, and its folder stays as it is.
+                // The existing directory was already reported as an error, and stays unchanged.
                 return None;
             }
             tracing::error!(partition = %name, %error, "cannot open the log; the partition is offline");
@@ -185,15 +185,15 @@ fn open(storage: &Storage, opening: Opening, now_ms: i64) -> Option<(TopicIdPart
     }
 }
 
-/// The log that the folder has, or a new one where it has none that can be used.
+/// Opens the log in the partition's directory, or creates a new one if there is no usable log.
 fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, RecoveryReport), LogError> {
     let Opening { name, id, directory, known, settings, .. } = opening;
     let Opening { is_replicated, is_replaceable, .. } = *opening;
-    // A replica that kept what lies behind a lost write would fetch on from there, and never get what is missing.
+    // A replica that kept the records after a lost write would fetch from their end, and never fill the gap.
     let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
     let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
     let folder = name.to_string();
-    // A log that could not be opened left its folder as it was; a later leader epoch tries again.
+    // A log that could not be opened left its directory as it was; a later leader epoch tries again.
     let has_folder = known.has_folder || directory.disk.exists(&folder).unwrap_or(false);
     if has_folder && !known.has_folder {
         check_spelling(directory, &folder)?;
@@ -213,9 +213,9 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
     };
     if has_folder {
         match open_existing(opening, &context) {
-            // Of a topic of the same name whose deletion did not get as far as the disk.
+            // The directory belongs to a deleted topic of the same name, whose deletion did not reach the disk.
             Err(LogError::InconsistentTopicId { found, .. }) => replace_stray(found),
-            // They were never synced, and may be those of an earlier topic of this name (`LogManager.isStrayKraftReplica`).
+            // Records without a topic ID were never synced, and may be from an earlier topic (`LogManager.isStrayKraftReplica`).
             Ok((log, _)) if is_replicated && log.lacks_topic_id() && log.log_end_offset() > Offset::ZERO => {
                 drop(log);
                 if opening.is_checked && opening.checkpoint() > Offset::ZERO {
@@ -230,7 +230,7 @@ fn open_log(storage: &Storage, opening: &Opening, now_ms: i64) -> Result<(Log, R
                     create()
                 })
             }
-            // As leader it could serve nothing, and would keep the other replicas from being elected.
+            // Report the loss: as leader this replica could serve nothing, and would keep the others from being elected.
             Err(error @ LogError::Corrupt { .. }) if opening.is_checked && is_replicated => {
                 storage.note_loss(name, *id, is_replicated, Loss::Corrupt);
                 Err(error)
@@ -316,7 +316,7 @@ fn check_spelling(directory: &LogDirectory, folder: &str) -> Result<(), LogError
     Err(LogError::Io { path: folder.to_owned(), source: std::io::ErrorKind::AlreadyExists.into() })
 }
 
-/// Keeps a partition's folder under another name, which it gives.
+/// Renames a partition's directory to a stray name, and returns that name.
 fn set_aside(
     directory: &LogDirectory,
     name: &TopicPartition,

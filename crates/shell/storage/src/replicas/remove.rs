@@ -15,9 +15,9 @@ use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 
 impl Replicas {
-    /// Serves these partitions no more, at once, and takes their folders' names away before the next change of the metadata
-    /// is looked at: a topic of the same name, or a replica that comes back, finds nothing. The disk's part is done by a
-    /// thread of its own, because a topic may have thousands of folders.
+    /// Closes these partitions immediately, and renames their directories before the next metadata change is applied, so that a
+    /// recreated topic or a returning replica starts empty. The disk work runs on another thread, because a topic may have thousands of
+    /// directories.
     pub(super) async fn remove(&self, image: &Image, removed: &[LocalPartition]) {
         let is_deleted = |gone: &&LocalPartition| image.topics.by_id(gone.topic_id).is_none();
         let topics: BTreeSet<_> = removed.iter().filter(is_deleted).map(|gone| gone.topic_id).collect();
@@ -51,20 +51,20 @@ impl Replicas {
     }
 }
 
-/// What a deletion takes from a directory, of topics with one `file.delete.delay.ms`.
+/// The deleted partitions of one log directory that have the same `file.delete.delay.ms`.
 struct Taken {
     directory: Arc<LogDirectory>,
     names: BTreeSet<TopicPartition>,
-    /// The folders' new names.
+    /// The new names of the partition directories.
     renamed: Vec<String>,
     delay: Duration,
 }
 
-/// Renames the folders of deleted partitions and takes them out of the checkpoints.
+/// Renames the directories of deleted partitions and takes them out of the checkpoints.
 fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Taken> {
     let mut all: Vec<Taken> = Vec::new();
     for partition in partitions {
-        // Nobody renames anything there any more, nor writes a file by its name.
+        // Wait until no other thread renames or writes files by path in this partition's directory.
         let (_reshaping, _syncing) = (partition.reshaping(), partition.syncing());
         let directory = partition.directory();
         directory.replica_went();
@@ -87,7 +87,7 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Taken> 
     }
     for Taken { directory, names, .. } in all.iter().filter(|it| it.directory.failure().is_none()) {
         if let Err(error) = directory.checkpoints.forget(&*directory.disk, names) {
-            // A full disk: what the checkpoints still say goes before a partition of that name is created.
+            // On a full disk the stale entries stay, and are removed before a partition of that name is created.
             directory.checkpoint_failed(&error, "forgetting the checkpoints of a deleted topic");
         }
     }

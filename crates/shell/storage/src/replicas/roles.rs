@@ -1,4 +1,4 @@
-//! Gives each replica the role that the metadata says.
+//! Assigns each replica its role from the metadata.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::partition::Partition;
 use crate::partition::table::TopicPartitions;
 
 impl Replicas {
-    /// Takes over what was opened of a topic, and lets requests find what this node has of it.
+    /// Applies a topic's roles to its existing and newly opened partitions, and publishes them in the partition table.
     pub(super) fn follow(
         &self,
         topic: &TopicImage,
@@ -40,8 +40,8 @@ impl Replicas {
                         .place_differs(Placed { partition: id, directory: partition.directory().id });
                 }
                 if registration.leader == node && !is_registered && self.is_replicated(registration) {
-                    // The process before this one led. Followers may have records of that epoch which a power loss has taken here,
-                    // and nobody would see that others came in their place.
+                    // Do not lead in the previous process's epoch. Followers may have records of it that a power loss dropped here, and
+                    // new records at the same offsets and epoch would diverge undetected.
                     let without_leader =
                         Registration { leader: NodeId::NONE, ..Registration::clone(registration) };
                     partition.follow_registration(node, &without_leader).wake();
@@ -61,13 +61,13 @@ impl Replicas {
         });
     }
 
-    /// Whether a replica that was reported as lost can have its real directory again. Until another replica leads, `LOST` tells an
-    /// unclean election that this one is empty, and it is all that keeps Apache Kafka's controller from electing it cleanly.
+    /// Whether a replica that was reported as lost can have its real directory again. Until another replica leads, `LOST` marks this
+    /// one as empty for an unclean election, and is all that keeps Apache Kafka's controller from electing it cleanly.
     fn may_leave_lost_directory(&self, registration: &Registration) -> bool {
         let node = self.node_id();
         match registration.directory(node) {
             Some(directory::LOST) => is_replaceable(registration, node) || !self.is_replicated(registration),
-            // An unclean election has chosen it, and has left the directory to this broker.
+            // An unclean election has chosen this replica, and left the choice of directory to the broker.
             Some(directory::UNASSIGNED) => {
                 registration.leader == node
                     && registration.leader_recovery_state == LeaderRecoveryState::Recovering
@@ -76,12 +76,12 @@ impl Replicas {
         }
     }
 
-    /// Whether the image has the registration of this process. What it leads from then on, it leads in new epochs.
+    /// Whether the image has this process's registration. Any leadership from then on has a new leader epoch.
     pub(super) fn is_registered(&self, image: &Image) -> bool {
         image.cluster.broker(self.node_id()).is_some_and(|broker| broker.epoch == self.storage.broker_epoch())
     }
 
-    /// Whether other nodes say which records are committed, or may do so.
+    /// Whether the partition has replicas on other nodes, on which commits may depend.
     pub(super) fn is_replicated(&self, registration: &Registration) -> bool {
         *registration.replicas != [self.node_id()]
     }

@@ -21,7 +21,7 @@ const MAX_BYTES: u64 = 64;
 /// The first 32 bits of an incarnation id whose last 32 bits are a run number.
 const TAG: u128 = 0x4857_5255;
 
-/// The number of a broker's process.
+/// A run number, which increases with each start of the broker.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Run(u32);
 

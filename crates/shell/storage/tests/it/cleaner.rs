@@ -1,4 +1,4 @@
-//! Compaction and retention beside appends.
+//! Compaction and retention with concurrent appends.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use headwater_storage::housekeeping;
 use crate::support::with_node;
 
 #[test]
-fn compaction_keeps_the_last_value_of_each_key_beside_appends() {
+fn compaction_keeps_the_last_value_of_each_key_during_appends() {
     let keys = [("log.cleaner.backoff.ms", "100"), ("log.flush.offset.checkpoint.interval.ms", "500")];
     with_node(&keys, |mut node| async move {
         let configs = [
@@ -41,7 +41,7 @@ fn compaction_keeps_the_last_value_of_each_key_beside_appends() {
 }
 
 #[test]
-fn old_segments_go_beside_appends() {
+fn retention_deletes_old_segments_during_appends() {
     let keys = [("log.initial.task.delay.ms", "0"), ("log.retention.check.interval.ms", "200")];
     with_node(&keys, |mut node| async move {
         let partition =

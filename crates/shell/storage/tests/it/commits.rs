@@ -1,4 +1,4 @@
-//! When producers and consumers are told that records are committed, and what happens when a sync fails.
+//! When records are acknowledged to producers and become visible to consumers, and how a failed sync is handled.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,7 +9,7 @@ use headwater_storage::partition::{Acks, ParkedFetch, PendingAppend};
 use crate::support::{append, fetch, now, records, with_one};
 
 #[test]
-fn acks_all_is_answered_when_the_record_is_on_disk() {
+fn acks_all_is_acknowledged_when_the_record_is_on_disk() {
     with_one(&[], |one| async move {
         let append = one.append(Acks::All);
         assert!(!append.is_over());
@@ -27,7 +27,7 @@ fn acks_all_is_answered_when_the_record_is_on_disk() {
 }
 
 #[test]
-fn acks_1_is_answered_at_once_and_synced_soon() {
+fn acks_1_is_acknowledged_immediately_and_synced_soon() {
     with_one(&[], |one| async move {
         let committer = Arc::clone(&one.directory.committer);
         one.runtime.spawn_detached("lazy syncs", committer.run_lazy_timer(one.runtime.clone()));
@@ -52,7 +52,7 @@ fn a_fetch_that_waits_is_woken_by_the_commit() {
     with_one(&[], |one| async move {
         let parked = Arc::new(ParkedFetch::default());
         assert!(one.partition.read(&fetch(0), Some(&parked)).slice.is_none());
-        // The fetch waits for it, so it is synced at once, although its producer does not.
+        // The parked fetch makes the sync urgent, although the acks=1 producer does not wait for it.
         assert!(one.append(Acks::Leader).is_over());
         assert!(now(parked.progress.notified()).await.is_none());
         parked.progress.notified().await;
@@ -61,7 +61,7 @@ fn a_fetch_that_waits_is_woken_by_the_commit() {
 }
 
 #[test]
-fn all_who_wait_are_told_that_a_sync_failed() {
+fn a_failed_sync_fails_all_waiters() {
     with_one(&[], |one| async move {
         let deadline = one.runtime.now() + Duration::from_secs(5);
         one.append(Acks::All).committed(&one.runtime, deadline).await.expect("committed");

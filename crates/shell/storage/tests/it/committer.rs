@@ -25,7 +25,7 @@ fn run<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(Runtime, Arc<Comm
     let sim = Sim::new(3);
     let node = sim.add_node("node", 1);
     let runtime = sim.start(node, |_| async {});
-    // One thread: the order of the queues shows.
+    // With one thread, the order of the syncs is the order of the queues.
     let committer = Committer::new(runtime.clone(), runtime.io_pool("io", 1, 64).unwrap());
     sim.run_until(scenario(runtime, committer, Order::default()));
 }
@@ -50,7 +50,7 @@ fn small_requests_do_not_queue_behind_a_large_one() {
 }
 
 #[test]
-fn what_nobody_waits_for_is_synced_after_a_while_or_many_bytes() {
+fn lazy_appends_are_synced_after_a_delay_or_a_byte_limit() {
     run(|runtime, committer, order| async move {
         runtime.spawn_detached("lazy syncs", Arc::clone(&committer).run_lazy_timer(runtime.clone()));
         let synced = || order.lock().unwrap().len();
@@ -71,7 +71,7 @@ fn what_nobody_waits_for_is_synced_after_a_while_or_many_bytes() {
 }
 
 #[test]
-fn what_is_appended_during_a_sync_follows_with_the_greatest_urgency() {
+fn appends_during_a_sync_are_synced_next_with_their_highest_urgency() {
     run(|_, committer, order| async move {
         let log = log(0, &order);
         let state = committer.appended(&log, SyncState::Syncing, 1, Urgency::Lazy);

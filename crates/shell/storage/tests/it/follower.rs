@@ -1,4 +1,4 @@
-//! A replica that follows: what it appends, holds for committed, and cuts off.
+//! A follower's appends, high watermark and truncation.
 
 use std::sync::Arc;
 
@@ -30,7 +30,7 @@ pub fn follow(partition: &Partition, epoch: i32) {
     partition.follow_registration(sample::NODE, &registration(OTHER, epoch)).wake();
 }
 
-/// Batches of one record each, as a leader has them that wrote one in each of these epochs.
+/// Fetched single-record batches from offset `from`, one for each entry of `epochs`.
 pub fn fetched(from: i64, epochs: &[i32]) -> Vec<u8> {
     let one = |(offset, epoch): (i64, &i32)| {
         let options = BatchOptions {
@@ -75,7 +75,7 @@ async fn position(partition: &Arc<Partition>, epoch: i32) -> FollowerPosition {
 }
 
 #[test]
-fn it_fetches_on_when_what_came_is_on_disk() {
+fn a_follower_fetches_again_only_after_its_records_are_synced() {
     with_one(&[], |one| async move {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[2, 2]), said(1, 0)).expect("appended");
@@ -106,7 +106,7 @@ fn only_what_continues_the_log_in_this_epoch_is_appended() {
         assert!(matches!(gap, Err(FollowError::Outdated)), "{gap:?}");
         let mut damaged = records.clone();
         *damaged.last_mut().expect("bytes") ^= 1;
-        // The third batch is of an epoch that nobody asked in: it does not count, nor does its damage.
+        // The third batch has a newer epoch than the fetch, so it is ignored, and so is its corruption.
         append(&one, 2, 0, &damaged, said(0, 0)).expect("the others are appended");
         assert_eq!(position(&one.partition, 2).await.log_end_offset, Offset(2));
         let mut damaged = fetched(2, &[2]);
@@ -131,7 +131,7 @@ fn a_fetch_may_be_larger_than_a_segment() {
 }
 
 #[test]
-fn it_deletes_what_the_leader_has_deleted_as_far_as_it_is_committed() {
+fn the_log_start_offset_follows_the_leader_up_to_the_high_watermark() {
     with_one(&[], |one| async move {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[2; 5]), said(2, 4)).expect("appended");
@@ -143,7 +143,7 @@ fn it_deletes_what_the_leader_has_deleted_as_far_as_it_is_committed() {
 }
 
 #[test]
-fn what_is_cut_off_is_written_down_before_anything_else_is_appended() {
+fn a_truncation_is_checkpointed_before_the_next_append() {
     with_one(&[], |one| async move {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[1, 1, 2, 2]), said(4, 0)).expect("appended");
@@ -197,7 +197,7 @@ fn a_restart_takes_the_high_watermark_from_the_checkpoint_and_not_from_the_disk(
 }
 
 #[test]
-fn consumers_read_from_a_follower_what_its_leader_calls_committed() {
+fn consumers_read_from_a_follower_up_to_the_leaders_high_watermark() {
     with_one(&[], |one| async move {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[2, 2, 2]), said(2, 0)).expect("appended");
@@ -217,7 +217,7 @@ fn consumers_read_from_a_follower_what_its_leader_calls_committed() {
 }
 
 #[test]
-fn what_another_leader_appends_ends_a_verification_here() {
+fn a_replicated_batch_invalidates_a_pending_verification() {
     with_one(&[], |one| async move {
         let batch = |base_sequence| {
             let mut builder = BatchBuilder::new(BatchOptions {
@@ -236,7 +236,7 @@ fn what_another_leader_appends_ends_a_verification_here() {
         let old = verify(&batch(0));
         follow(&one.partition, 2);
         append(&one, 2, 0, &batch(0), said(0, 0)).expect("appended");
-        // The transaction is not open any more, as after its marker.
+        // The truncation closes the transaction, as its marker would.
         one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
@@ -250,7 +250,7 @@ fn what_another_leader_appends_ends_a_verification_here() {
     });
 }
 
-/// Its sender had given it up while the network was cut, and has written much since.
+/// The producer abandoned the late batch during a network partition, and has written more batches since.
 #[test]
 fn a_late_batch_does_not_bar_the_next_transaction() {
     with_one(&[], |one| async move {
@@ -311,7 +311,7 @@ fn under_transaction_version_2_a_producer_without_state_starts_at_sequence_0() {
 }
 
 #[test]
-fn a_compacted_log_keeps_the_batch_in_which_its_high_watermark_lies() {
+fn a_compacted_log_keeps_the_batch_that_contains_its_high_watermark() {
     with_one(&[("cleanup.policy", "compact")], |one| async move {
         follow(&one.partition, 2);
         let mut first =

@@ -1,4 +1,4 @@
-//! A leader with followers: what it holds for committed, and whom for in sync.
+//! The high watermark and ISR of a leader with followers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::support::{One, batch, fetch, now, with_one};
 
 const OTHERS: [NodeId; 2] = [NodeId(2), NodeId(3)];
 
-/// This node leads, with two others; `isr` are in sync.
+/// Makes this node the leader of a partition with three replicas and this ISR.
 fn lead(one: &One, partition_epoch: i32, isr: &[NodeId]) {
     let registration = Registration {
         replicas: [sample::NODE, OTHERS[0], OTHERS[1]].into(),
@@ -30,7 +30,7 @@ fn fetched(one: &One, node: NodeId, offset: i64) {
     fetched_from(one, node, 0, offset);
 }
 
-/// The follower's log begins at `start`.
+/// Records a fetch at `offset` by a follower whose log start offset is `start`.
 fn fetched_from(one: &One, node: NodeId, start: i64, offset: i64) {
     let now_ms = one.runtime.now().as_millis() as i64;
     one.partition
@@ -71,7 +71,7 @@ fn a_record_is_committed_when_all_in_sync_hold_it() {
 }
 
 #[test]
-fn a_replica_reads_what_is_not_committed_and_hears_of_appends() {
+fn a_follower_reads_uncommitted_records_and_is_woken_by_appends() {
     with_one(&[], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         let request = ReadRequest { bound: FetchBound::LogEnd, ..fetch(0) };
@@ -108,7 +108,7 @@ fn acks_all_needs_enough_replicas_in_sync() {
 }
 
 #[test]
-fn the_controller_is_asked_for_who_has_caught_up() {
+fn a_caught_up_follower_is_proposed_for_the_isr() {
     with_one(&[], |one| async move {
         lead(&one, 1, &[sample::NODE]);
         let brokers = BTreeMap::from([(sample::NODE, 5), (OTHERS[0], 7), (OTHERS[1], 7)]);
@@ -134,7 +134,7 @@ fn the_controller_is_asked_for_who_has_caught_up() {
 }
 
 #[test]
-fn a_producer_that_waits_while_the_isr_shrinks_is_told_and_a_coordinator_waits_on() {
+fn an_isr_shrink_fails_a_waiting_producer_but_not_a_coordinator() {
     with_one(&[("min.insync.replicas", "2")], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         let append = one.append(Acks::All);
@@ -154,7 +154,7 @@ fn a_producer_that_waits_while_the_isr_shrinks_is_told_and_a_coordinator_waits_o
 }
 
 #[test]
-fn a_leader_that_drains_acknowledges_nothing_alone() {
+fn a_draining_leader_rejects_acks_1() {
     with_one(&[("min.insync.replicas", "3")], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         one.append(Acks::Leader).made().await.expect("appended");
@@ -171,7 +171,7 @@ fn a_leader_that_drains_acknowledges_nothing_alone() {
 }
 
 #[test]
-fn records_are_deleted_when_all_replicas_at_work_have_deleted_them() {
+fn delete_records_completes_when_all_live_replicas_have_deleted() {
     with_one(&[], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0], OTHERS[1]]);
         for _ in 0..3 {
@@ -196,7 +196,7 @@ fn records_are_deleted_when_all_replicas_at_work_have_deleted_them() {
     });
 }
 
-/// Its read has waited for a cold disk meanwhile.
+/// The leader epoch can change while a fetch waits for a disk read.
 #[test]
 fn a_fetch_of_an_earlier_epoch_commits_nothing() {
     with_one(&[], |one| async move {
@@ -209,7 +209,7 @@ fn a_fetch_of_an_earlier_epoch_commits_nothing() {
 }
 
 #[test]
-fn flush_messages_changes_nothing_about_who_waits_for_followers() {
+fn flush_messages_does_not_change_which_acks_wait_for_followers() {
     for mode in ["disk", "memory"] {
         with_one(&[("headwater.acks.all", mode), ("flush.messages", "1")], |one| async move {
             lead(&one, 1, &[sample::NODE, OTHERS[0]]);
@@ -238,7 +238,7 @@ fn a_replica_that_was_about_to_join_and_is_gone_holds_nothing_back() {
 }
 
 #[test]
-fn followers_hurry_no_sync_and_no_consumer_waits_for_them_as_for_one() {
+fn follower_fetches_trigger_no_sync_and_unreplicated_records_are_not_unsynced() {
     with_one(&[], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         let replica = Arc::new(ParkedFetch { of_replica: true, ..ParkedFetch::default() });
@@ -254,7 +254,7 @@ fn followers_hurry_no_sync_and_no_consumer_waits_for_them_as_for_one() {
 }
 
 #[test]
-fn a_follower_whose_last_epoch_is_newer_than_all_records_here_is_told_where_the_logs_part() {
+fn a_follower_with_an_epoch_newer_than_all_local_records_gets_a_diverging_epoch() {
     with_one(&[], |one| async move {
         one.append(Acks::Leader).made().await.expect("appended");
         sample::lead(&one.partition, 6);

@@ -1,4 +1,4 @@
-//! The data path on the simulated ground, without a broker above it.
+//! Tests of the data path on the simulated runtime backend, without a broker.
 #![allow(clippy::unwrap_used)]
 
 mod cleaner;

@@ -1,4 +1,4 @@
-//! A partition that goes from one directory to another.
+//! Moves of a partition between log directories.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -92,7 +92,7 @@ fn a_move_ends_with_a_replica_that_is_taken_away() {
 }
 
 #[test]
-fn what_a_follower_cuts_off_goes_from_the_copy_too() {
+fn a_follower_truncation_also_truncates_the_future_replica() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         let epoch = LeaderEpoch(9);

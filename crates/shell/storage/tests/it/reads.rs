@@ -6,7 +6,7 @@ use headwater_storage::partition::{FetchBound, NotCached, ReadRequest};
 use crate::support::{fetch, records, with_node};
 
 #[test]
-fn a_read_that_must_not_wait_gives_the_same_or_says_that_it_would_have_to() {
+fn a_non_blocking_read_returns_the_same_result_or_not_cached() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[("internal.segment.bytes", "2000")]).await;
         for number in 0..200 {

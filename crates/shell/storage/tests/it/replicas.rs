@@ -1,4 +1,4 @@
-//! Replicas that follow the metadata.
+//! How replicas react to metadata changes.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ use crate::support::{DIRECTORIES, Node, TOPIC, batch, now, with_node};
 const OTHER: NodeId = NodeId(2);
 
 #[test]
-fn a_replica_that_is_reassigned_stops_leading_and_its_log_goes() {
+fn a_reassigned_replica_stops_leading_and_its_log_is_deleted() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
@@ -28,7 +28,7 @@ fn a_replica_that_is_reassigned_stops_leading_and_its_log_goes() {
         assert_eq!(topic.partition(0).err(), Some(ErrorCode::NotLeaderOrFollower));
         assert_eq!(topic.partition(1).err(), Some(ErrorCode::UnknownTopicOrPartition));
         assert!(node.folders("/a").iter().all(|folder| folder.ends_with("-delete")));
-        // `file.delete.delay.ms`
+        // Wait for `file.delete.delay.ms`.
         node.runtime.sleep(Duration::from_secs(61)).await;
         assert_eq!(node.folders("/a"), Vec::<String>::new());
     });
@@ -48,7 +48,7 @@ fn a_replica_that_comes_back_begins_with_nothing() {
 }
 
 #[test]
-fn a_deleted_topic_leaves_its_name_to_the_next() {
+fn a_deleted_topics_name_can_be_reused() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
@@ -85,7 +85,7 @@ fn replicated_topic() -> Vec<MetadataRecord> {
     vec![topic.into(), partition.into()]
 }
 
-/// The metadata have a registration of this broker in `broker_epoch`, and this process has got epoch 7.
+/// Registers this process with broker epoch 7, while the metadata shows a registration with `broker_epoch`.
 async fn register(node: &mut Node, broker_epoch: i64) {
     node.storage.prepare_registration(&Image::default(), Uuid(5)).await;
     node.storage.registered(7);
@@ -136,7 +136,7 @@ fn a_partition_changes_between_leading_and_following() {
 }
 
 #[test]
-fn a_partition_with_one_replica_is_led_on_while_another_is_added() {
+fn a_sole_replica_keeps_leading_while_another_is_added() {
     with_node(&BROKER, |mut node| async move {
         register(&mut node, 7).await;
         node.create_topic(&[]).await;
@@ -155,7 +155,7 @@ fn a_partition_with_one_replica_is_led_on_while_another_is_added() {
 }
 
 #[test]
-fn d14_a_missing_folder_is_created_only_when_the_controller_knows_of_the_loss() {
+fn d14_a_missing_directory_is_created_only_when_the_controller_knows_of_the_loss() {
     with_node(&BROKER, |mut node| async move {
         node.follow(replicated_topic()).await;
         let evidence = node.storage.prepare_registration(&Image::default(), Uuid(5)).await;
@@ -168,7 +168,7 @@ fn d14_a_missing_folder_is_created_only_when_the_controller_knows_of_the_loss() 
         let directories = Some(vec![directory::LOST, Uuid(2_001)]);
         node.follow(vec![PartitionChangeRecord { leader: -1, directories, ..change.clone() }.into()]).await;
         assert_eq!(node.folders("/a"), ["t-0"]);
-        // Apache Kafka's controller may keep it in the ISR. Its directory is reported only when another replica leads.
+        // Apache Kafka's controller may keep the replica in the ISR, so its directory is reported only when another replica leads.
         assert!(now(node.storage.data.placed()).await.is_none());
         node.follow(vec![
             PartitionChangeRecord { leader: OTHER.0, isr: Some(vec![OTHER.0]), ..change }.into(),

@@ -1,4 +1,4 @@
-//! What a partition serves in each of its roles, and what a change of the role does to those under way.
+//! The requests that a partition serves in each role, and the effect of a role change on requests in flight.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -51,7 +51,7 @@ fn an_append_that_is_queued_when_the_role_changes_never_reaches_the_log() {
 }
 
 #[test]
-fn those_who_wait_are_sent_to_the_new_leader() {
+fn waiters_are_redirected_to_the_new_leader() {
     with_one(&[], |one| async move {
         let parked = Arc::new(ParkedFetch::default());
         assert!(one.partition.read(&fetch(0), Some(&parked)).slice.is_none());
@@ -65,10 +65,10 @@ fn those_who_wait_are_sent_to_the_new_leader() {
 }
 
 #[test]
-fn a_new_epoch_begins_at_the_logs_end_and_the_same_one_goes_on() {
+fn a_new_epoch_starts_at_the_log_end_and_an_unchanged_epoch_continues() {
     with_one(&[], |one| async move {
         let append = one.append(Acks::All);
-        // Something else about the partition has changed.
+        // A metadata change that keeps the leader and its epoch.
         follow(&one, sample::NODE, 1);
         let deadline = one.runtime.now() + Duration::from_secs(5);
         append.committed(&one.runtime, deadline).await.expect("committed");

@@ -48,7 +48,7 @@ fn the_scrub_finds_damage_at_its_rate_and_rests_until_the_next_pass() {
             node.runtime.sleep_until(started + Duration::from_secs(seconds)).await;
             (partition.damage().len(), partition.directory().counters.scrub_passes.get())
         };
-        // It starts after 30 seconds, and each of the three closed segments counts for ten.
+        // The scrub starts after 30 seconds, and takes 10 seconds for each of the three closed segments.
         assert_eq!([at(35).await, at(45).await, at(65).await], [(0, 0), (1, 0), (1, 1)]);
         assert_eq!([at(620).await, at(670).await], [(1, 1), (1, 2)]);
         assert_eq!(partition.directory().counters.damaged_ranges.get(), 1, "known damage is reported once");

@@ -1,4 +1,4 @@
-//! What the tests begin with: one partition, or the whole storage of a node that follows a metadata of the test's making.
+//! Test fixtures: a single partition, or a node's whole storage driven by metadata that the test supplies.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -29,7 +29,7 @@ use headwater_storage::partition::{
 };
 use headwater_storage::replicas::Replicas;
 
-/// A version of Produce.
+/// The Produce API version that the tests use.
 const PRODUCE: i16 = 9;
 
 /// A batch of a client with one record.
@@ -55,7 +55,7 @@ pub fn fetch(from: i64) -> ReadRequest {
     }
 }
 
-/// Keys and values of what was read, with their offsets.
+/// The offset, key and value of each record in a read result.
 pub fn records(read: &PartitionRead) -> Vec<(i64, String, String)> {
     let Some(slice) = &read.slice else { return Vec::new() };
     let mut bytes = vec![0; usize::try_from(slice.len).unwrap()];
@@ -72,7 +72,7 @@ pub fn records(read: &PartitionRead) -> Vec<(i64, String, String)> {
     found
 }
 
-/// What a future has to say now, without waiting.
+/// Polls a future once, and returns its output if it is ready.
 pub async fn now<F: Future>(future: F) -> Option<F::Output> {
     let mut future = pin!(future);
     poll_fn(|context| match future.as_mut().poll(context) {
@@ -201,7 +201,7 @@ impl Node {
         self.storage.partitions.partition(&name).expect("the partition is here")
     }
 
-    /// The partition's one replica goes to `node`, which leads it.
+    /// Reassigns the partition's only replica to `node`, which becomes the leader.
     pub async fn reassign(&mut self, node: NodeId) {
         let directory = if node == sample::NODE { DIRECTORIES[0].1 } else { Uuid(2_001) };
         let change = PartitionChangeRecord {
@@ -220,7 +220,7 @@ impl Node {
         self.follow(vec![RemoveTopicRecord { topic_id: TOPIC }.into()]).await;
     }
 
-    /// Names of the folders in a directory.
+    /// Names of the subdirectories of a log directory.
     pub fn folders(&self, path: &str) -> Vec<String> {
         let entries = self.runtime.disk(path.as_ref()).unwrap().list("").unwrap();
         entries.into_iter().filter(|entry| entry.is_dir).map(|entry| entry.name).collect()
