@@ -1,4 +1,4 @@
-//! What a million partitions cost a controller, without disk and network. Prints the figures of `docs/reference/limits.md`:
+//! Measures a controller with a million partitions, without disk and network. Prints the figures of `docs/reference/limits.md`:
 //!
 //!     cargo run --release -p headwater-controller --example million_partitions
 
@@ -25,10 +25,10 @@ use headwater_protocol::metadata::MetadataRecord;
 const BROKERS: i32 = 30;
 const TOPICS: u32 = 10_000;
 const PARTITIONS_EACH: i32 = 100;
-/// A decision that need not be atomic is cut into batches of so many records.
+/// Records per batch of a non-atomic decision.
 const BATCH_RECORDS: usize = 10_000;
 
-/// A controller, and what it has written since the last figure.
+/// A controller, and the size of its output since the last measurement.
 struct Measured {
     controller: Controller,
     records: usize,
@@ -90,7 +90,7 @@ impl Measured {
         it
     }
 
-    /// Prints what one of `rounds` takes.
+    /// Prints the average cost of a round.
     fn figure(&mut self, what: &str, rounds: u32, mut round: impl FnMut(&mut Self, u32)) {
         (self.records, self.bytes, self.largest_batch_bytes) = (0, 0, 0);
         let began = processor_time();
@@ -182,7 +182,7 @@ fn encode(record: &MetadataRecord) -> Vec<u8> {
     writer.into_bytes()
 }
 
-/// The number behind `key` in one of the files in which Linux describes this process.
+/// The number after `key` in a file of `/proc/self`.
 fn of_process(file: &str, key: &str) -> u64 {
     let text = std::fs::read_to_string(format!("/proc/self/{file}")).expect("Linux has this file");
     let number = text.split_once(key).and_then(|(_, rest)| rest.split_whitespace().next()?.parse().ok());

@@ -22,15 +22,15 @@ use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 use crate::decide::Decision;
 use crate::state::{Controller, State};
 
-/// The records with which a cluster begins: what `storage format` leaves in `bootstrap.checkpoint`.
+/// The initial records of a cluster, which `storage format` writes to `bootstrap.checkpoint`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bootstrap {
     pub(crate) records: Vec<MetadataRecord>,
 }
 
 impl Bootstrap {
-    /// Feature levels (those above 0, `metadata.version` first) and cluster-wide configuration. `kraft.version` is not
-    /// among the records: it stands in the control records of the log's first snapshot.
+    /// Feature levels (those above 0, `metadata.version` first) and cluster-wide configuration. `kraft.version` is not among the
+    /// records: it is in the control records of the log's first snapshot.
     #[must_use]
     pub fn new(
         metadata_version: MetadataVersion,
@@ -57,14 +57,13 @@ impl Bootstrap {
         Self { records }
     }
 
-    /// The records of a `bootstrap.checkpoint`. Without a level of `metadata.version` there is none.
+    /// Wraps the records of a `bootstrap.checkpoint`. Returns `None` if they set no `metadata.version`.
     #[must_use]
     pub fn from_records(records: Vec<MetadataRecord>) -> Option<Self> {
         let bootstrap = Self { records };
         bootstrap.metadata_version().map(|_| bootstrap)
     }
 
-    /// The records.
     #[must_use]
     pub fn records(&self) -> &[MetadataRecord] {
         &self.records
@@ -84,8 +83,7 @@ impl Bootstrap {
 }
 
 impl Default for Bootstrap {
-    /// What a new cluster of this version finalizes: the newest `metadata.version`, and nothing that is not
-    /// implemented.
+    /// Finalizes the newest `metadata.version` and no other feature.
     fn default() -> Self {
         Self::new(MetadataVersion::LATEST, &BTreeMap::new(), &BTreeMap::new())
     }
@@ -112,10 +110,10 @@ impl Controller {
         self.before_transaction.as_ref().map(|(offset, state)| (*offset, &**state))
     }
 
-    /// The records of activation, and a sentence for the log.
+    /// The activation records, and a message to log.
     pub(crate) fn activate(&self, bootstrap: &Bootstrap) -> Decision<String> {
         let open = self.open_transaction();
-        // The level that holds when the open transaction is aborted.
+        // The `metadata.version` in effect after the open transaction is aborted.
         let version = match &open {
             Some((_, before)) => before.image.features.metadata_version(),
             None => self.state.image.features.metadata_version(),

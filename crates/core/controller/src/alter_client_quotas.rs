@@ -1,7 +1,7 @@
 //! AlterClientQuotas, key 49 (`ClientQuotaControlManager.alterClientQuotas`).
 //!
-//! What is wrong with one entity does not touch the others. An entity that is named twice, or whose quota is, is told as an error;
-//! of two mentions the first one is carried out all the same.
+//! Each entity fails independently. A duplicate entity or quota key is reported as an error, but the first entry of a duplicate entity
+//! is still applied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,10 +20,10 @@ use crate::java_hash_map::{order_by_hash, text_hash};
 use crate::quota_entity;
 use crate::state::Controller;
 
-/// What numbers a quota may have.
+/// The numeric type of a quota value.
 #[derive(Clone, Copy)]
 enum Number {
-    /// Whole ones up to this, by Java's name of the type.
+    /// An integer type: its maximum and its Java name.
     Whole(f64, &'static str),
     Any,
 }
@@ -40,17 +40,16 @@ const OF_CLIENTS: &[(&str, Number)] = &[
 /// Quotas of addresses (`QuotaConfig.ipConfigs`).
 const OF_ADDRESSES: &[(&str, Number)] = &[("connection_creation_rate", INT)];
 
-/// AlterClientQuotas, and what was found out about the names in it.
+/// An AlterClientQuotas request, with the result of resolving its host names.
 #[derive(Clone, Debug, Default)]
 pub struct AlterClientQuotas {
-    /// The request.
     pub request: AlterClientQuotasRequest,
-    /// Names of hosts that have no address.
+    /// Host names that did not resolve.
     pub unknown_hosts: BTreeSet<String>,
 }
 
 impl AlterClientQuotas {
-    /// The answer when the request is refused as a whole: each entity has the error, with its default message.
+    /// The response when the whole request is rejected: each entity gets the error, with its default message.
     #[must_use]
     pub fn refused(request: &AlterClientQuotasRequest, code: ErrorCode) -> AlterClientQuotasResponse {
         let entries = request.entries.iter().map(|entry| EntryData {
@@ -88,7 +87,7 @@ impl Controller {
             let keys: BTreeSet<&str> = entry.ops.iter().map(|op| op.key.as_str()).collect();
             let known = results.iter().position(|(it, _)| *it == entity);
             if known.is_some() || keys.len() < entry.ops.len() {
-                // The reference has another message for a quota that is named twice, and writes this one over it.
+                // Kafka has a separate message for a duplicate quota key, but overwrites it with this one.
                 let error = invalid(format!("Ignoring duplicate entity {}", quota_entity::text(&entity)));
                 match known {
                     Some(at) => results[at].1 = Err(error),
@@ -174,7 +173,7 @@ fn keys_of(
     }
     match entity.get("ip") {
         None => Ok(OF_CLIENTS),
-        // Without a space, as the reference has it.
+        // The missing space matches Kafka's message.
         Some(_) if entity.len() > 1 => Err(invalid(
             "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId",
         )),

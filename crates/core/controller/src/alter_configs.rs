@@ -1,5 +1,4 @@
-//! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): a resource gets exactly the keys of the
-//! request, and loses those that it does not name.
+//! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): the request replaces all settings of a resource.
 
 use std::collections::BTreeMap;
 
@@ -11,21 +10,19 @@ use crate::error::ApiError;
 use crate::incremental_alter_configs::{AlterMode, Results, altered, records};
 use crate::state::Controller;
 
-/// All that a resource is to have.
+/// The complete new configuration of a resource.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConfigReplacement {
-    /// The resource.
     pub resource: ConfigResource,
-    /// Its keys and values.
     pub configs: BTreeMap<String, String>,
 }
 
 /// AlterConfigs, by resource.
 #[derive(Clone, Debug)]
 pub struct AlterConfigs {
-    /// What each resource is to have.
+    /// The new configuration of each resource.
     pub replacements: Vec<ConfigReplacement>,
-    /// How it is asked for.
+    /// The options of the request.
     pub mode: AlterMode,
 }
 
@@ -53,7 +50,7 @@ impl Controller {
         let ConfigReplacement { resource, configs } = replacement;
         let current = self.state.image.configs.of(resource);
         let before = |key: &str| current.and_then(|configs| configs.get(key));
-        // Kafka writes the same value again for brokers: they read secrets anew then.
+        // Kafka writes unchanged broker settings too, which makes the brokers reload secrets.
         let writes = |(key, value): &(&String, &String)| {
             resource.kind == ResourceType::BROKER || before(key) != Some(value)
         };

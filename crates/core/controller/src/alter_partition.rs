@@ -1,16 +1,16 @@
-//! AlterPartition, key 56 (`ReplicationControlManager.alterPartition`): a leader asks for other in-sync replicas.
+//! AlterPartition, key 56 (`ReplicationControlManager.alterPartition`): a leader requests an ISR change.
 //!
-//! | what the leader says | answer |
+//! | request | response |
 //! |---|---|
-//! | a leader epoch or partition epoch that is not there yet | NOT_CONTROLLER: another controller must know it |
+//! | a leader epoch or partition epoch newer than the controller's | NOT_CONTROLLER: there must be a newer controller |
 //! | an older leader epoch | FENCED_LEADER_EPOCH |
-//! | the epoch of another broker | INVALID_REQUEST |
+//! | from a broker that is not the leader | INVALID_REQUEST |
 //! | an older partition epoch | INVALID_UPDATE_VERSION |
-//! | replicas that the partition does not have, or not itself; several although it still recovers | INVALID_REQUEST |
-//! | a broker that is fenced, shuts down, is not registered or was started anew | INELIGIBLE_REPLICA |
+//! | an ISR with non-replicas, without the leader, or with followers while the leader is recovering | INVALID_REQUEST |
+//! | a broker that is fenced, shutting down, unregistered or has restarted | INELIGIBLE_REPLICA |
 //! | a new member whose log directory is offline (Kafka accepts it) | INELIGIBLE_REPLICA |
-//! | all that a reassignment waits for, and the leader is one that goes | NEW_LEADER_ELECTED, and it is done |
-//! | anything else | the partition as it is now |
+//! | an ISR that completes a reassignment which removes the leader | NEW_LEADER_ELECTED; the change is applied |
+//! | anything else | the resulting partition state |
 //!
 //! Beyond Kafka: any member of the ISR can remove itself, by listing itself with [`LEAVING_EPOCH`]. If it leads, another member is
 //! elected. The response is OPERATION_NOT_ATTEMPTED if no other member can lead.
@@ -27,9 +27,9 @@ use crate::decide::Decision;
 use crate::partition_change::PartitionChange;
 use crate::state::Controller;
 
-/// In the place of a broker's epoch: it is not compared.
+/// A broker epoch that disables the epoch check.
 const ANY_EPOCH: i64 = -1;
-/// In the place of the sender's own broker epoch: it leaves the ISR. Apache Kafka refuses such a request and changes nothing.
+/// A broker sends this as its own epoch to leave the ISR. Apache Kafka rejects such a request and changes nothing.
 pub const LEAVING_EPOCH: i64 = -2;
 
 impl Controller {
@@ -38,7 +38,7 @@ impl Controller {
         request: &AlterPartitionRequest,
     ) -> Decision<AlterPartitionResponse> {
         if request.topics.is_empty() {
-            // Nobody looks who asks for nothing (`QuorumController.alterPartition`).
+            // The sender of an empty request is not validated (`QuorumController.alterPartition`).
             return Decision::answer(AlterPartitionResponse::default());
         }
         if let Err(error) = self.broker_of_epoch(request.broker_id, request.broker_epoch) {
@@ -132,7 +132,7 @@ impl Controller {
         if has_successor { Ok(isr) } else { Err(ErrorCode::OperationNotAttempted) }
     }
 
-    /// Whether the leader may have this ISR. Gives whether it has recovered from an unclean election.
+    /// Validates the proposed ISR and returns the leader recovery state.
     fn check_isr(
         &self,
         leader: NodeId,

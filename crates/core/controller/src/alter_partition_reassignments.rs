@@ -1,8 +1,7 @@
 //! AlterPartitionReassignments, key 45 (KIP-455, KIP-860; `ReplicationControlManager.alterPartitionReassignments`).
 //!
-//! New replicas are added, the old ones are kept until the ISR has all new ones, then they go
-//! (`PartitionChange::build`). What only takes away or reorders is complete at once. `null` cancels: the replicas are what
-//! they were before.
+//! New replicas are added first, and the old ones are removed once all new ones are in the ISR (`PartitionChange::build`). A
+//! reassignment that only removes or reorders replicas completes immediately. `null` cancels and restores the original replicas.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +21,7 @@ use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
 
-/// Those of `a` that are not in `b`, in the order of ids (`PartitionReassignmentReplicas.calculateDifference`).
+/// The nodes in `a` that are not in `b`, sorted by id (`PartitionReassignmentReplicas.calculateDifference`).
 fn without(a: &[NodeId], b: &[NodeId]) -> Vec<NodeId> {
     let left: BTreeSet<NodeId> = a.iter().copied().filter(|node| !b.contains(node)).collect();
     left.into_iter().collect()
@@ -107,7 +106,7 @@ impl Controller {
         let removing = without(&partition.replicas, target);
         let adding = without(target, &partition.replicas);
         change = change.target_replicas([target, &removing].concat());
-        // A list that is empty leaves what an earlier reassignment wanted, as in the reference.
+        // As in Kafka, an empty list keeps the adding or removing replicas of an earlier reassignment.
         if !removing.is_empty() {
             change = change.target_removing(removing);
         }
@@ -117,7 +116,7 @@ impl Controller {
         change.build(&|replica| self.state.image.cluster.default_directory(replica))
     }
 
-    /// Back to the replicas before the reassignment (`PartitionReassignmentRevert`).
+    /// Restores the replicas from before the reassignment (`PartitionReassignmentRevert`).
     fn cancel_reassignment(
         &self,
         topic: &TopicImage,
@@ -156,7 +155,7 @@ impl Controller {
     }
 }
 
-/// The number of replicas that a partition has, or will have when its reassignment is complete, must be kept.
+/// Rejects a change of the replication factor. For a partition being reassigned, the factor after completion counts.
 fn check_factor(partition: &Partition, target: &[NodeId]) -> Result<(), ApiError> {
     let replicas = partition.replicas.iter().chain(&partition.adding_replicas);
     let kept: BTreeSet<&NodeId> =

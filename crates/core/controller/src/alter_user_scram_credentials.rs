@@ -18,19 +18,19 @@ use crate::error::ApiError;
 use crate::java_hash_map;
 use crate::state::Controller;
 
-/// What becomes of one user.
+/// The outcome for one user.
 enum Change<'a> {
     Delete(&'a ScramCredentialDeletion),
     Upsert(&'a ScramCredentialUpsertion),
     Refused(ApiError),
 }
 
-/// The users of a request in the order of their first mention, each with what becomes of him.
+/// The users of a request in order of first occurrence, each with its outcome.
 #[derive(Default)]
 struct Users<'a>(Vec<(&'a str, Change<'a>)>);
 
 impl<'a> Users<'a> {
-    /// One change of a user is carried out; after a second one he is refused as a whole.
+    /// Adds a change. A second change for the same user rejects all of that user's changes.
     fn add(&mut self, name: &'a str, checked: Result<Change<'a>, ApiError>) {
         match self.0.iter_mut().find(|(known, _)| *known == name) {
             None => self.0.push((name, checked.unwrap_or_else(Change::Refused))),
@@ -42,7 +42,7 @@ impl<'a> Users<'a> {
         }
     }
 
-    /// Those of one kind in the order of the reference's map, in which they are told.
+    /// The changes of one kind in Java `HashMap` order, which is the order of Kafka's response.
     fn in_order(&self, kind: impl Fn(&Change<'a>) -> bool) -> impl Iterator<Item = &Change<'a>> {
         let names = self.0.iter().filter(|(_, change)| kind(change)).map(|(name, _)| *name).collect();
         let order = java_hash_map::order(names);
@@ -140,7 +140,7 @@ fn check_upsertion(upsertion: &ScramCredentialUpsertion) -> Result<(), ApiError>
     Ok(())
 }
 
-/// What is stored: with it a login can be checked and not made.
+/// The stored credential, which is enough to verify a client but not to authenticate as one.
 fn record(upsertion: &ScramCredentialUpsertion) -> Option<UserScramCredentialRecord> {
     let mechanism = SaslMechanism::of_scram_type(upsertion.mechanism)?;
     let credential = scram::credential(

@@ -11,7 +11,7 @@ use crate::state::{Controller, State};
 /// A record that cannot be applied. The controller must stop: it would decide from a wrong state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ApplyError {
-    /// It contradicts the image.
+    /// The record contradicts the metadata image.
     Replay(ReplayError),
     /// A transaction began twice or ended without having begun.
     Transaction(&'static str),
@@ -31,11 +31,11 @@ impl std::error::Error for ApplyError {}
 impl Controller {
     /// Applies one record of the log at its offset.
     ///
-    /// Any feature level is taken: what counts is the level at the end of the log, and a later record may have lowered it.
-    /// Whoever loads a log looks at [`crate::features::unsupported`] then.
+    /// Any feature level is accepted, because a later record may lower it. After loading a log, the caller checks
+    /// [`crate::features::unsupported`].
     ///
     /// # Errors
-    /// When the record does not fit; nothing has changed then, and nothing may be applied after it.
+    /// If the record contradicts the state. The state is then unchanged, and no further record may be applied.
     pub fn apply(&mut self, offset: Offset, record: &MetadataRecord) -> Result<(), ApplyError> {
         match record {
             MetadataRecord::BeginTransaction(_) => {
@@ -57,7 +57,7 @@ impl Controller {
             record => self.state.apply(offset, record).map_err(ApplyError::Replay)?,
         }
         if let MetadataRecord::RegisterBroker(registration) = record {
-            // A new registration must prove itself alive.
+            // A newly registered broker is not known to be alive until it sends a heartbeat.
             self.sessions.registered(NodeId(registration.broker_id));
         }
         self.state.image.provenance.offset = offset;

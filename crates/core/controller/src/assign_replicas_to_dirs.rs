@@ -1,7 +1,7 @@
-//! AssignReplicasToDirs, key 73 (`ReplicationControlManager.handleAssignReplicasToDirs`, KIP-858): a broker tells in
-//! which log directory it keeps a replica.
+//! AssignReplicasToDirs, key 73 (`ReplicationControlManager.handleAssignReplicasToDirs`, KIP-858): a broker reports the log directory
+//! of a replica.
 //!
-//! A replica in a directory that is not online leaves the ISR and leads no more.
+//! A replica in an offline directory leaves the ISR and loses its leadership.
 //!
 //! Differs from Kafka: a replica has lost its log if it is assigned to the reserved directory `LOST`, or from a directory that its
 //! broker no longer has to another one. It is then not elected cleanly before it has caught up, unless it is the partition's

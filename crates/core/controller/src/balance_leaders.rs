@@ -1,5 +1,5 @@
-//! Now and then partitions go back to their preferred leaders (`ReplicationControlManager.maybeBalancePartitionLeaders`). Otherwise a
-//! broker that was away would lead nothing any more, and the others all.
+//! Periodic preferred leader election (`ReplicationControlManager.maybeBalancePartitionLeaders`). Without it, a restarted broker would
+//! lead no partitions.
 
 use headwater_metadata::Partition;
 
@@ -8,12 +8,12 @@ use crate::election::MAX_PERIODIC_ELECTIONS;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
 
-/// The time of [`ControllerConfig::balance_interval_ms`](crate::ControllerConfig::balance_interval_ms) has passed.
+/// Runs every [`ControllerConfig::balance_interval_ms`](crate::ControllerConfig::balance_interval_ms).
 #[derive(Clone, Copy, Debug)]
 pub struct BalanceLeaders;
 
 impl Controller {
-    /// Answers whether there may be more to elect.
+    /// The result is whether more elections may be pending.
     pub(crate) fn balance_leaders(&self) -> Decision<bool> {
         let mut records = Vec::new();
         let is_imbalanced = |partition: &Partition| {

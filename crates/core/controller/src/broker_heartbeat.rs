@@ -2,23 +2,24 @@
 //!
 //! | state | the broker wants | next |
 //! |---|---|---|
-//! | fenced | to shut down | may go |
+//! | fenced | to shut down | shutdown now |
 //! | fenced | to be unfenced, and has replayed its registration | unfenced |
 //! | fenced | anything else | fenced |
-//! | unfenced | to be fenced and to shut down | may go |
+//! | unfenced | to be fenced and to shut down | shutdown now |
 //! | unfenced | to be fenced | fenced |
 //! | unfenced | to shut down, and leads partitions | controlled shutdown |
-//! | unfenced | to shut down, and leads nothing | may go |
+//! | unfenced | to shut down, and leads nothing | shutdown now |
 //! | unfenced | nothing | unfenced |
 //! | controlled shutdown | (leads partitions, or others have not replayed that it does not) | controlled shutdown |
-//! | controlled shutdown | (otherwise) | may go |
+//! | controlled shutdown | (otherwise) | shutdown now |
 //!
-//! Who may go is fenced. Heartbeats that change nothing write nothing.
+//! A broker in "shutdown now" is fenced. Heartbeats that change nothing write no records.
 //!
-//! Differs from Kafka: whether a broker is in controlled shutdown is read from its registration, not remembered beside
-//! it, so that a new controller goes on where the old one was; who may go has no session any more; a broker whose last
-//! directory failed leads to no record about its registration (there to one without effect, at each heartbeat); a replica in a
-//! failed directory is not an eligible leader replica.
+//! Differs from Kafka:
+//! - Controlled shutdown is read from the broker's registration, so that it survives a controller failover.
+//! - "Shutdown now" ends the broker's session.
+//! - The failure of a broker's last directory writes no registration change (Kafka writes a no-op one at each heartbeat).
+//! - A replica in a failed directory is not an eligible leader replica.
 
 use headwater_base::{ErrorCode, NodeId, Offset, Uuid};
 use headwater_metadata::BrokerRegistration;
@@ -58,7 +59,7 @@ impl ControlState {
 }
 
 impl Controller {
-    /// The registration of a broker that states its epoch.
+    /// The registration of a broker, or STALE_BROKER_EPOCH if it has none with this epoch.
     pub(crate) fn broker_of_epoch(&self, broker: i32, epoch: i64) -> Result<&BrokerRegistration, ApiError> {
         let stale = |message| Err(ApiError::new(ErrorCode::StaleBrokerEpoch, message));
         match self.state.image.cluster.broker(NodeId(broker)) {
@@ -86,7 +87,7 @@ impl Controller {
         let caught_up = request.current_metadata_offset >= registered_at.0;
         let next = self.next_state(broker, request, caught_up);
         let mut records = Vec::new();
-        // The controller before may have failed among the records that take its partitions away.
+        // The previous controller may have failed partway through moving this broker's leaderships.
         if ControlState::of(broker) != next
             || (next == ControlState::ControlledShutdown && self.has_leaderships(broker.id))
         {
@@ -149,7 +150,7 @@ impl Controller {
         }
     }
 
-    /// Whether all active brokers have replayed that this one leads nothing any more.
+    /// Whether all active brokers have replayed the records that moved this broker's leaderships.
     fn others_know_shutdown_of(&self, broker: NodeId) -> bool {
         let active = self.state.image.cluster.brokers().filter(|other| other.is_active());
         let lowest = active.map(|other| self.sessions.metadata_offset(other.id)).min();

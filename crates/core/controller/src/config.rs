@@ -1,4 +1,4 @@
-//! What the controller is told about its node.
+//! The static configuration of the controller's node.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +19,7 @@ pub struct ControllerConfig {
     /// Whether this process is a broker too. A broker that registers under our own id is then the only process that
     /// can have it, so that a dead incarnation need not time out first.
     pub is_broker: bool,
-    /// The keys that the node's file sets.
+    /// The settings in the node's configuration file.
     pub static_config: BTreeMap<String, String>,
     /// The finalized level of `kraft.version`.
     pub kraft_version: i16,
@@ -28,7 +28,7 @@ pub struct ControllerConfig {
 }
 
 impl ControllerConfig {
-    /// The value of a node key: set in the file, or its default.
+    /// The value of a node setting: from the configuration file, or the default.
     #[must_use]
     pub fn node_value(&self, key: &str) -> Value {
         let Some(row) = node::definition(key) else { return Value::Null };

@@ -1,7 +1,7 @@
-//! What configuration a resource may have (`kafka.server.ControllerConfigurationValidator`).
+//! Validation of dynamic configuration (`kafka.server.ControllerConfigurationValidator`).
 //!
-//! What a broker's keys mean is checked by the broker that the request reached, before it asks the controller: as in
-//! Kafka the controller looks at the values of all other resources only.
+//! As in Kafka, broker settings are validated by the broker that forwards the request. The controller validates the values of the other
+//! resource types only.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(crate) fn invalid_config(message: impl Into<String>) -> ApiError {
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 impl Controller {
-    /// Checks everything that a resource would set: `all`, of which `set` are new values.
+    /// Validates the resulting configuration of a resource, `all`. `set` holds the new values.
     pub(crate) fn check_resource<'a>(
         &self,
         resource: &ConfigResource,
@@ -70,8 +70,8 @@ impl Controller {
         }
     }
 
-    /// A dead-letter topic that refuses letters stalls its group. A topic that does not exist yet is accepted, and so is the
-    /// group's current one.
+    /// A dead-letter topic that does not accept dead letters stalls its group. A topic that does not exist yet is allowed, and so is
+    /// the group's current one.
     fn check_dead_letter_topic(&self, group: &ConfigResource, name: &str) -> Result<(), ApiError> {
         const ENABLE: &str = "errors.deadletterqueue.group.enable";
         let image = &self.state.image;

@@ -1,8 +1,8 @@
-//! What the controller asks of a change of `cordoned.log.dirs` (KIP-1066,
-//! `ConfigurationControlManager.isCordonedLogDirsDisabled` and `isCordonedLogDirsInvalid`).
+//! Validation of changes to `cordoned.log.dirs` (KIP-1066, `ConfigurationControlManager.isCordonedLogDirsDisabled` and
+//! `isCordonedLogDirsInvalid`).
 //!
-//! The rest is checked by the broker whose directories they are: only it knows them. So who comes to the controller
-//! without having asked the broker may take directories off the list, and add none.
+//! Only the broker knows its directories, so it does the remaining checks. A request sent directly to the controller may therefore
+//! remove directories from the list, but not add any.
 
 use headwater_metadata::{ConfigResource, MetadataVersion, ResourceType};
 
@@ -13,7 +13,7 @@ use crate::state::Controller;
 const KEY: &str = "cordoned.log.dirs";
 
 impl Controller {
-    /// Looks at what a request would set or, with `None`, forget. `direct`: no broker has looked at it before.
+    /// Validates the settings that a request sets or, with `None`, deletes. `direct` means that no broker has validated the request.
     pub(crate) fn check_cordons<'a>(
         &self,
         resource: &ConfigResource,

@@ -12,11 +12,11 @@ use crate::error::ApiError;
 use crate::random::Random;
 use crate::state::Controller;
 
-/// ACLs that somebody wants to add. What is there already is no mistake.
+/// Adds ACLs. An ACL that already exists is not an error.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CreateAcls(pub Vec<AclBinding>);
 
-/// What became of each ACL.
+/// The result for each ACL.
 pub type CreatedAcls = Vec<Result<(), ApiError>>;
 
 impl Controller {

@@ -1,8 +1,8 @@
 //! CreatePartitions, key 37 (`ControllerApis.createPartitions`, `ReplicationControlManager.createPartitions`).
 //!
-//! Differs from Kafka: a request for more than 10,000 new partitions is refused as a whole for the topic that goes beyond
-//! them. The reference answers UNKNOWN_SERVER_ERROR there and creates those that fit all the same. The topics of
-//! coordinators cannot grow: the partition of a group or a transactional id is its hash modulo the partition count.
+//! Differs from Kafka: a topic that takes the request beyond 10,000 new partitions gets none of them. Kafka returns
+//! UNKNOWN_SERVER_ERROR but still creates those that fit. The topics of coordinators cannot grow: the partition of a group or a
+//! transactional id is its hash modulo the partition count.
 
 use std::collections::BTreeSet;
 
@@ -144,7 +144,7 @@ impl Controller {
     }
 }
 
-/// How many partitions are missing to the count that was asked for.
+/// The number of partitions to add to reach the requested count.
 fn additional(request: &CreatePartitionsTopic, topic: &TopicImage) -> Result<usize, ApiError> {
     let current = topic.partition_count() as i64;
     let additional = i64::from(request.count) - current;

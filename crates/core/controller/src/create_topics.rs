@@ -1,11 +1,11 @@
 //! CreateTopics, key 19 (`ControllerApis.createTopics`, `ReplicationControlManager.createTopics`).
 //!
-//! One topic's failure does not touch the others, except for the two limits on the whole request. Results come in the
-//! order of the request, then names that were given twice, then the name that nobody may create.
+//! Each topic fails independently, except for the two limits on the whole request. Results are in request order, followed by duplicate
+//! names and then the reserved metadata topic.
 //!
-//! Differs from Kafka: partitions are counted in 64 bits (there the sum can overflow and pass the limit); ids are
-//! never those of existing topics; partitions do not count against the limit on records, so all 10,000 can be created (there 9,999);
-//! the messages name the limits.
+//! Differs from Kafka: partitions are counted in 64 bits (Kafka's sum can overflow and bypass the limit); ids never collide with
+//! existing topics; partitions do not count against the record limit, so all 10,000 can be created (9,999 in Kafka); the messages name
+//! the limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,10 +29,10 @@ use crate::spellings::Spellings;
 use crate::state::Controller;
 use crate::topic_name;
 
-/// The most partitions of one request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
+/// The maximum number of partitions per request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
 
-/// Kafka's sentence, and the limit.
+/// Kafka's error message, followed by the limit.
 pub(crate) fn too_many_partitions() -> ApiError {
     let message = format!(
         "Excessively large number of partitions per request. The limit is {MAX_PARTITIONS_PER_REQUEST}."
@@ -40,7 +40,7 @@ pub(crate) fn too_many_partitions() -> ApiError {
     invalid(ErrorCode::PolicyViolation, message)
 }
 
-/// In a request: the default.
+/// Requests the default partition count or replication factor.
 const DEFAULT: i32 = -1;
 
 fn failed(name: &str, error: &ApiError) -> CreatableTopicResult {
@@ -301,7 +301,7 @@ impl Controller {
         Ok(partitions.into_values().collect())
     }
 
-    /// What holds for the new topic. Our own keys appear only when the request set them, Kafka's internal ones too.
+    /// The effective configuration of the new topic. `headwater.*` and internal settings appear only if the request set them.
     fn described_configs(&self, overrides: &BTreeMap<String, String>) -> Vec<CreatableTopicConfigs> {
         let shown = |row: &&_| {
             let row: &headwater_base::config::Definition = row;

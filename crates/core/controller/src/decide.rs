@@ -1,4 +1,4 @@
-//! Operations and decisions.
+//! Controller operations, and the decisions (records and a response) that they produce.
 
 use headwater_base::{ErrorCode, Offset};
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
@@ -57,7 +57,7 @@ use crate::update_features::UpdateFeatures;
 /// The most records that one user's request may lead to (`QuorumController.MAX_RECORDS_PER_USER_OP`).
 pub(crate) const MAX_RECORDS_PER_USER_OP: usize = 10_000;
 
-/// What a decision depends on beside state and input.
+/// The inputs of a decision other than the state and the operation.
 #[derive(Clone, Copy, Debug)]
 pub struct Context {
     /// Monotonic time in milliseconds.
@@ -68,16 +68,16 @@ pub struct Context {
     pub random: [u64; 2],
 }
 
-/// An operation: what the controller is asked, decoded and authorized. It knows what answers it.
+/// A decoded and authorized request to the controller, with its result type.
 pub trait Operation: Send + 'static {
-    /// What is answered once everything that was decided is committed.
+    /// The result, returned once all records of the decision are committed.
     type Answer: Send + 'static;
 
-    /// Decides, by the method of the controller that this operation is. See [`Controller::decide`].
+    /// Calls the controller method that handles this operation. See [`Controller::decide`].
     fn decide(&self, controller: &Controller, context: &Context) -> Decision<Self::Answer>;
 }
 
-/// One row for each operation: its type, its answer, and what decides it.
+/// One row for each operation: its type, its result type and its handler.
 macro_rules! operations {
     ($($operation:ty => $answer:ty: |$controller:ident, $context:ident, $input:ident| $decide:expr;)*) => {
         $(impl Operation for $operation {
@@ -145,23 +145,23 @@ operations! {
         |controller, _context, it| controller.list_partition_reassignments(it);
 }
 
-/// What was decided.
+/// The outcome of an operation: records to append, and a result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Decision<A> {
     /// Records to append.
     pub records: Vec<MetadataRecord>,
-    /// Whether they must be one batch. Otherwise any cut is a valid state.
+    /// Whether the records must be one batch. Otherwise any prefix of them is a valid state.
     pub atomic: bool,
-    /// What to answer once all is committed.
+    /// The result to return once the records are committed.
     pub answer: A,
-    /// What to apply with [`Controller::apply_soft`] after the records.
+    /// Changes to unreplicated state, to apply with [`Controller::apply_soft`] after the records.
     pub soft: Vec<Soft>,
     /// The level of `kraft.version` that the quorum is to finalize before the records.
     pub kraft_version: Option<i16>,
 }
 
 impl<A> Decision<A> {
-    /// An answer without records.
+    /// A result without records.
     pub(crate) fn answer(answer: A) -> Self {
         Self { records: Vec::new(), atomic: false, answer, soft: Vec::new(), kraft_version: None }
     }
@@ -176,7 +176,7 @@ impl<A> Decision<A> {
         Self { records, atomic: true, answer, soft: Vec::new(), kraft_version: None }
     }
 
-    /// The same with another answer.
+    /// Converts the result and keeps the rest of the decision.
     pub fn map<B>(self, wrap: impl FnOnce(A) -> B) -> Decision<B> {
         Decision {
             records: self.records,
@@ -189,7 +189,7 @@ impl<A> Decision<A> {
 }
 
 impl Controller {
-    /// Decides. Nothing changes until the driver applies what was decided.
+    /// Computes the outcome of an operation. The state does not change until the driver applies the decision.
     #[must_use]
     pub fn decide<O: Operation>(&self, context: &Context, operation: &O) -> Decision<O::Answer> {
         operation.decide(self, context)

@@ -1,6 +1,6 @@
-//! The life of a delegation token: keys 38 to 40, and its removal (`DelegationTokenControlManager`).
+//! Creation, renewal, expiry (keys 38 to 40) and removal of delegation tokens (`DelegationTokenControlManager`).
 //!
-//! Times of tokens are those of the wall clock, so each operation brings the moment at which it was asked.
+//! Token timestamps are wall-clock times, so each operation carries the time of its request.
 
 use headwater_base::config::Value;
 use headwater_base::{ErrorCode, Principal};
@@ -13,57 +13,56 @@ use crate::decide::{Context, Decision};
 use crate::random::Random;
 use crate::state::Controller;
 
-/// Tokens that are removed at once (`MAX_RECORDS_PER_EXPIRATION`).
+/// The maximum number of tokens that one operation removes (`MAX_RECORDS_PER_EXPIRATION`).
 const MOST_REMOVED: usize = 1_000;
 
 const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";
 const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";
 
-/// A token that somebody wants.
 #[derive(Clone, Debug)]
 pub struct CreateDelegationToken {
-    /// As whom it logs in.
+    /// The principal that the token authenticates as.
     pub owner: Principal,
-    /// Who asks.
+    /// The principal that sent the request.
     pub requester: Principal,
-    /// Who may renew and end it, beside its owner.
+    /// The principals other than the owner that may renew and expire the token.
     pub renewers: Vec<Principal>,
-    /// For how long it can be renewed; the longest time that is allowed unless positive.
+    /// How long the token can be renewed. Zero or less means the configured maximum.
     pub max_lifetime_ms: i64,
-    /// Now.
+    /// The time of the request.
     pub wall_clock_ms: i64,
 }
 
 /// A new token.
 pub struct CreatedToken {
-    /// What is kept of it.
+    /// The record that is stored in the metadata log.
     pub token: DelegationTokenRecord,
-    /// Its secret.
+    /// The token's secret.
     pub hmac: Vec<u8>,
 }
 
-/// Another end for a token.
+/// A change of a token's expiry time.
 pub struct TokenChange {
-    /// Its secret.
+    /// The token's secret.
     pub hmac: Vec<u8>,
-    /// Who asks.
+    /// The principal that sent the request.
     pub principal: Principal,
-    /// From now until that end.
+    /// The time from now until the new expiry.
     pub period_ms: i64,
-    /// Now.
+    /// The time of the request.
     pub wall_clock_ms: i64,
 }
 
-/// Answered with the new end. A period that is not positive is the longest one that is allowed.
+/// Returns the new expiry time. A period of zero or less means the configured maximum.
 pub struct RenewDelegationToken(pub TokenChange);
 
-/// Answered with the new end. A negative period removes the token.
+/// Returns the new expiry time. A negative period removes the token.
 pub struct ExpireDelegationToken(pub TokenChange);
 
-/// Answered with how many were removed; there may be more.
+/// Returns the number of tokens removed; more expired tokens may remain.
 #[derive(Clone, Copy, Debug)]
 pub struct RemoveExpiredTokens {
-    /// Now.
+    /// The current time.
     pub wall_clock_ms: i64,
 }
 
@@ -123,14 +122,14 @@ impl Controller {
         }
     }
 
-    /// The token with this secret. Secrets are kept nowhere, so each is made anew.
+    /// Finds the token with this HMAC. HMACs are not stored, so each one is recomputed.
     fn token(&self, hmac: &[u8]) -> Result<&DelegationTokenRecord, ErrorCode> {
         let key = self.token_key()?;
         let found = self.state.image.tokens.iter().find(|token| key.is_hmac(&token.token_id, hmac));
         found.map(|token| &**token).ok_or(ErrorCode::DelegationTokenNotFound)
     }
 
-    /// The period of a key, or a shorter one that is wanted.
+    /// The requested period, capped by the setting `key`, which is also the default.
     fn period_ms(&self, key: &str, wanted_ms: i64) -> i64 {
         let most_ms = self.config().number_or(key, None, 0);
         if wanted_ms > 0 { most_ms.min(wanted_ms) } else { most_ms }
@@ -150,7 +149,7 @@ fn check_renewer(token: &DelegationTokenRecord, principal: &Principal) -> Result
     if may { Ok(()) } else { Err(ErrorCode::DelegationTokenOwnerMismatch) }
 }
 
-/// The token with another end, and that end.
+/// Returns the record that changes the token's expiry time, and the new time.
 fn ending(
     token: &DelegationTokenRecord,
     now_ms: i64,

@@ -12,11 +12,11 @@ use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::state::Controller;
 
-/// Removes the ACLs that these filters take.
+/// Removes the ACLs that match these filters.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DeleteAcls(pub Vec<AclBindingFilter>);
 
-/// What each filter took. An ACL that several take is told for each of them.
+/// The ACLs that each filter matched. An ACL that matches several filters is listed under each.
 pub type DeletedAcls = Vec<Result<Vec<AclBinding>, ApiError>>;
 
 impl Controller {
@@ -31,7 +31,7 @@ impl Controller {
             })
             .collect();
         if ids.len() > MAX_RECORDS_PER_USER_OP {
-            // That only some are gone would be overlooked.
+            // Reject the whole request, because a partial deletion could go unnoticed.
             let message = format!(
                 "Cannot remove more than {MAX_RECORDS_PER_USER_OP} acls in a single delete operation."
             );

@@ -1,6 +1,6 @@
 //! DeleteTopics, key 20, by name (versions 1 to 5) or by name or id (6). `ControllerApis.deleteTopics`.
 //!
-//! Differs from Kafka: results come in a fixed order (there they are shuffled, to hide what a client may not see).
+//! Differs from Kafka: results have a fixed order (Kafka shuffles them, to hide topics that the client may not see).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::mutation_quota::MutatingClient;
 use crate::state::Controller;
 
-/// Values that were given once, and those given more often.
+/// The names or ids of a request, split into unique and duplicate ones.
 #[derive(Default)]
 struct Given<T: Ord> {
     once: BTreeSet<T>,
@@ -61,9 +61,7 @@ fn refused(request: &DeleteTopicsRequest, version: i16, code: ErrorCode) -> Vec<
 /// DeleteTopics, and the version of the request, which decides how it is read.
 #[derive(Clone, Debug)]
 pub struct DeleteTopics {
-    /// The request.
     pub request: DeleteTopicsRequest,
-    /// Its version.
     pub version: i16,
 }
 
@@ -100,7 +98,7 @@ impl Controller {
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }
     }
 
-    /// The topics to delete; what is wrong with the others is appended to `results`.
+    /// Returns the topics to delete, and appends errors for the others to `results`.
     fn resolve(
         &self,
         request: &DeleteTopicsRequest,

@@ -1,4 +1,4 @@
-//! What holds for a topic, from all the places that can set it (`org.apache.kafka.metadata.KafkaConfigSchema`).
+//! The effective configuration of a topic, resolved from all sources (`org.apache.kafka.metadata.KafkaConfigSchema`).
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use headwater_metadata::{ConfigResource, ConfigsImage};
 
 use crate::state::Controller;
 
-/// Where a value comes from, with the number that tells it (`DescribeConfigsResponse.ConfigSource`).
+/// The source of a setting's value, with its wire code (`DescribeConfigsResponse.ConfigSource`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum ConfigSource {
@@ -23,7 +23,7 @@ pub enum ConfigSource {
     Default = 5,
 }
 
-/// A node key's value in a topic key's unit.
+/// Converts the value of a node setting to the unit of the corresponding topic setting.
 fn scaled(text: &str, factor: i64) -> String {
     match text.trim().parse::<i64>() {
         Ok(number) if factor != 1 => number.saturating_mul(factor).to_string(),
@@ -32,7 +32,7 @@ fn scaled(text: &str, factor: i64) -> String {
 }
 
 impl Controller {
-    /// The value of a topic key and where it comes from.
+    /// The value and source of a topic setting.
     pub(crate) fn topic_config(
         &self,
         row: &Definition,
@@ -70,7 +70,7 @@ impl Controller {
         value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
     }
 
-    /// The value of a key for a topic that exists.
+    /// The effective value of a setting of an existing topic.
     pub(crate) fn topic_value(&self, topic: &str, key: &str) -> Option<String> {
         let empty = BTreeMap::new();
         let overrides = self.state.image.configs.of(&ConfigResource::topic(topic));
@@ -86,7 +86,7 @@ impl Controller {
         topic::validate_all(&overrides, &|key| self.effective_node_value(key))
     }
 
-    /// The value of a node key as it holds on the controller's node now: dynamic, from its file, or the default.
+    /// The effective value of a setting on the controller's node: dynamic, static or the default.
     pub(crate) fn effective_node_value(&self, key: &str) -> Value {
         let configs = &self.state.image.configs;
         let dynamic = [ConfigResource::broker(self.config.node_id), ConfigResource::cluster()];
@@ -102,12 +102,12 @@ impl Controller {
         self.config.number_or(key, dynamic, fallback)
     }
 
-    /// `num.partitions`. A record of the cluster's defaults wins over the file: that is how `headwater start` sets it.
+    /// `num.partitions`. A dynamic cluster default, which `headwater start` sets, overrides the configuration file.
     pub(crate) fn default_num_partitions(&self) -> i32 {
         i32::try_from(self.cluster_number("num.partitions", 1)).unwrap_or(1)
     }
 
-    /// `default.replication.factor`, likewise.
+    /// `default.replication.factor`. A dynamic cluster default overrides the configuration file.
     pub(crate) fn default_replication_factor(&self) -> i16 {
         i16::try_from(self.cluster_number("default.replication.factor", 1)).unwrap_or(1)
     }

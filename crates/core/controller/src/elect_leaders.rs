@@ -1,5 +1,5 @@
-//! ElectLeaders, key 43 (`ReplicationControlManager.electLeaders`): makes the first replica lead, or, where nobody leads,
-//! whoever is alive.
+//! ElectLeaders, key 43 (`ReplicationControlManager.electLeaders`): elects the preferred replica or, for a partition without a leader,
+//! any live replica.
 
 use headwater_base::{ErrorCode, PartitionIndex};
 use headwater_metadata::TopicImage;
@@ -15,7 +15,7 @@ use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
 
-/// What is asked for (`org.apache.kafka.common.ElectionType`).
+/// `org.apache.kafka.common.ElectionType`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionType {
     Preferred,
@@ -32,8 +32,8 @@ impl ElectionType {
     }
 }
 
-/// The answer to a request that failed as a whole. Version 0 has no error for the whole, so every partition has it; a
-/// request for all partitions names none.
+/// The response to a request that failed as a whole. Version 0 has no top-level error, so every requested partition carries it; a
+/// request for all partitions lists none.
 #[must_use]
 pub fn failed(request: &ElectLeadersRequest, error: &ApiError) -> ElectLeadersResponse {
     let partition = |partition_id: &i32| partition_result(*partition_id, error);
@@ -96,7 +96,7 @@ impl Controller {
         Decision::records(records, response)
     }
 
-    /// All partitions of a topic; those that have the wanted leader are not mentioned.
+    /// Elects leaders for all partitions of a topic. Partitions that need no election are omitted from the result.
     fn elect_in(
         &self,
         topic: &TopicImage,

@@ -1,6 +1,5 @@
-//! Now and then partitions without a leader get one, as far as their topics allow
-//! (`ReplicationControlManager.maybeElectUncleanLeaders`). That is how `unclean.leader.election.enable` takes effect on partitions
-//! that had lost their leader before it was set.
+//! Periodic election for partitions without a leader (`ReplicationControlManager.maybeElectUncleanLeaders`). This is how
+//! `unclean.leader.election.enable` takes effect on partitions that lost their leader before it was set.
 //!
 //! Differs from Kafka: clean elections are held too. They are missing where a controller has failed between the record that
 //! unfences a broker and those that make it a leader.
@@ -18,7 +17,7 @@ use crate::state::Controller;
 pub struct ElectMissingLeaders;
 
 impl Controller {
-    /// Answers whether there may be more to elect.
+    /// The result is whether more elections may be pending.
     pub(crate) fn elect_missing_leaders(&self) -> Decision<bool> {
         let places = self.led_by(NodeId::NONE);
         let changes = self.with_rules(&places).filter_map(|(rules, index, partition)| {

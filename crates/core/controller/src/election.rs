@@ -1,5 +1,4 @@
-//! Leaders and ISRs of many partitions after a broker came or went
-//! (`ReplicationControlManager.generateLeaderAndIsrUpdates`).
+//! Updates leaders and ISRs after a broker becomes available or unavailable (`ReplicationControlManager.generateLeaderAndIsrUpdates`).
 //!
 //! Differs from Kafka in two ways:
 //! - A new controller assumes that every unfenced broker is alive, which is wrong after all nodes went down. Removing the brokers
@@ -14,19 +13,19 @@ use headwater_protocol::metadata::MetadataRecord;
 use crate::partition_change::{Election, PartitionChange, TopicRules};
 use crate::state::Controller;
 
-/// Elections in one decision that nobody has asked for (`MAX_ELECTIONS_PER_IMBALANCE`).
+/// The maximum number of elections in one periodic operation (`MAX_ELECTIONS_PER_IMBALANCE`).
 pub(crate) const MAX_PERIODIC_ELECTIONS: usize = 1_000;
 
-/// What happens to a broker, beside what its registration says.
+/// A change in a broker's availability that its registration does not reflect yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Movement {
-    /// It can lead, although its registration is still fenced.
+    /// The broker can lead, although its registration is still fenced.
     Comes(NodeId),
-    /// It leaves every ISR and leads nothing.
+    /// The broker leaves every ISR and loses its leaderships.
     Goes(NodeId),
-    /// It leads nothing, and has all its records. It stays in an ISR of which no other member is known to be alive.
+    /// The broker loses its leaderships but has all its records. It stays in an ISR of which no other member is known to be alive.
     Unavailable(NodeId),
-    /// It goes, and may have lost records: it is not eligible either.
+    /// Like `Goes`, but the broker may have lost records, so it is not an eligible leader replica either.
     Crashed(NodeId),
 }
 
@@ -39,7 +38,7 @@ impl Movement {
 }
 
 impl Controller {
-    /// What the configuration of a topic means for changes of its partitions.
+    /// The election and ISR rules that follow from a topic's configuration.
     pub(crate) fn rules_of(&self, topic: &TopicImage) -> TopicRules {
         TopicRules {
             topic_id: topic.id,
@@ -56,7 +55,7 @@ impl Controller {
         if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online }
     }
 
-    /// How far an election may go now that the controller holds by itself. `except` is a broker that is no longer presumed dead.
+    /// The type of automatic election that is currently allowed. `except` is a broker that is no longer presumed dead.
     pub(crate) fn allowed_election(
         &self,
         rules: TopicRules,
@@ -97,7 +96,7 @@ impl Controller {
         }));
     }
 
-    /// The same without unclean elections, for a broker that may be back before its session expires.
+    /// Like `leader_and_isr_updates` without unclean elections, for a broker that may return before its session expires.
     pub(crate) fn clean_leader_and_isr_updates(
         &self,
         places: &[(Uuid, PartitionIndex)],
@@ -143,7 +142,7 @@ impl Controller {
                 && self.is_alive_after(movement, *member)
                 && self.has_directory_online(partition, *member)
         });
-        // A broker that leaves so small an ISR remains electable, as an eligible leader replica or as the last member.
+        // If the ISR is at or below its minimum, a leaving broker remains electable, through the ELR or as the last member.
         let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
         let leaves = |member: NodeId| match movement {
             Movement::Goes(broker) | Movement::Crashed(broker) if broker == member => true,

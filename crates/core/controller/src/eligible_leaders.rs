@@ -1,8 +1,8 @@
-//! Eligible leader replicas (KIP-966), and what they ask of `min.insync.replicas` (`ConfigurationControlManager`).
+//! Eligible leader replicas (KIP-966), and their constraints on `min.insync.replicas` (`ConfigurationControlManager`).
 //!
-//! While an ISR is smaller than `min.insync.replicas` the high watermark stands still. A replica that leaves it then keeps all
-//! committed records, and can lead when the ISR is empty (`partition_change.rs`). That holds only if the controller and all brokers
-//! mean the same number. So it is set for the cluster, never for one broker, and when it changes nobody is eligible any more.
+//! While an ISR is smaller than `min.insync.replicas`, the high watermark does not advance. A replica that leaves it then keeps all
+//! committed records, and can lead when the ISR is empty (`partition_change.rs`). That holds only if the controller and all brokers use
+//! the same value. So it is set for the cluster, never for one broker, and changing it clears the ELR.
 
 use headwater_base::{PartitionIndex, PlantedBug};
 use headwater_metadata::{ConfigResource, ResourceType, TopicImage};
@@ -29,7 +29,7 @@ impl Controller {
         factor.min(configured.unwrap_or(1))
     }
 
-    /// Refuses changes after which brokers could differ. `None` removes a key.
+    /// Rejects changes after which brokers could disagree on `min.insync.replicas`. `None` deletes a setting.
     pub(crate) fn check_min_isr<'a>(
         &self,
         resource: &ConfigResource,
@@ -49,7 +49,7 @@ impl Controller {
         }
     }
 
-    /// The records that have to follow these changes of configuration.
+    /// The `ClearElrRecord`s that must follow these configuration changes.
     pub(crate) fn eligibility_cleared(&self, changes: &[MetadataRecord]) -> Vec<MetadataRecord> {
         if self.planted == PlantedBug::EligibleUnderOtherMinimum {
             return Vec::new();
@@ -58,7 +58,7 @@ impl Controller {
             return Vec::new();
         }
         let clear = |record: &MetadataRecord| match record {
-            // The cluster has the empty name, and that stands for all topics.
+            // The cluster resource has an empty name, which `ClearElrRecord` reads as all topics.
             MetadataRecord::Config(config) if config.name == MIN_ISR => {
                 Some(ClearElrRecord { topic_name: config.resource_name.clone() }.into())
             }
@@ -67,7 +67,7 @@ impl Controller {
         changes.iter().filter_map(clear).collect()
     }
 
-    /// The records that have to come before the feature is switched on.
+    /// The records that make `min.insync.replicas` cluster-wide before ELR is enabled.
     pub(crate) fn min_isr_unified(&self) -> Vec<MetadataRecord> {
         let configs = &self.state.image.configs;
         let mut unified = match configs.value(&ConfigResource::cluster(), MIN_ISR) {
@@ -85,7 +85,7 @@ impl Controller {
         unified
     }
 
-    /// The records that have to follow those with which a cluster begins.
+    /// Sets the cluster's `min.insync.replicas` if the bootstrap records enable ELR without setting it.
     pub(crate) fn min_isr_at_bootstrap(&self, bootstrap: &[MetadataRecord]) -> Vec<MetadataRecord> {
         let enables = |record: &MetadataRecord| matches!(record, MetadataRecord::FeatureLevel(it) if it.name == ELIGIBLE_LEADER_REPLICAS && it.feature_level > 0);
         let sets =

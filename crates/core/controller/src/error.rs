@@ -1,30 +1,29 @@
-//! An error that is told to a client.
+//! An error that is returned to a client.
 
 use headwater_base::ErrorCode;
 
-/// Error code and message of an answer (`org.apache.kafka.common.requests.ApiError`).
+/// Error code and message of a response (`org.apache.kafka.common.requests.ApiError`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
-    /// The code.
     pub code: ErrorCode,
-    /// The message; `None` travels as null, and clients then show the code's default.
+    /// `None` is encoded as null, and clients then show the error code's default message.
     pub message: Option<String>,
 }
 
 impl ApiError {
-    /// A code with a message of its own.
+    /// An error with a custom message.
     #[must_use]
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self { code, message: Some(message.into()) }
     }
 
-    /// A code with its default message, where the reference sends it along.
+    /// An error with its default message, for responses in which Kafka includes it.
     #[must_use]
     pub fn with_default_message(code: ErrorCode) -> Self {
         Self::new(code, code.message())
     }
 
-    /// A code alone.
+    /// An error without a message.
     #[must_use]
     pub const fn of(code: ErrorCode) -> Self {
         Self { code, message: None }

@@ -1,5 +1,5 @@
-//! Feature levels that this version supports (`org.apache.kafka.controller.QuorumFeatures`). They tell the truth: a
-//! feature is listed when its levels are implemented, and no level is finalized that is not.
+//! Feature levels that this version supports (`org.apache.kafka.controller.QuorumFeatures`). Only implemented levels are listed or
+//! finalized.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -27,7 +27,7 @@ pub const SUPPORTED: &[(&str, VersionRange)] = &[
     ("transaction.version", VersionRange { min: 0, max: 2 }),
 ];
 
-/// The features that a node states in its registration and in ApiVersions: those of which it has more than level 0.
+/// The features that a node advertises in its registration and in ApiVersions: those supported above level 0.
 pub fn stated() -> impl Iterator<Item = (&'static str, VersionRange)> {
     SUPPORTED.iter().copied().filter(|(_, range)| range.max > 0)
 }
@@ -45,7 +45,7 @@ pub fn is_known(name: &str) -> bool {
     SUPPORTED.iter().any(|(feature, _)| *feature == name)
 }
 
-/// Whether the level of a feature goes with that of `metadata.version` (`Feature.validateVersion`).
+/// Checks that a feature level is compatible with `metadata.version` (`Feature.validateVersion`).
 ///
 /// # Errors
 /// Kafka's message.
@@ -61,11 +61,10 @@ pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Res
 /// A finalized level that this version does not implement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsupportedFeature {
-    /// The feature.
     pub name: String,
     /// The finalized level.
     pub level: i16,
-    /// What is supported.
+    /// The supported range of levels.
     pub supported: VersionRange,
 }
 
@@ -84,7 +83,7 @@ pub fn unsupported(image: &Image) -> Vec<UnsupportedFeature> {
     image.features.iter().filter_map(|(name, level)| check(name, level).err()).collect()
 }
 
-/// The levels in records that this version cannot serve. What a later record lowers again is not looked for.
+/// The unsupported feature levels in `records`, including those that a later record lowers.
 #[must_use]
 pub fn unsupported_in(records: &[MetadataRecord]) -> Vec<UnsupportedFeature> {
     let check = |record: &MetadataRecord| match record {
@@ -120,7 +119,7 @@ mod tests {
     use crate::{Controller, ControllerConfig};
 
     #[test]
-    fn only_what_is_implemented_is_stated() {
+    fn only_implemented_features_are_advertised() {
         let names: Vec<_> = stated().map(|(name, range)| (name, range.min, range.max)).collect();
         let expected = [
             ("eligible.leader.replicas.version", 0, 1),

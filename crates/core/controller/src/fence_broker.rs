@@ -1,9 +1,8 @@
-//! Brokers that were not heard for `broker.session.timeout.ms` are fenced
-//! (`ReplicationControlManager.maybeFenceOneStaleBroker`). One at a time: what the second one's partitions become
-//! depends on the first one's being gone.
+//! Fences brokers that sent no heartbeat for `broker.session.timeout.ms` (`ReplicationControlManager.maybeFenceOneStaleBroker`). One at
+//! a time, because the partition changes for each broker depend on those for the previous one.
 //!
-//! Differs from Kafka: a broker whose process is known to have ended is fenced at once. That verdict can be wrong, so unclean
-//! elections of its partitions still wait until its session would have expired.
+//! Differs from Kafka: a broker whose process appears to have exited is fenced immediately. The detection can be wrong, so unclean
+//! elections for its partitions still wait until its session would have expired.
 
 use headwater_base::NodeId;
 use headwater_metadata::BrokerRegistration;
@@ -14,21 +13,20 @@ use crate::election::Movement;
 use crate::sessions::Soft;
 use crate::state::Controller;
 
-/// The time of [`Controller::next_expiry_ms`] has come.
+/// Runs at [`Controller::next_expiry_ms`].
 #[derive(Clone, Copy, Debug)]
 pub struct FenceStaleBroker;
 
 /// The process of a broker has ended. If that is wrong, its next heartbeat unfences it.
 #[derive(Clone, Copy, Debug)]
 pub struct FenceDeadBroker {
-    /// The broker.
     pub broker: NodeId,
-    /// The epoch of that process.
+    /// The broker epoch of the process that exited.
     pub epoch: i64,
 }
 
 impl Controller {
-    /// Answers whether to ask again.
+    /// The result is whether to run the operation again.
     pub(crate) fn fence_stale_broker(&self, context: &Context) -> Decision<bool> {
         let (now_ms, timeout_ms) = (context.now_ms, self.config.session_timeout_ms());
         let mut records = Vec::new();
@@ -57,7 +55,7 @@ impl Controller {
         decision
     }
 
-    /// Answers whether it was not fenced before.
+    /// The result is whether the broker was unfenced until now.
     pub(crate) fn fence_dead_broker(
         &self,
         FenceDeadBroker { broker, epoch }: FenceDeadBroker,
@@ -81,7 +79,7 @@ impl Controller {
         decision
     }
 
-    /// The registration of this incarnation, unless it is fenced. The end of an earlier incarnation means nothing.
+    /// The broker's registration, if it is unfenced and has this epoch. The exit of an earlier incarnation is ignored.
     fn unfenced(&self, broker: NodeId, epoch: i64) -> Option<&BrokerRegistration> {
         let registration = self.state.image.cluster.broker(broker)?;
         (registration.epoch == epoch && !registration.fenced).then_some(registration)

@@ -1,5 +1,4 @@
-//! IncrementalAlterConfigs, key 44 (`org.apache.kafka.controller.ConfigurationControlManager`). What may be set is in
-//! `config_rules.rs`.
+//! IncrementalAlterConfigs, key 44 (`org.apache.kafka.controller.ConfigurationControlManager`). Validation is in `config_rules.rs`.
 
 use std::collections::BTreeMap;
 
@@ -14,12 +13,12 @@ use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::state::Controller;
 
-/// What to do with a key (`AlterConfigOp.OpType`).
+/// An operation on a setting (`AlterConfigOp.OpType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlterConfigOp {
     /// Sets the value.
     Set,
-    /// Forgets the value.
+    /// Removes the override.
     Delete,
     /// Adds entries to a list.
     Append,
@@ -28,7 +27,7 @@ pub enum AlterConfigOp {
 }
 
 impl AlterConfigOp {
-    /// The operation of a number in a request.
+    /// The operation with this wire code.
     #[must_use]
     pub const fn from_code(code: i8) -> Option<Self> {
         match code {
@@ -40,7 +39,7 @@ impl AlterConfigOp {
         }
     }
 
-    /// Its number in requests.
+    /// The wire code.
     #[must_use]
     pub const fn code(self) -> i8 {
         match self {
@@ -61,30 +60,28 @@ impl AlterConfigOp {
     }
 }
 
-/// What to change on one resource.
+/// The changes to one resource.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConfigChange {
-    /// The resource.
     pub resource: ConfigResource,
-    /// Operation and operand by key.
+    /// Operation and operand by setting name.
     pub operations: BTreeMap<String, (AlterConfigOp, Option<String>)>,
 }
 
-/// How a change of configuration is asked for.
+/// The options of a configuration change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct AlterMode {
-    /// Only whether it would be allowed.
+    /// Validate the change without applying it.
     pub validate_only: bool,
-    /// The client came to the controller: no broker has looked at the request before.
+    /// The client sent the request directly to the controller, so no broker has validated it.
     pub direct: bool,
 }
 
 /// IncrementalAlterConfigs, by resource.
 #[derive(Clone, Debug)]
 pub struct IncrementalAlterConfigs {
-    /// What to change on each resource.
     pub changes: Vec<ConfigChange>,
-    /// How it is asked for.
+    /// The options of the request.
     pub mode: AlterMode,
 }
 
@@ -124,7 +121,7 @@ impl Controller {
         for (key, (operation, operand)) in &change.operations {
             let before = all.get(key).cloned();
             let after = operate(resource, key, (*operation, operand.as_deref()), before.as_deref())?;
-            // Kafka writes the same value again for brokers: they read secrets anew then.
+            // Kafka writes unchanged broker settings too, which makes the brokers reload secrets.
             if before == after && resource.kind != ResourceType::BROKER {
                 continue;
             }
@@ -142,7 +139,7 @@ impl Controller {
     }
 }
 
-/// One record for each key that changes.
+/// One record for each changed setting.
 pub(crate) fn records(
     resource: &ConfigResource,
     altered: impl IntoIterator<Item = (String, Option<String>)>,
@@ -154,7 +151,7 @@ pub(crate) fn records(
     altered.into_iter().map(record).collect()
 }
 
-/// What becomes of a request: its records, unless it only asked whether it might, or asked for too much.
+/// The decision for a request. It has no records if the request only validates or exceeds the record limit.
 pub(crate) fn altered(
     records: Vec<MetadataRecord>,
     results: Results,
@@ -172,7 +169,7 @@ pub(crate) fn altered(
     Decision::atomic(records, results)
 }
 
-/// The value of a key after an operation.
+/// The value of a setting after an operation.
 fn operate(
     resource: &ConfigResource,
     key: &str,

@@ -1,5 +1,5 @@
-//! The order in which a `java.util.HashMap` with text keys is gone through. Where the reference stops at the first mistake
-//! it finds in such a map, this says which one it tells.
+//! The iteration order of a `java.util.HashMap`. Where Kafka stops at the first invalid entry of such a map, the order determines which
+//! error it reports.
 
 /// `String.hashCode`.
 #[must_use]
@@ -7,14 +7,13 @@ pub fn text_hash(text: &str) -> u32 {
     text.encode_utf16().fold(0, |hash, unit| hash.wrapping_mul(31).wrapping_add(u32::from(unit)))
 }
 
-/// The keys, given in the order in which they were put into the map, in the order of the map: by bucket, and in a bucket
-/// in the order in which they came.
+/// Sorts keys from insertion order into `HashMap` order: by bucket, then by insertion.
 #[must_use]
 pub fn order(keys: Vec<&str>) -> Vec<&str> {
     order_by_hash(keys, 16, |key| text_hash(key))
 }
 
-/// The same for any keys, by their `hashCode`, in a map that was made for `capacity` of them.
+/// Like [`order`] for any key type, given its `hashCode` and the map's initial capacity.
 #[must_use]
 pub fn order_by_hash<T>(mut keys: Vec<T>, capacity: usize, hash: impl Fn(&T) -> u32) -> Vec<T> {
     let mut buckets = capacity.next_power_of_two();
@@ -30,9 +29,9 @@ pub fn order_by_hash<T>(mut keys: Vec<T>, capacity: usize, hash: impl Fn(&T) -> 
 mod tests {
     use super::*;
 
-    /// What Java 17 prints of `new HashMap<>(…).keySet()`.
+    /// The expected orders are Java 17's output for `new HashMap<>(…).keySet()`.
     #[test]
-    fn keys_come_as_in_java() {
+    fn key_order_matches_java() {
         let keys =
             vec!["metadata.version", "kraft.version", "group.version", "share.version", "streams.version"];
         let java = "group.version kraft.version metadata.version share.version streams.version";

@@ -1,17 +1,16 @@
-//! The controller as a replicated machine: it decides the records of `__cluster_metadata`.
+//! The controller as a replicated state machine: it generates the records of `__cluster_metadata`.
 //!
-//! [`Controller::decide`] looks at the state and answers with records, an answer and soft changes; it changes nothing.
-//! The driver appends the records as one batch (or several, when the decision is not atomic), calls
-//! [`Controller::apply`] with the offsets that they got, then [`Controller::apply_soft`], and gives the answer out when
-//! everything that was applied before the decision, and its own records, are committed. A standby only applies.
+//! [`Controller::decide`] reads the state and returns records, a response and soft (unreplicated) changes; it changes nothing. The
+//! driver appends the records as one batch (or several, if the decision is not atomic), calls [`Controller::apply`] with their offsets,
+//! then [`Controller::apply_soft`], and sends the response once these and all earlier records are committed. A standby only applies.
 //!
-//! Invariants: only `apply` changes what is replicated; replaying the log, or loading the records of a snapshot, gives
-//! the same state as having decided it; partitions are led by active brokers of their ISR or by nobody, except after
-//! an unclean election that the topic's configuration allowed; a new incarnation of a broker begins a new leader epoch
-//! on every partition that it led, because its registration takes it out of the leadership before it is given back.
+//! Invariants: only `apply` changes replicated state; replaying the log or loading a snapshot reproduces the active controller's state;
+//! a partition's leader, if any, is an active broker from its ISR, except after an unclean election that the topic allows; a new
+//! incarnation of a broker starts a new leader epoch on every partition that it led, because its registration first removes its
+//! leaderships.
 //!
-//! What it does not know: the quorum, the log, connections, who may do what (callers have authorized), wall-clock
-//! time. Time is a monotonic number handed in, random numbers too.
+//! Out of scope: the quorum, the log, connections, authorization and the wall clock. The caller supplies monotonic time and random
+//! numbers.
 //!
 //! One file per operation. A rule and its message come from the class that the file's header names; where we differ
 //! the header says so.

@@ -1,4 +1,4 @@
-//! ListPartitionReassignments, key 46 (`ReplicationControlManager.listPartitionReassignments`): what is not complete yet.
+//! ListPartitionReassignments, key 46 (`ReplicationControlManager.listPartitionReassignments`): the reassignments in progress.
 
 use headwater_base::{ErrorCode, NodeId, PartitionIndex};
 use headwater_metadata::{Partition, TopicImage};

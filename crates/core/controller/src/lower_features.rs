@@ -1,5 +1,5 @@
-//! Lowers finalized features to level 0 where their level is not implemented, at the start of a node whose operator
-//! named them (`headwater.lower.features`). What `kafka-features downgrade --unsafe` would write.
+//! At startup, lowers the features named in `headwater.lower.features` to level 0 if their finalized level is not implemented. Writes
+//! the same records as `kafka-features downgrade --unsafe`.
 
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
@@ -10,12 +10,12 @@ use crate::features::{self, UnsupportedFeature};
 use crate::missing::{Waivers, waives};
 use crate::state::Controller;
 
-/// Features that the node may go without are to be lowered; comes behind [`Activate`](crate::Activate).
+/// Lowers the unsupported features that the operator has waived. Runs after [`Activate`](crate::Activate).
 #[derive(Clone, Debug)]
 pub struct LowerFeatures(pub Waivers);
 
 impl Controller {
-    /// The records, and what was lowered from which level.
+    /// The result lists the lowered features with their previous levels.
     pub(crate) fn lower_features(&self, waivers: &Waivers) -> Decision<Vec<UnsupportedFeature>> {
         let mut lowered = features::unsupported(&self.state.image);
         lowered.retain(|feature| waives(waivers, feature));
@@ -27,7 +27,7 @@ impl Controller {
 }
 
 impl Bootstrap {
-    /// Without the levels that are not implemented and may be lowered.
+    /// Removes the records of unsupported feature levels that the operator has waived.
     #[must_use]
     pub fn lowered(self, waivers: &Waivers) -> Self {
         let waived = |record: &MetadataRecord| {

@@ -1,14 +1,13 @@
-//! What a cluster relies on and this version does not have. A node that finds any of it does not start, unless its
-//! operator said that it may go without.
+//! Capabilities that a cluster relies on and this version lacks. A node that finds one does not start, unless the operator waives it.
 //!
-//! | found in the metadata | may go without by | what happens then |
+//! | found in the metadata | waived by | effect |
 //! |---|---|---|
-//! | a feature at a level that is not implemented | `headwater.lower.features` | lowered to 0 in the log, for good |
+//! | a feature at a level that is not implemented | `headwater.lower.features` | permanently lowered to 0 in the log |
 //! | `metadata.version`, `kraft.version` out of range | – | |
 //! | topics in tiered storage | – | |
 //!
-//! ACLs, logins and delegation tokens are not here: they are in force only with keys of the node's configuration
-//! (`authorizer.class.name`, listeners with SASL, `delegation.token.secret.key`). Without those they are kept.
+//! ACLs, SCRAM credentials and delegation tokens are not checked: they take effect only with node settings (`authorizer.class.name`,
+//! SASL listeners, `delegation.token.secret.key`). Without those settings they are still stored.
 
 use std::fmt;
 
@@ -21,19 +20,19 @@ use crate::features::{self, UnsupportedFeature};
 pub const CLIENT_QUOTAS: &str = "client.quotas";
 const LOWER: &str = "headwater.lower.features";
 
-/// What a node may go without.
+/// The missing capabilities that the operator accepts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Waivers {
     /// Features that are lowered to 0 if their level is not implemented.
     pub lower_features: Vec<String>,
 }
 
-/// One thing that is relied on and not there.
+/// A capability that the cluster relies on and this version lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Missing {
-    /// A level.
+    /// An unsupported feature level.
     Feature(UnsupportedFeature),
-    /// This topic's older records may lie in tiered storage.
+    /// This topic's older records may be in tiered storage.
     TieredTopic(String),
 }
 
@@ -50,7 +49,7 @@ impl fmt::Display for Missing {
     }
 }
 
-/// What `image`, or the first records of an empty log, ask for and `waivers` do not let go.
+/// The missing capabilities that `image`, or the bootstrap records of an empty log, require and `waivers` do not cover.
 #[must_use]
 pub fn missing(image: &Image, bootstrap: &[MetadataRecord], waivers: &Waivers) -> Vec<Missing> {
     let mut unsupported = features::unsupported(image);
@@ -69,7 +68,7 @@ pub fn missing(image: &Image, bootstrap: &[MetadataRecord], waivers: &Waivers) -
     found
 }
 
-/// Whether a feature is one that may be lowered, and was named for it.
+/// Whether a feature can be lowered and is listed in `headwater.lower.features`.
 pub(crate) fn waives(waivers: &Waivers, feature: &UnsupportedFeature) -> bool {
     can_be_lowered(feature) && waivers.lower_features.contains(&feature.name)
 }
@@ -80,7 +79,7 @@ fn can_be_lowered(feature: &UnsupportedFeature) -> bool {
         && features::SUPPORTED.iter().any(|(name, _)| *name == feature.name)
 }
 
-/// What the operator can do about it, in sentences.
+/// A message that explains to the operator how to proceed.
 #[must_use]
 pub fn advice(missing: &[Missing]) -> String {
     let lowerable: Vec<&str> = missing
@@ -103,7 +102,7 @@ pub fn advice(missing: &[Missing]) -> String {
     text
 }
 
-/// The same for a broker whose controllers are other nodes: what lets it in is said to them.
+/// Like [`advice`] for a broker with remote controllers, where features have to be lowered through those controllers.
 #[must_use]
 pub fn advice_for_cluster(missing: &[Missing]) -> String {
     let mut text = "This broker does not join, because it could not keep what the cluster relies on. Nothing was changed."
@@ -151,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_named_is_waived_and_nothing_else() {
+    fn only_listed_features_are_waived() {
         let image =
             image(&[level("metadata.version", 30), level("streams.version", 2), level("share.version", 2)]);
         let found = missing(&image, &[], &waivers(&["streams.version"]));
@@ -168,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn levels_that_nobody_knows_cannot_be_waived() {
+    fn unknown_levels_cannot_be_waived() {
         let bootstrap = [level("metadata.version", 31), level("future.version", 1)];
         let all = waivers(&["metadata.version", "future.version"]);
         let found = missing(&Image::default(), &bootstrap, &all);
@@ -177,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tiered_topic_is_missed() {
+    fn a_tiered_topic_is_reported() {
         let tiered = ConfigRecord {
             resource_type: ResourceType::TOPIC.0,
             resource_name: "t".to_owned(),

@@ -1,8 +1,8 @@
-//! How many partitions a client may create and delete a second (KIP-599, `ControllerMutationQuotaManager`).
+//! Limits the partitions that a client may create and delete per second (KIP-599, `ControllerMutationQuotaManager`).
 //!
-//! A client that has something left may ask for any number of partitions, and is then refused until they are paid for. Requests of
-//! older versions are carried out all the same, and their clients are told to wait. What clients have left is not replicated: a new
-//! active controller starts with full buckets.
+//! A client with tokens left may request any number of partitions, and is then rejected until its bucket is no longer negative.
+//! Requests of older versions still succeed, with a throttle time. The token buckets are not replicated: a new active controller starts
+//! with full ones.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,33 +15,31 @@ use crate::error::ApiError;
 use crate::sessions::Soft;
 use crate::state::Controller;
 
-/// So many clients are remembered before those are looked for that need not be.
+/// The number of token buckets at which idle ones start to be evicted.
 const SWEEP_FROM: usize = 1_000;
 
-/// Who asks for a change.
+/// The client that requests a mutation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MutatingClient {
     /// The user's name.
     pub user: String,
-    /// The name that the client gives itself.
+    /// `client.id`.
     pub client_id: String,
-    /// Whether its version knows the refusal.
+    /// Whether the request version supports THROTTLING_QUOTA_EXCEEDED.
     pub knows_refusal: bool,
 }
 
-/// An operation that counts for the quota of who asks for it.
+/// An operation that counts against a client's mutation quota.
 #[derive(Clone, Debug)]
 pub struct OfClient<O> {
-    /// The operation.
     pub operation: O,
-    /// Who asks.
     pub client: MutatingClient,
 }
 
-/// What a client has left, and the limit that it was measured by.
+/// A client's token bucket, and the quota that it was last updated with.
 type Left = (TokenBucket, f64);
 
-/// What clients have left, by whom a quota is shared.
+/// Token buckets, by the user and client id that share a quota.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MutationQuotas(BTreeMap<(String, String), Left>);
 
@@ -54,7 +52,7 @@ impl MutationQuotas {
     }
 }
 
-/// The quota of one request while it is decided.
+/// The mutation quota state while one request is processed.
 pub(crate) struct PartitionQuota(Option<Applied>);
 
 struct Applied {
@@ -67,7 +65,7 @@ struct Applied {
 }
 
 impl Controller {
-    /// The quota of a client; none for who has none, and for the node itself.
+    /// The mutation quota of a client. Unlimited for clients without a quota and for internal requests.
     pub(crate) fn partition_quota(
         &self,
         context: &Context,
@@ -91,7 +89,7 @@ impl PartitionQuota {
     /// Counts partitions that are created or deleted.
     ///
     /// # Errors
-    /// THROTTLING_QUOTA_EXCEEDED: they must not be.
+    /// THROTTLING_QUOTA_EXCEEDED: the mutation must not be applied.
     pub(crate) fn take(&mut self, partitions: usize) -> Result<(), ApiError> {
         let Some(it) = &mut self.0 else { return Ok(()) };
         if it.knows_refusal {
@@ -107,12 +105,12 @@ impl PartitionQuota {
         Ok(())
     }
 
-    /// How long the client is told to wait.
+    /// The throttle time for the response.
     pub(crate) fn throttle_time_ms(&self) -> i32 {
         self.0.as_ref().map_or(0, |it| i32::try_from(it.wait.as_millis()).unwrap_or(i32::MAX))
     }
 
-    /// What has to be remembered.
+    /// The soft change that stores the updated token bucket.
     pub(crate) fn soft(self) -> Vec<Soft> {
         let remembered = self.0.map(|it| Soft::PartitionsCounted {
             shared_by: (it.limit.user, it.limit.client_id),

@@ -1,5 +1,5 @@
-//! What CreateTopics, CreatePartitions and AlterPartitionReassignments have in common: the first state of a partition, the
-//! brokers that can get replicas, and the rules for a list of replicas that somebody wrote by hand.
+//! Shared by CreateTopics, CreatePartitions and AlterPartitionReassignments: the initial state of a partition, the brokers that can get
+//! replicas, and the validation of manual assignments.
 
 use std::sync::Arc;
 

@@ -1,13 +1,13 @@
-//! The record that brings a partition from what it is to what it shall be: ISR, leader, reassignment, directories
+//! Builds the record that changes a partition's ISR, leader, reassignment and directories
 //! (`org.apache.kafka.controller.PartitionChangeBuilder`).
 //!
 //! The leader is the first of these that is alive:
 //!
-//! | who | when | may lose records |
+//! | candidate | when | may lose records |
 //! |---|---|---|
 //! | a member of the ISR | | no |
 //! | an eligible leader replica (`eligible_leaders.rs`) | the ISR is empty | no |
-//! | the last known leader | nobody is in the ISR or eligible | yes |
+//! | the last known leader | the ISR and the ELR are empty | yes |
 //! | any replica that has its log | [`Election::Unclean`] | yes |
 //! | a replica that has lost its log | [`Election::Unclean`] | all |
 //!
@@ -23,34 +23,34 @@ use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord
 
 use crate::java_hash_map;
 
-/// How far an election may go.
+/// The type of a leader election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Election {
     /// Make the first replica the leader if possible, else keep the leader.
     Preferred,
     /// Keep the leader if possible, else the first replica of the ISR.
     Online,
-    /// As `Online`, and if nobody of the ISR can lead, any live replica. Loses records.
+    /// Like `Online`, but elects any live replica if no ISR member can lead. Loses records.
     Unclean,
 }
 
-/// What holds for all partitions of a topic.
+/// The election and ISR rules for all partitions of a topic.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TopicRules {
     pub(crate) topic_id: Uuid,
-    /// How far `unclean.leader.election.enable` lets an election go.
+    /// The election type that `unclean.leader.election.enable` allows.
     pub(crate) election: Election,
-    /// With fewer in the ISR nothing is committed. `None` where the cluster has no eligible leader replicas.
+    /// The effective `min.insync.replicas`. `None` if eligible leader replicas are disabled.
     pub(crate) min_isr: Option<usize>,
     pub(crate) planted: PlantedBug,
 }
 
-/// A change in the making. Fields that are not touched keep what the partition has.
+/// A builder of a partition change. Unset fields keep the partition's current values.
 pub(crate) struct PartitionChange<'a> {
     partition: &'a Partition,
     rules: TopicRules,
     index: PartitionIndex,
-    /// Who can lead: alive, with the replica's directory online.
+    /// Whether a broker can lead: it is alive and the replica's directory is online.
     acceptable: &'a dyn Fn(NodeId) -> bool,
     election: Election,
     /// A broker that may have lost records.
@@ -156,7 +156,7 @@ impl<'a> PartitionChange<'a> {
         complete.contains(&replica) && (self.acceptable)(replica)
     }
 
-    /// Who has all committed records outside of the target ISR.
+    /// The replicas outside the target ISR that have all committed records.
     fn eligible(&self) -> Vec<NodeId> {
         let TopicRules { min_isr: Some(min_isr), planted, .. } = self.rules else { return Vec::new() };
         let before = self.partition.eligible_leader_replicas.iter().chain(&self.partition.isr).copied();
@@ -176,7 +176,7 @@ impl<'a> PartitionChange<'a> {
         Some(replica) != self.crashed && self.target_replicas.contains(&replica)
     }
 
-    /// Who led last, if nobody is known to have all committed records.
+    /// The last leader, if no replica is known to have all committed records.
     fn last_known_leader(&self) -> Option<NodeId> {
         let [last] = *self.partition.last_known_elr else { return None };
         let is_last_resort = self.target_isr.is_empty() && self.target_eligible.is_empty();
@@ -208,7 +208,7 @@ impl<'a> PartitionChange<'a> {
         (NodeId::NONE, false)
     }
 
-    /// A reassignment is complete when the ISR, without those that go, has all that come.
+    /// A reassignment is complete when the ISR, excluding the removing replicas, contains all adding replicas.
     fn complete_reassignment(&mut self) {
         if self.target_removing.is_empty() && self.target_adding.is_empty() {
             return;
@@ -216,7 +216,7 @@ impl<'a> PartitionChange<'a> {
         let stays = |replica: &&NodeId| !self.target_removing.contains(replica);
         let isr: Vec<NodeId> = self.target_isr.iter().filter(stays).copied().collect();
         let replicas: Vec<NodeId> = self.target_replicas.iter().filter(stays).copied().collect();
-        // A later reassignment may take away what an earlier one still adds. Kafka waits for that replica for ever.
+        // A later reassignment may remove a replica that an earlier one is still adding. Kafka waits for it forever.
         let has_all = |wanted: &[NodeId]| wanted.iter().filter(stays).all(|replica| isr.contains(replica));
         let emptied = !self.target_removing.is_empty() && (isr.is_empty() || replicas.is_empty());
         let shrinks = self.target_adding.len() < self.target_removing.len();
@@ -242,7 +242,7 @@ impl<'a> PartitionChange<'a> {
         self.complete_reassignment();
         self.target_eligible = self.eligible();
         self.set_leader(&mut record);
-        // Replicas that go must not be asked for by the old epoch's leader any more.
+        // Removing replicas bumps the leader epoch, which fences requests that are based on the old replica set.
         let loses = self.partition.replicas.iter().any(|replica| !self.target_replicas.contains(replica));
         if record.leader == NO_LEADER_CHANGE && loses {
             record.leader = self.partition.leader.0;
@@ -250,7 +250,7 @@ impl<'a> PartitionChange<'a> {
         if *self.target_eligible != *self.partition.eligible_leader_replicas {
             record.eligible_leader_replicas = Some(ids(&self.target_eligible));
         }
-        // Without eligible replicas the last member of an ISR stays in it: nobody else has the records.
+        // Without ELR, the last member stays in the ISR: no other replica has all records.
         let keeps_last = self.target_isr.is_empty() && self.rules.min_isr.is_none() && self.lost.is_none();
         if record.isr.is_none() && !keeps_last && *self.target_isr != *self.partition.isr {
             record.isr = Some(ids(&self.target_isr));
@@ -280,7 +280,7 @@ impl<'a> PartitionChange<'a> {
             record.isr = Some(vec![leader.0]);
             self.target_eligible.clear();
             if self.empty_replicas.contains(&leader) {
-                // It gets the default directory: a leader's has to be online.
+                // Use the broker's default directory, because a leader's directory must be online.
                 self.target_directories.remove(&leader);
             }
             if self.partition.leader_recovery_state != LeaderRecoveryState::Recovering {
@@ -292,8 +292,8 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// The last leader is remembered for as long as there is none. If it has lost its log, or was never recorded, another replica
-    /// that had all committed records takes its place.
+    /// Records the last leader while the partition has no leader. If it has lost its log, or was never recorded, another replica that
+    /// had all committed records takes its place.
     fn set_last_known_leader(&self, record: &mut PartitionChangeRecord) {
         let known = &self.partition.last_known_elr;
         let leader =

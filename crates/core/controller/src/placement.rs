@@ -1,8 +1,8 @@
 //! Which brokers get the replicas of new partitions (`org.apache.kafka.metadata.placement.StripedReplicaPlacer`).
 //!
-//! The replicas of a partition lie in as many racks as possible; leaders and followers are spread evenly over racks
-//! and, inside a rack, over brokers; fenced brokers get replicas only when there are too few others, and never the
-//! first one. Racks are gone through round robin, so that a rack with few brokers gives each of them more.
+//! The replicas of a partition span as many racks as possible. Leaders and followers are spread evenly over racks and, within a rack,
+//! over brokers. Fenced brokers get replicas only if there are too few others, and never the first replica. Racks are used round-robin,
+//! so the brokers of a small rack get more replicas each.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub(crate) struct UsableBroker {
     pub(crate) fenced: bool,
 }
 
-/// Brokers of a rack, taken in turn. Each epoch (one partition) starts one further.
+/// The brokers of a rack, used round-robin. Each epoch (one partition) starts at the next broker.
 #[derive(Debug, Default)]
 struct BrokerList {
     brokers: Vec<NodeId>,
@@ -65,7 +65,7 @@ impl Rack {
     }
 }
 
-/// The racks in the order in which they are asked.
+/// The racks in placement order.
 struct RackList {
     racks: Vec<Rack>,
     total: usize,
@@ -76,7 +76,7 @@ struct RackList {
 
 impl RackList {
     fn new(random: &mut Random, brokers: impl Iterator<Item = UsableBroker>) -> Self {
-        // Brokers without a rack form one, which comes first.
+        // Brokers without a rack are treated as one rack, which sorts first.
         let mut racks: BTreeMap<Option<String>, Rack> = BTreeMap::new();
         let (mut total, mut unfenced) = (0, 0);
         for broker in brokers {
@@ -126,7 +126,7 @@ impl RackList {
             leader_rack = (leader_rack + 1) % racks;
         };
         brokers.push(leader);
-        // That rack is passed over once in the first round, so that the followers are elsewhere.
+        // The leader's rack is skipped in the first round, so that the followers are in other racks.
         let mut passed_over = Some(leader_rack);
         let mut rack = self.offset;
         while brokers.len() < replicas {
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_are_kafkas() {
+    fn placement_errors_match_kafka() {
         let place = |factor, brokers: &[UsableBroker]| {
             place(1, factor, brokers.iter().cloned(), &mut Random::new([1, 2])).expect_err("refused")
         };
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_lie_in_different_racks() {
+    fn replicas_are_in_different_racks() {
         let rack = |id: i32| ["a", "b", "c"][usize::try_from(id).expect("small") % 3];
         for seed in 0..50 {
             let brokers: Vec<_> = (0..9).map(|id| broker(id, Some(rack(id)), false)).collect();
@@ -251,7 +251,7 @@ mod tests {
                 assert_eq!(replicas[3], NodeId(3));
             }
         }
-        // A rack with fenced brokers only gives no leader.
+        // A rack with only fenced brokers provides no leader.
         let brokers = [broker(1, Some("a"), true), broker(2, Some("b"), false)];
         for seed in 0..20 {
             assert!(placed(5, 2, &brokers, seed).iter().all(|replicas| *replicas == [NodeId(2), NodeId(1)]));

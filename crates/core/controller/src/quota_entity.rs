@@ -1,11 +1,11 @@
-//! Whom quotas belong to, as `ClientQuotaEntity` and its map of types and names have it: the order in which the reference tells the
-//! parts of an entity, and the entities of an answer.
+//! Reproduces the hashing of `ClientQuotaEntity`, which determines how Kafka orders the parts of an entity and the entities of a
+//! response.
 
 use headwater_metadata::quotas::QuotaEntity;
 
 use crate::java_hash_map::{order_by_hash, text_hash};
 
-/// The parts of an entity in the reference's order.
+/// The parts of an entity in Kafka's order.
 #[must_use]
 pub fn parts(entity: &QuotaEntity) -> Vec<(&str, Option<&str>)> {
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name.as_deref()));

@@ -12,7 +12,7 @@ use headwater_base::{NodeId, TopicPartition};
 use headwater_metadata::{Changes, Image, Partition};
 
 const EPOCH_MARGIN: i32 = 1_000_000;
-/// A million blocks.
+/// A million producer id blocks.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
 
 /// `image` with all counters raised. `None` if one would overflow.
@@ -31,7 +31,7 @@ pub fn advanced(image: &Image) -> Option<Image> {
     Some(advanced)
 }
 
-/// The partitions of which `node` is not known to have all committed records, by the brokers that are.
+/// The partitions for which `node` may lack committed records, grouped by the brokers that have all of them.
 #[must_use]
 pub fn partitions_elsewhere(image: &Image, node: NodeId) -> BTreeMap<Vec<NodeId>, Vec<TopicPartition>> {
     let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -55,10 +55,10 @@ fn complete_replicas(partition: &Partition) -> Vec<NodeId> {
     if complete.is_empty() { partition.last_known_elr.to_vec() } else { complete }
 }
 
-/// What a node loses when it replaces its own metadata with those of a recovered quorum.
+/// The data that a node loses when it replaces its own metadata with that of a recovered quorum.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct RejoinLosses {
-    /// Partitions that a stale replica may lead, by those replicas. The node then truncates the records that they lack.
+    /// Partitions that a stale replica may lead, grouped by those replicas. The node then truncates the records that they lack.
     pub truncated: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
     /// Partitions that the recovered metadata do not assign to the node. It sets their directories aside.
     pub unassigned: Vec<TopicPartition>,

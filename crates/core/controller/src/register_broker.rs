@@ -30,13 +30,12 @@ fn invalid(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRegistration, message)
 }
 
-/// The registration of a broker on another node. The response has no words, so why it is refused is answered beside it: that is for
-/// the controller's log.
+/// The registration of a broker on another node. The response has no error message, so the reason for a rejection is returned
+/// separately, for the controller to log.
 #[derive(Clone, Debug)]
 pub struct RegisterRemoteBroker {
-    /// What it has sent.
     pub request: BrokerRegistrationRequest,
-    /// The highest epoch of that broker of which a connection to this controller is open.
+    /// The highest broker epoch among that broker's open connections to this controller.
     pub connected_epoch: Option<i64>,
 }
 
@@ -72,7 +71,7 @@ impl Controller {
         self.register_broker(context, request, is_restart)
     }
 
-    /// `is_restart`: the incarnation before is known to have ended, whatever its session says.
+    /// `is_restart`: the previous incarnation is known to have exited, even if its session is still valid.
     fn register_broker(
         &self,
         context: &Context,
@@ -192,7 +191,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Every finalized level must lie in the broker's ranges; a feature that it does not mention is one of level 0.
+    /// Every finalized level must be within the broker's ranges. For a feature that the broker omits, it supports only level 0.
     fn check_features(&self, request: &BrokerRegistrationRequest) -> Result<Vec<BrokerFeature>, ApiError> {
         let finalized = features::finalized(&self.state.image, self.config.kraft_version);
         let level = |name: &str| finalized.get(name).copied().unwrap_or(0);

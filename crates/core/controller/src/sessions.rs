@@ -1,5 +1,5 @@
-//! Which brokers are alive (`BrokerHeartbeatManager`, `BrokerHeartbeatTracker`). Not replicated: a new controller gives
-//! every unfenced broker a full session, and presumes every fenced one dead for as long.
+//! Broker liveness (`BrokerHeartbeatManager`, `BrokerHeartbeatTracker`). Not replicated: a new controller gives every unfenced broker a
+//! full session, and presumes every fenced one dead for one session timeout.
 
 use std::collections::BTreeMap;
 
@@ -8,21 +8,21 @@ use headwater_quota::TokenBucket;
 
 use crate::mutation_quota::MutationQuotas;
 
-/// A change to what is not replicated. Applied by the driver after the decision's records.
+/// A change to unreplicated state. Applied by the driver after the decision's records.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Soft {
-    /// A broker was heard.
+    /// A broker contacted the controller, which renews its session.
     Contact {
         /// The broker.
         broker: NodeId,
-        /// Its epoch.
+        /// The broker epoch.
         epoch: i64,
-        /// The end of what it has replayed.
+        /// The metadata offset that the broker has replayed.
         metadata_offset: i64,
-        /// When, monotonic.
+        /// The monotonic time of the contact.
         now_ms: i64,
     },
-    /// A broker is in controlled shutdown; the others must get past the last applied offset before it may go.
+    /// A broker is in controlled shutdown. It may stop once the other brokers have replayed the last applied offset.
     ControlledShutdown {
         /// The broker.
         broker: NodeId,
@@ -31,14 +31,14 @@ pub enum Soft {
     Gone {
         /// The broker.
         broker: NodeId,
-        /// Its epoch.
+        /// The broker epoch.
         epoch: i64,
     },
     /// A broker's process seems to have ended. Its session is over, but unclean elections wait until it would have expired.
     PresumedDead {
         /// The broker.
         broker: NodeId,
-        /// Its epoch.
+        /// The broker epoch.
         epoch: i64,
     },
     /// A broker that was presumed dead is back, or its session would have expired by now.
@@ -48,16 +48,16 @@ pub enum Soft {
     },
     /// Partitions were created or deleted by clients with a quota.
     PartitionsCounted {
-        /// The user and the client id that share it; empty where one does not matter.
+        /// The user and client id that share the quota; each is empty if the quota does not depend on it.
         shared_by: (String, String),
-        /// What they have left, and their limit.
+        /// The updated token bucket, and the quota.
         left: (TokenBucket, f64),
-        /// When, monotonic.
+        /// The monotonic time of the mutation.
         now_ms: i64,
     },
 }
 
-/// What is known about a broker beside its registration.
+/// The unreplicated state of a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Liveness {
     /// This controller has had a heartbeat from the current incarnation.
@@ -69,7 +69,7 @@ struct Liveness {
 const UNHEARD: Liveness =
     Liveness { was_heard: false, metadata_offset: -1, controlled_shutdown_offset: None };
 
-/// Contacts by broker and epoch, and progress by broker.
+/// Last contact times by broker and epoch, and replay progress by broker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sessions {
     contacts: BTreeMap<(NodeId, i64), i64>,
@@ -108,7 +108,7 @@ impl Sessions {
             Soft::PresumptionEnded { broker } => {
                 self.presumed_dead.remove(broker);
             }
-            // Not a matter of sessions.
+            // Handled by `MutationQuotas`.
             Soft::PartitionsCounted { .. } => {}
         }
     }
@@ -116,7 +116,7 @@ impl Sessions {
     /// Ends a session. Returns its last contact.
     fn end(&mut self, broker: NodeId, epoch: i64) -> Option<i64> {
         let heard_ms = self.contacts.remove(&(broker, epoch));
-        // What is known may be of a later incarnation.
+        // Keep the liveness state if it may belong to a later incarnation.
         if self.contacts.keys().all(|(other, _)| *other != broker) {
             self.brokers.insert(broker, UNHEARD);
         }
@@ -134,7 +134,7 @@ impl Sessions {
 
     pub(crate) fn next_expiry_ms(&self, timeout_ms: i64) -> Option<i64> {
         let oldest = self.contacts.values().chain(self.presumed_dead.values()).min();
-        // The first moment at which it counts as expired.
+        // The first millisecond at which the session is expired.
         oldest.map(|heard| heard.saturating_add(timeout_ms).saturating_add(1))
     }
 
@@ -186,7 +186,7 @@ impl crate::Controller {
         self.sessions.apply(soft, self.state.image.provenance.offset);
     }
 
-    /// When [`crate::FenceStaleBroker`] should be asked next; `None` while no broker has a session.
+    /// When [`crate::FenceStaleBroker`] should run next; `None` while no broker has a session.
     #[must_use]
     pub fn next_expiry_ms(&self) -> Option<i64> {
         self.sessions.next_expiry_ms(self.config.session_timeout_ms())

@@ -8,7 +8,7 @@ use headwater_metadata::Image;
 use crate::error::ApiError;
 use crate::topic_name::{CLUSTER_METADATA, INTERNAL};
 
-/// The names that are taken, by their lower case. `None` where case matters.
+/// The topic names in use, keyed by their lowercase form. `None` on a case-sensitive file system.
 pub(crate) struct Spellings<'a>(Option<BTreeMap<String, &'a str>>);
 
 impl<'a> Spellings<'a> {

@@ -1,4 +1,4 @@
-//! What the controller knows.
+//! The controller's state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::mutation_quota::MutationQuotas;
 use crate::sessions::Sessions;
 use crate::topic_name;
 
-/// The controller: replicated state, what follows from it, and the liveness of brokers, which is not replicated.
+/// The controller: replicated state, indexes derived from it, and broker liveness, which is not replicated.
 #[derive(Clone, Debug)]
 pub struct Controller {
     pub(crate) config: ControllerConfig,
@@ -21,18 +21,18 @@ pub struct Controller {
     pub(crate) before_transaction: Option<(Offset, Box<State>)>,
     pub(crate) sessions: Sessions,
     pub(crate) mutations: MutationQuotas,
-    /// Who votes in the quorum.
+    /// The voters of the quorum.
     pub(crate) voters: Vec<NodeId>,
     pub(crate) planted: PlantedBug,
 }
 
-/// A partition's place in an index: broker, topic, index.
+/// An index entry: broker, topic id and partition index.
 pub(crate) type Place = (NodeId, Uuid, PartitionIndex);
 
 /// The replicated state. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct State {
-    /// What the records add up to.
+    /// The metadata after all applied records.
     pub(crate) image: Image,
     /// Every member of every ISR.
     pub(crate) in_sync: OrdSet<Place>,
@@ -42,14 +42,14 @@ pub(crate) struct State {
     pub(crate) led: OrdSet<Place>,
     /// Every partition whose reassignment is not complete: topic, index.
     pub(crate) reassigning: OrdSet<(Uuid, PartitionIndex)>,
-    /// Topics whose names can collide in metric names, under the name they collide in.
+    /// Topics whose names can collide in metric names, keyed by the normalized name.
     pub(crate) colliding: OrdMap<String, OrdSet<Arc<str>>>,
-    /// Offset of each broker's registration. After a snapshot: the snapshot's, as the original is not in it.
+    /// The offset of each broker's registration record. Snapshots do not store it, so the snapshot's offset is used instead.
     pub(crate) registered_at: OrdMap<NodeId, Offset>,
 }
 
 impl State {
-    /// The state of an image, with all that follows from it.
+    /// Builds the state and its indexes from an image.
     pub(crate) fn of(image: Image) -> Self {
         let mut state = State::default();
         for topic in image.topics.iter() {
@@ -64,7 +64,7 @@ impl State {
         state
     }
 
-    /// Keeps the indexes when a partition changes from `before` to `after`.
+    /// Updates the indexes when a partition changes from `before` to `after`.
     pub(crate) fn index(
         &mut self,
         topic: Uuid,
@@ -144,13 +144,12 @@ impl Controller {
         }
     }
 
-    /// What the applied records add up to, uncommitted ones included.
+    /// The metadata after all applied records, including uncommitted ones.
     #[must_use]
     pub fn image(&self) -> &Image {
         &self.state.image
     }
 
-    /// What the node was told.
     #[must_use]
     pub fn config(&self) -> &ControllerConfig {
         &self.config
@@ -166,17 +165,17 @@ impl Controller {
         self.voters = voters;
     }
 
-    /// Makes a mistake on purpose, for a simulation to find.
+    /// Enables a deliberate bug for a simulation to detect.
     pub fn plant(&mut self, bug: PlantedBug) {
         self.planted = bug;
     }
 
-    /// The level of `metadata.version`. Decisions other than activation come after its record.
+    /// The level of `metadata.version`. It is set before any operation other than activation runs.
     pub(crate) fn metadata_version(&self) -> MetadataVersion {
         self.state.image.features.metadata_version().unwrap_or(MetadataVersion::OLDEST)
     }
 
-    /// Partitions in whose ISR a broker is, by topic.
+    /// The partitions whose ISR contains a broker, sorted by topic.
     pub(crate) fn in_sync_on(&self, broker: NodeId) -> Vec<(Uuid, PartitionIndex)> {
         self.state.in_sync.range(all_of(broker)).map(|(_, topic, index)| (*topic, *index)).collect()
     }

@@ -12,7 +12,7 @@ pub fn is_internal(topic: &str) -> bool {
     INTERNAL.contains(&topic)
 }
 
-/// The longest name, so that it fits a folder's name with index and suffix.
+/// The maximum length, which leaves room for the partition index and a suffix in a directory name.
 pub const MAX_NAME_LENGTH: usize = 249;
 
 /// Checks a name.
@@ -38,13 +38,13 @@ pub fn validate(name: &str) -> Result<(), String> {
     Err(format!("Topic name is invalid: {reason}"))
 }
 
-/// Metric names know no dots, so that names which differ in dots and underscores only would be one.
+/// Metric names replace dots with underscores, so topic names that differ only in those characters collide.
 #[must_use]
 pub fn has_collision_chars(name: &str) -> bool {
     name.contains(['.', '_'])
 }
 
-/// The name in which colliding names are equal.
+/// Normalizes a name so that colliding names are equal.
 #[must_use]
 pub fn unify_collision_chars(name: &str) -> String {
     name.replace('.', "_")

@@ -1,10 +1,8 @@
 //! UpdateFeatures, key 57 (KIP-584, KIP-778; `FeatureControlManager`, `KafkaRaftClient.upgradeKRaftVersion`).
 //!
-//! All features of a request change or none. A level must be supported by this controller, by all registered brokers and
-//! by all other controllers, so every voter must have registered.
-//! `metadata.version` goes down only over levels at which no record changed. `kraft.version` is
-//! the quorum's own: the decision tells the driver to raise it, and a record that says nothing gives the answer an offset
-//! to wait for.
+//! All features of a request change, or none. A level must be supported by this controller, all registered brokers and all other
+//! controllers, so every voter must have registered. `metadata.version` can be downgraded only across levels that changed no record.
+//! The Raft layer owns `kraft.version`: the driver raises it, and a no-op record gives the response an offset to wait for.
 
 use std::collections::BTreeMap;
 
@@ -24,10 +22,10 @@ use crate::features::{self, ELIGIBLE_LEADER_REPLICAS, KRAFT_VERSION};
 use crate::java_hash_map;
 use crate::state::Controller;
 
-/// Up to this version the answer names every feature.
+/// The last version whose response has a result for each feature.
 const LAST_VERSION_WITH_RESULTS: i16 = 1;
 
-/// What a client allows (`FeatureUpdate.UpgradeType`).
+/// The kind of level change that the client allows (`FeatureUpdate.UpgradeType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum UpgradeType {
     Unknown,
@@ -47,7 +45,7 @@ impl UpgradeType {
     }
 }
 
-/// What the updates lead to.
+/// The records and the new `kraft.version` that the updates produce.
 #[derive(Default)]
 struct Updated {
     records: Vec<MetadataRecord>,
@@ -74,9 +72,7 @@ fn reason_not_supported(level: i16, who: &str, range: VersionRange) -> Option<St
 /// UpdateFeatures, and the version of the request, which decides how it is read.
 #[derive(Clone, Debug)]
 pub struct UpdateFeatures {
-    /// The request.
     pub request: UpdateFeaturesRequest,
-    /// Its version.
     pub version: i16,
 }
 
@@ -86,8 +82,7 @@ impl Controller {
         request: &UpdateFeaturesRequest,
         version: i16,
     ) -> Decision<UpdateFeaturesResponse> {
-        // The last of two updates of one feature counts, as does the order in which the reference looks at them: it
-        // says which refusal is told.
+        // The last update of a feature wins. Features are checked in Kafka's order, which determines the error that is reported.
         let mut updates: BTreeMap<&str, &FeatureUpdateKey> = BTreeMap::new();
         let mut names: Vec<&str> = Vec::new();
         for update in &request.feature_updates {
@@ -135,7 +130,7 @@ impl Controller {
         decision
     }
 
-    /// `metadata_version` is the one that holds after the request.
+    /// `metadata_version` is the version in effect after the request.
     fn update_feature(
         &self,
         update: &FeatureUpdateKey,

@@ -9,7 +9,7 @@ use headwater_controller::{ApiError, CreateAcls, Decision, DeleteAcls};
 
 use crate::world::World;
 
-/// The word of a name; one that nobody knows is `UNKNOWN`.
+/// The enum variant with this name, or `UNKNOWN`.
 macro_rules! word {
     ($type:ident, $text:expr) => {
         $type::ALL.iter().copied().find(|it| it.name() == $text).unwrap_or($type::Unknown)

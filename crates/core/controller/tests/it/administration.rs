@@ -1,5 +1,5 @@
-//! CreatePartitions, ElectLeaders, reassignments and UpdateFeatures in the scripts' notation, and their answers as text.
-//! `ControllerGolden.java` in `conformance/oracles/controller` reads and writes the same.
+//! CreatePartitions, ElectLeaders, reassignments and UpdateFeatures in the scripts' notation, and their responses as text.
+//! `ControllerGolden.java` in `conformance/oracles/controller` uses the same format.
 
 use headwater_controller::{Decision, UpdateFeatures};
 use headwater_protocol::messages::alter_partition_reassignments_request::{
@@ -32,7 +32,7 @@ fn shown(ids: &[i32]) -> String {
     ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
 }
 
-/// Runs a command, if it is one of this file's. The answer is its lines, sorted where their order means nothing.
+/// Runs a command if this file handles it. Returns the output lines, sorted where their order is irrelevant.
 pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<String>>> {
     let (words, lines) = command.split_first()?;
     let mut decision = match words[0].as_str() {

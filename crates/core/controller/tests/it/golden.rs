@@ -1,4 +1,4 @@
-//! The answers of Apache Kafka to the same requests.
+//! Compares responses with those recorded from Apache Kafka.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,7 +15,7 @@ fn check(name: &str) {
     let properties = std::fs::read_to_string(folder.join("broker.properties")).expect("can be read");
     let pairs: Vec<(&str, &str)> = properties.lines().filter_map(|line| line.split_once('=')).collect();
     let mut config = config(1, true, &pairs);
-    // Its voters stand in its file.
+    // The recorded Kafka node had a static voter set.
     config.kraft_version = 0;
     let mut world = World::new(config);
     let features = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);

@@ -1,4 +1,4 @@
-//! What holds in every script.
+//! Invariants that are checked in every script.
 
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_controller::Controller;
@@ -10,8 +10,8 @@ use headwater_protocol::metadata::MetadataRecord;
 
 use crate::world::World;
 
-/// After every decision: leaders are active members of the ISR, or nobody; the ISR and the eligible replicas are
-/// different ones of the replicas; only with the latter can the ISR of a single replica be empty; every replica has a directory.
+/// After every decision: a leader is an active ISR member; the ISR and the ELR are disjoint subsets of the replicas; the ISR of a
+/// single-replica partition can be empty only with ELR; every replica has a directory.
 pub fn invariants(controller: &Controller) {
     let image = controller.image();
     for topic in image.topics.iter() {
@@ -43,7 +43,7 @@ fn through_bytes(record: &MetadataRecord, version: MetadataVersion) -> MetadataR
     MetadataRecord::decode_value(&writer.into_bytes()).expect("can be decoded")
 }
 
-/// Replaying the log gives the same state, and so does a snapshot; both through their bytes.
+/// Replaying the log or a snapshot, after encoding and decoding the records, gives the same state.
 pub fn replay(world: &World) {
     let version = world.controller.image().features.metadata_version().unwrap_or(MetadataVersion::LATEST);
     let config = world.controller.config().clone();
@@ -67,7 +67,7 @@ pub fn replay(world: &World) {
     }
 }
 
-/// A broker that loads the log in batches of `size` gets the same image, and its changes add up.
+/// A broker that loads the log in batches of `size` gets the same image, and each delta reports all its changes.
 fn loaded(world: &World, size: usize) {
     let mut loader = Loader::new(Image::default());
     let mut offset = Offset(0);
@@ -88,7 +88,7 @@ fn loaded(world: &World, size: usize) {
     assert!(published.same_content(world.controller.image()), "brokers see the controller's image");
 }
 
-/// Whether the changes of a delta name all that differs. They may name more: what was changed and changed back.
+/// Whether a delta's changes cover all differences. They may also include changes that were reverted.
 fn covers(changes: &headwater_metadata::Changes, differs: &headwater_metadata::Changes) -> bool {
     let partitions = |topic, indexes: &std::collections::BTreeSet<_>| {
         changes.partitions.get(topic).is_some_and(|changed| indexes.is_subset(changed))

@@ -1,5 +1,5 @@
-//! The controller driven by scripts. `UPDATE=1 cargo test -p headwater-controller` rewrites the scripts' answers, except
-//! those under `testdata/kafka`, which Apache Kafka gave (`conformance/oracles/controller/run`).
+//! The controller driven by scripts. `UPDATE=1 cargo test -p headwater-controller` rewrites their expected output, except under
+//! `testdata/kafka`, which was recorded from Apache Kafka (`conformance/oracles/controller/run`).
 
 mod acls;
 mod administration;

@@ -1,4 +1,4 @@
-//! Changes beyond a client's quota, and quotas that are changed.
+//! Mutations that exceed a client's quota, and changes of quotas.
 
 use headwater_controller::{AlterClientQuotas, Bootstrap, DeleteTopics, MutatingClient, OfClient};
 use headwater_metadata::MetadataVersion;
@@ -45,16 +45,16 @@ fn creation(name: &str, num_partitions: i32) -> CreateTopicsRequest {
     CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() }
 }
 
-/// Error code and time to wait.
+/// Returns the error code and the throttle time.
 fn create(world: &mut World, user: &str, knows_refusal: bool, name: &str, partitions: i32) -> (i16, i32) {
     let answer = world.run(by(user, knows_refusal, creation(name, partitions))).answer;
     (answer.topics[0].error_code, answer.throttle_time_ms)
 }
 
 #[test]
-fn e4_changes_beyond_a_quota_are_refused_until_they_are_paid_for() {
+fn e4_mutations_beyond_a_quota_are_rejected_until_the_bucket_refills() {
     let mut world = world(&[]);
-    // Eleven seconds' worth are saved up.
+    // The bucket starts with eleven seconds of quota.
     assert_eq!(create(&mut world, "u", true, "a", 16), (0, 0));
     assert_eq!(create(&mut world, "u", true, "b", 1), (EXCEEDED, 5_000));
     assert_eq!(create(&mut world, "v", true, "c", 100), (0, 0), "another user has no quota");
@@ -67,7 +67,7 @@ fn e4_changes_beyond_a_quota_are_refused_until_they_are_paid_for() {
     let delete = DeleteTopics { request, version: 5 };
     let refused = world.run(by("u", true, delete.clone()));
     assert_eq!((refused.answer.responses[0].error_code, refused.records.len()), (EXCEEDED, 0));
-    // Who does not know the refusal is told to wait.
+    // An older request version succeeds with a throttle time.
     assert_eq!(create(&mut world, "u", false, "d", 1), (0, 6_000));
     world.now_ms += 6_000;
     assert_eq!(world.run(by("u", true, delete)).answer.responses[0].error_code, 0);

@@ -1,5 +1,5 @@
-//! CreateTopics and DeleteTopics in the scripts' notation, and their answers as text. `ControllerGolden.java` in
-//! `conformance/oracles/controller` reads and writes the same.
+//! CreateTopics and DeleteTopics in the scripts' notation, and their responses as text. `ControllerGolden.java` in
+//! `conformance/oracles/controller` uses the same format.
 
 use std::collections::BTreeMap;
 
@@ -67,7 +67,7 @@ fn creatable(words: &[String]) -> CreatableTopic {
     topic
 }
 
-/// The answer's lines, sorted; remembers the ids of what was created.
+/// The response as sorted lines. Records the ids of the created topics.
 pub fn create_answer(command: &[Vec<String>], response: &CreateTopicsResponse, ids: &mut Ids) -> Vec<String> {
     let version: i16 = value(&command[0], "version").map_or(7, number);
     let (validate, show) = (flag(&command[0], "validate"), flag(&command[0], "show"));
@@ -120,7 +120,7 @@ pub fn delete_request(command: &[Vec<String>], ids: &Ids) -> DeleteTopics {
     DeleteTopics { request, version }
 }
 
-/// The answer's lines, sorted.
+/// The response as sorted lines.
 pub fn delete_answer(command: &[Vec<String>], response: &DeleteTopicsResponse, ids: &Ids) -> Vec<String> {
     let version: i16 = value(&command[0], "version").map_or(6, number);
     let line = |result: &headwater_protocol::messages::delete_topics_response::DeletableTopicResult| {

@@ -1,4 +1,4 @@
-//! The words of a script's commands.
+//! Splits script commands into words.
 
 /// The words of a line: between blanks; text in quotes is one word; `x*250` is 250 times x.
 pub fn words(line: &str) -> Vec<String> {

@@ -31,7 +31,7 @@ use crate::requests::{flag, number, value};
 use crate::world::{World, config, directory, registration};
 use crate::{acls, administration, in_sync, laws, requests, script, show};
 
-/// Runs one script. The replay law is checked at its end, and wherever it starts a new controller.
+/// Runs one script. Checks that replay reproduces the state, at the end and whenever the script starts a new controller.
 fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name);
     let mut world = World::new(config(1, true, &[]));
@@ -87,8 +87,8 @@ fn new_config(words: &[String]) -> headwater_controller::ControllerConfig {
     config(value(words, "id").map_or(1, number), value(words, "broker") != Some("false"), &pairs)
 }
 
-/// The incarnation before has a connection, unless the command says `closed`. `here` is in the process of the controller.
-/// `intact` names the epoch of the incarnation before.
+/// The previous incarnation is still connected, unless the command has `closed`. With `here`, the broker runs in the controller's
+/// process. With `intact`, it sends its previous broker epoch.
 fn register(world: &mut World, words: &[String]) -> Decision<Vec<String>> {
     let mut request = registration_of(words);
     if flag(words, "intact") {
@@ -159,7 +159,7 @@ fn registration_of(
     request
 }
 
-/// Runs a command. The answer is what the script shows of it.
+/// Runs a command and returns its output lines.
 fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> {
     let words = &command[0];
     let code = |code: i16| requests::error(code, &None);

@@ -161,7 +161,7 @@ fn registration_change(r: &BrokerRegistrationChangeRecord) -> String {
     line
 }
 
-/// Brokers and partitions as they are.
+/// Formats the current brokers and partitions.
 pub fn state(controller: &Controller) -> Vec<String> {
     let image = controller.image();
     let mut lines = Vec::new();

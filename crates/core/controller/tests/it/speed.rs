@@ -1,5 +1,5 @@
-//! How long the largest request takes. The bound is loose: it finds a wrong complexity, not a slow machine.
-//! `cargo test --release -p headwater-controller speed -- --nocapture` tells the figures.
+//! Times the largest request. The bound is loose: it detects a complexity regression, not a slow machine. `cargo test --release -p
+//! headwater-controller speed -- --nocapture` prints the figures.
 
 use std::time::Instant;
 
@@ -9,7 +9,7 @@ use headwater_protocol::messages::create_topics_request::{CreatableTopic, Create
 
 use crate::world::{World, config};
 
-/// As many as one request can have: the topic takes a record too.
+/// Kafka's maximum for one request, in which the topic record also counts.
 const PARTITIONS: i32 = 9_999;
 
 #[test]
@@ -36,7 +36,7 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         let decided = each(began);
         assert_eq!(decision.answer.topics[0].error_code, 0);
         assert_eq!(decision.records.len(), 10_000);
-        // Somebody else holds the image, as a broker does.
+        // Keep a second reference to the image, as a broker does.
         let image = controller.image().clone();
         let began = Instant::now();
         for record in &decision.records {

@@ -47,7 +47,7 @@ impl World {
         Offset(self.log.len() as i64)
     }
 
-    /// Decides, and carries the decision out.
+    /// Runs an operation and applies its decision.
     pub fn run<O: Operation<Answer: PartialEq + std::fmt::Debug>>(
         &mut self,
         operation: O,

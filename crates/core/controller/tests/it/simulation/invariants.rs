@@ -1,14 +1,14 @@
-//! What must hold.
+//! The invariants of the controller simulation.
 //!
 //! | invariant | |
 //! |---|---|
 //! | `leader_in_isr` | a leader is in the ISR, and not fenced |
-//! | `candidates_are_replicas` | the ISR and the eligible replicas are different ones of the replicas |
-//! | `candidates_have_all` | they have all committed records, unless they have crashed and not registered since |
-//! | `elections_are_clean` | nobody else is elected, except by the topic's policy, or the last leader when none of them is left |
-//! | `epochs_grow` | another leader has a higher leader epoch, another incarnation a higher broker epoch |
-//! | `the_silent_are_fenced` | after a session's time without a heartbeat, also over a failover |
-//! | `the_heard_stay` | and not before |
+//! | `candidates_are_replicas` | the ISR and the ELR (the candidates) are disjoint subsets of the replicas |
+//! | `candidates_have_all` | candidates have all committed records, unless they have crashed and not registered since |
+//! | `elections_are_clean` | only candidates are elected, except by the topic's policy, or the last leader if no candidate is left |
+//! | `epochs_grow` | a new leader has a higher leader epoch, a new incarnation a higher broker epoch |
+//! | `the_silent_are_fenced` | a broker is fenced after a session timeout without a heartbeat, even across a failover |
+//! | `the_heard_stay` | a broker is not fenced before its session expires |
 //! | `replay_agrees` | a standby and a snapshot have the state of the active controller |
 //! | `transactions_are_whole` | nothing is left of a transaction that a controller did not end |
 //! | `comes_to_rest` | without further failures brokers may stop, and partitions with a candidate have a leader |
@@ -30,23 +30,23 @@ pub fn ensure(holds: bool, invariant: &'static str, what: impl std::fmt::Debug) 
     if holds { Ok(()) } else { Err(Violation { invariant, what: format!("{what:?}") }) }
 }
 
-/// Those that the controller takes to have all committed records.
+/// The replicas that the controller assumes to have all committed records.
 pub fn candidates(partition: &Partition) -> impl Iterator<Item = &NodeId> {
     partition.isr.iter().chain(&partition.eligible_leader_replicas)
 }
 
-/// What is true of a partition, whatever the controller thinks.
+/// The actual state of a partition, independent of the controller's view.
 pub struct Truth {
-    /// The partition at the last look.
+    /// The partition's metadata at the last check.
     pub known: Partition,
-    /// Who has all committed records.
+    /// The replicas that have all committed records.
     pub complete: BTreeSet<NodeId>,
-    /// Its topic allows unclean elections.
+    /// The topic allows unclean elections.
     pub may_lose: bool,
 }
 
 impl Truth {
-    /// Holds the partition as it is `now` against what was. The controller cannot know yet that the `crashed` have lost records.
+    /// Checks the partition against its previous state. The controller cannot know yet that the `crashed` brokers have lost records.
     pub fn follow(&mut self, now: &Partition, image: &Image, crashed: &BTreeSet<NodeId>) -> Checked {
         if *now != self.known {
             self.changed(now, crashed)?;

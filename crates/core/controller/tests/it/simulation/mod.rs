@@ -1,7 +1,7 @@
 //! A controller among brokers that start, stop, crash and fall behind, from a seed. It fails over in the middle of its decisions.
 //! Brokers have no logs here: it is only known which of them have all committed records of a partition.
 //!
-//! `play.rs` has what happens, `quorum.rs` the controllers, and `invariants.rs` what must hold.
+//! `play.rs` has the simulated actions, `quorum.rs` the controllers, and `invariants.rs` the checks.
 
 mod invariants;
 mod play;

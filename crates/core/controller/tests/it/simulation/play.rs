@@ -1,4 +1,4 @@
-//! What brokers, leaders and operators do.
+//! The simulated actions of brokers, leaders and operators.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,9 +38,9 @@ const TOPICS: [&str; 3] = [
 #[derive(Default)]
 struct Process {
     incarnation: u32,
-    /// From its registration on.
+    /// The broker epoch, once registered.
     epoch: Option<i64>,
-    /// That of the process before, after a clean stop.
+    /// The previous broker epoch, after a clean shutdown.
     previous_epoch: Option<i64>,
     is_stopping: bool,
     heard_ms: i64,
@@ -50,12 +50,12 @@ struct Replicated {
     topic: Uuid,
     index: PartitionIndex,
     truth: Truth,
-    /// What its leaders have asked for and is still on its way, with their ids and broker epochs.
+    /// In-flight AlterPartition requests, with the id and broker epoch of each sender.
     proposals: Vec<(NodeId, i64, PartitionData)>,
 }
 
 impl Replicated {
-    /// The proposal that the controller may still take.
+    /// The ISR proposal that the controller may still accept.
     fn pending(&self) -> Option<&PartitionData> {
         self.proposals
             .iter()
@@ -192,7 +192,7 @@ impl Play {
         };
     }
 
-    /// Without eligible leader replicas nothing is promised where brokers lose records, so there they keep them.
+    /// A crash loses records only if ELR is enabled, because without ELR the controller gives no guarantee for that case.
     fn crash(&mut self, broker: NodeId) -> Checked {
         let noticed = self.epoch(broker).filter(|_| !self.random.one_in(4));
         self.end(broker, None);
@@ -231,7 +231,7 @@ impl Play {
         self.partitions[partition].proposals.push((leader, epoch, proposal));
     }
 
-    /// A proposal reaches the controller; at times it does so again later.
+    /// Delivers an ISR proposal to the controller, and sometimes keeps a duplicate for later.
     fn deliver(&mut self, partition: usize) -> Checked {
         let Replicated { topic, proposals, .. } = &mut self.partitions[partition];
         if proposals.is_empty() {
@@ -244,7 +244,7 @@ impl Play {
         self.ask(&AlterPartitionRequest { broker_id: leader.0, broker_epoch, topics }).map(drop)
     }
 
-    /// Records are committed wherever the ISR is large enough, and it and those who may join it run.
+    /// Commits records on every partition whose ISR is large enough and whose current and proposed members are running.
     fn commit(&mut self) -> Checked {
         let min_isr = self.quorum.image().configs.value(&ConfigResource::cluster(), MIN_ISR);
         let min_isr: usize = min_isr.and_then(|text| text.parse().ok()).expect("it is always set");
@@ -299,7 +299,7 @@ impl Play {
         self.ask(&AlterConfigs { replacements, mode: AlterMode::default() }).map(drop)
     }
 
-    /// All brokers run for longer than a session, and the controller does what it does now and then.
+    /// Runs all brokers for longer than a session timeout, then the controller's periodic elections.
     fn rest(&mut self) -> Checked {
         for _ in 0..12 {
             self.wait(2_000)?;

@@ -45,7 +45,7 @@ impl Quorum {
         self.active.image()
     }
 
-    /// The answer; none if the controller has failed, and only some of its records were committed.
+    /// Runs an operation. Returns `None` if the controller failed with only a prefix of the records committed.
     pub fn ask<O: Operation>(&mut self, operation: &O) -> Checked<Option<O::Answer>> {
         let decision = self.active.decide(&self.context(), operation);
         let count = decision.records.len();
