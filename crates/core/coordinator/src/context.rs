@@ -1,29 +1,28 @@
-//! What a decision depends on beside the machine's state and the operation.
+//! The inputs of a decision other than the state and the operation.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_metadata::Image;
 
-/// The moment of a decision, the configuration and the metadata.
+/// The current time, the configuration and the cluster metadata.
 #[derive(Debug)]
 pub struct Context<'a, C> {
     /// Monotonic time in milliseconds, for deadlines.
     pub now_ms: i64,
-    /// Wall clock in milliseconds, for what is written.
+    /// Wall-clock time in milliseconds, for timestamps in records.
     pub wall_ms: i64,
     /// A fresh random number, for ids.
     pub random: u128,
     /// The coordinator's configuration.
     pub config: &'a C,
-    /// The metadata.
+    /// The cluster metadata.
     pub image: &'a Image,
 }
 
 impl<C> Context<'_, C> {
-    /// Milliseconds since something that the log dates by the wall clock. What is dated later than now counts as long
-    /// ago, as `i64::MAX`: the clock was set back, or another node's was ahead, and to wait for it would take as long as
-    /// it was wrong.
+    /// Milliseconds since a wall-clock timestamp from the log. A future timestamp gives `i64::MAX`: the clock was set back or another
+    /// node's was ahead, and a wait would otherwise be extended by the whole skew.
     #[must_use]
     pub fn since_ms(&self, then_wall_ms: i64) -> i64 {
         let since_ms = self.wall_ms.saturating_sub(then_wall_ms);
@@ -31,14 +30,14 @@ impl<C> Context<'_, C> {
     }
 }
 
-/// Topics that the metadata has changed.
+/// The topics affected by a metadata update.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ChangedTopics {
-    /// Topics that are new, have other partitions or replicas, or are gone.
+    /// Topics that were created or deleted, or whose partitions or replicas changed.
     pub names: BTreeSet<Arc<str>>,
-    /// Some are new.
+    /// At least one topic was created.
     pub created: bool,
-    /// Some were deleted. New ones may have their names.
+    /// At least one topic was deleted. It may have been recreated under the same name.
     pub deleted: bool,
 }
 

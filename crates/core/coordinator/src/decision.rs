@@ -1,4 +1,4 @@
-//! Operations, what they decide, and how a request that waits gets its answer.
+//! Coordinator operations, their decisions, and the delivery of responses to pending requests.
 
 use std::any::Any;
 use std::fmt;
@@ -10,16 +10,16 @@ use headwater_base::{ProducerEpoch, ProducerId};
 use crate::context::Context;
 use crate::machine::Machine;
 
-/// What a coordinator can be asked, decoded and authorized.
+/// A decoded and authorized request to a coordinator.
 pub trait Operation<M: Machine>: Send + 'static {
-    /// What its request is answered with.
+    /// The response type.
     type Answer: Send + 'static;
 
-    /// The key (a group, a transactional id) that the operation reads and writes alone. Its answer waits for the commit of
-    /// records about this key. `None` if it may be about any: then it waits for all.
+    /// The only key (a group id or transactional id) that the operation reads and writes. The response waits until the records for this
+    /// key are committed. With `None` the operation may access any key, and the response waits for all records.
     fn key(&self) -> Option<&str>;
 
-    /// Decides. The ticket is answered by this decision, or kept in the state and answered by a later one.
+    /// Handles the request. Either this decision replies to the ticket, or the ticket is stored and a later decision does.
     fn decide(
         self,
         machine: &M,
@@ -28,20 +28,20 @@ pub trait Operation<M: Machine>: Send + 'static {
     ) -> Decision<M>;
 }
 
-/// Stands for a request that waits for an answer of type `A`.
+/// A handle to a pending request whose response has type `A`.
 pub struct Ticket<A> {
     number: u64,
     answer: PhantomData<fn(A)>,
 }
 
 impl<A: Send + 'static> Ticket<A> {
-    /// The ticket of this number. The driver gives each number once.
+    /// The driver must use each ticket number only once.
     #[must_use]
     pub fn new(number: u64) -> Self {
         Self { number, answer: PhantomData }
     }
 
-    /// The answer to this request.
+    /// Addresses a response to this request.
     #[must_use]
     pub fn reply(self, answer: A) -> Reply {
         Reply { ticket: self.number, answer: Box::new(answer) }
@@ -68,7 +68,7 @@ impl<A> fmt::Debug for Ticket<A> {
     }
 }
 
-/// An answer, and the number of its ticket.
+/// A response, and the ticket number of its request.
 #[derive(Debug)]
 pub struct Reply {
     /// The ticket's number.
@@ -77,38 +77,36 @@ pub struct Reply {
 }
 
 impl Reply {
-    /// The answer. `A` is that of the operation that was given this ticket.
+    /// Extracts the response. `A` must be the response type of the ticket's operation.
     #[must_use]
     pub fn into_answer<A: 'static>(self) -> A {
         *self.answer.downcast().expect("a ticket is answered in its own type alone")
     }
 }
 
-/// Whose transaction records are part of.
+/// The producer whose transaction a write belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionalWrite {
-    /// The producer.
     pub producer_id: ProducerId,
-    /// Its epoch.
     pub producer_epoch: ProducerEpoch,
 }
 
-/// What was decided.
+/// The outcome of an operation: records, responses, soft changes, events and effects.
 pub struct Decision<M: Machine> {
     /// Records to append: as one batch, except for the `independent` ones.
     pub records: Vec<M::Record>,
     /// How many of the first records are valid without the ones after them, as tombstones of offsets are. The driver may end a batch
     /// after any of these, so that their number is not limited by `max.message.bytes`.
     pub independent: usize,
-    /// The transaction that the records are part of, if they are.
+    /// The transaction that the records belong to, if any.
     pub transaction: Option<TransactionalWrite>,
-    /// Answers, once all is committed. They may be for other requests than the one that was decided on.
+    /// Responses to send once the records are committed. They may also complete other pending requests.
     pub replies: Vec<Reply>,
-    /// What to apply with [`Machine::apply_soft`] after the records.
+    /// Changes to in-memory state, to apply with [`Machine::apply_soft`] after the records.
     pub soft: Vec<M::Soft>,
-    /// What happened.
+    /// Events for logging and metrics.
     pub events: Vec<M::Event>,
-    /// What to start, once all is committed.
+    /// External work to start once the records are committed.
     pub effects: Vec<M::Effect>,
 }
 
@@ -127,14 +125,14 @@ impl<M: Machine> Default for Decision<M> {
 }
 
 impl<M: Machine> Decision<M> {
-    /// An answer alone.
+    /// A decision with only a response.
     #[must_use]
     pub fn answer<A: Send + 'static>(ticket: Ticket<A>, answer: A) -> Self {
         Self { replies: vec![ticket.reply(answer)], ..Self::default() }
     }
 }
 
-/// What a request is answered with when its records could not be appended (`CoordinatorOperationExceptionHelper`).
+/// Maps an append error to the error code of the response (`CoordinatorOperationExceptionHelper`).
 #[must_use]
 pub fn append_error(error: ErrorCode) -> ErrorCode {
     match error {

@@ -1,4 +1,4 @@
-//! The state that a partition's records add up to.
+//! The state machine that is built from a partition's records.
 
 use headwater_base::{Offset, ProducerId};
 use headwater_protocol::{EncodeError, FrameError};
@@ -8,13 +8,13 @@ use crate::decision::Decision;
 
 /// A coordinator's state for one partition of its internal topic. It begins empty and is loaded by [`Machine::apply`].
 pub trait Machine: Default + Send + 'static {
-    /// What its decisions are configured by.
+    /// The coordinator's configuration.
     type Config;
     /// A record of the internal topic.
     type Record: Send + 'static;
-    /// A change to what is not in the log.
+    /// A change to state that is not stored in the log.
     type Soft;
-    /// Something that happened, for the log and for metrics.
+    /// An event for logging and metrics.
     type Event;
     /// Work outside of the coordinator, which starts once the decision is committed.
     type Effect;
@@ -28,7 +28,7 @@ pub trait Machine: Default + Send + 'static {
     /// Reads a record; `None` for kinds that are not this machine's, which stay in the log.
     ///
     /// # Errors
-    /// Bytes that are no such record.
+    /// If the record is malformed.
     fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self::Record>, FrameError>;
 
     /// Applies a record. `transaction` is the producer of the open transaction that it is part of.
@@ -40,7 +40,7 @@ pub trait Machine: Default + Send + 'static {
     /// Applies one of a decision's soft changes, after its records.
     fn apply_soft(&mut self, soft: Self::Soft);
 
-    /// The log is read, and this node is the coordinator from now on: sets the deadlines of what was under way.
+    /// Called after the log is loaded, when this node becomes the coordinator. Sets the deadlines of work in progress.
     fn loaded(&mut self, _context: &Context<'_, Self::Config>) {}
 
     /// The metadata in the context has changed.
@@ -51,12 +51,11 @@ pub trait Machine: Default + Send + 'static {
         None
     }
 
-    /// Decides what follows from the earliest deadline. Each is decided by itself: one that cannot be written does not hold
-    /// up the others.
+    /// Handles the earliest deadline. Each deadline gets its own decision, so that a failed write does not block the others.
     fn expire(&self, _context: &Context<'_, Self::Config>) -> Decision<Self> {
         Decision::default()
     }
 
-    /// What was decided on the earliest deadline could not be written: it is due again then.
+    /// Reschedules the earliest deadline after its decision could not be written.
     fn postpone(&mut self, _until_ms: i64) {}
 }

@@ -1,7 +1,7 @@
 //! The table of a machine's operations.
 
-/// Implements [`Operation`](crate::Operation) for a machine's operations, a row each: its type and its answer, the key that it is about,
-/// and what decides.
+/// Implements [`Operation`](crate::Operation) for a machine's operations. Each row has the operation type, the response type, the key
+/// and the handler.
 #[macro_export]
 macro_rules! operations {
     ($machine:ty, $(
