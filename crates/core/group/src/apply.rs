@@ -1,4 +1,4 @@
-//! The only way in which what the log says changes.
+//! Applies records, which is the only way that persistent state changes.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ impl Shard {
             }
             GroupRecord::Offset(key, value) => {
                 if value.is_some() && !self.groups.contains_key(key.group.as_str()) {
-                    // Whoever commits without being a member has a group of no protocol.
+                    // An offset commit without membership creates a simple group, which has no protocol type.
                     let id: Arc<str> = Arc::from(key.group.as_str());
                     let group = Group::Classic(Arc::new(ClassicGroup::simple(Arc::clone(&id))));
                     self.groups.insert(id, group);

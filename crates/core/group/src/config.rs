@@ -1,4 +1,4 @@
-//! What the configuration says about groups.
+//! The settings of the group coordinator.
 
 use std::sync::Arc;
 
@@ -7,7 +7,7 @@ use headwater_metadata::{ConfigResource, Image, ResourceType};
 use crate::share::ShareConfig;
 use crate::streams::StreamsConfig;
 
-/// Limits and times. The driver hands them in with each decision, so that changes hold at once.
+/// Limits and timeouts. The driver passes them to each decision, so that changes take effect immediately.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupConfig {
     /// `group.min.session.timeout.ms`.
@@ -26,30 +26,30 @@ pub struct GroupConfig {
     pub offsets_retention_check_interval_ms: i64,
     /// The settings of share groups.
     pub share: ShareConfig,
-    /// What holds for the consumer protocol.
+    /// The settings of the consumer protocol.
     pub consumer: ConsumerConfig,
     /// The settings of streams groups.
     pub streams: StreamsConfig,
 }
 
 impl GroupConfig {
-    /// How long a member of a consumer group may be silent.
+    /// The session timeout of a consumer group.
     pub(crate) fn session_timeout_ms(&self, image: &Image, group: &str) -> i32 {
         of_group(image, group, "consumer.session.timeout.ms", &self.consumer.session_timeout_ms)
     }
 
-    /// How often it shall send a heartbeat.
+    /// The heartbeat interval of a consumer group.
     pub(crate) fn heartbeat_interval_ms(&self, image: &Image, group: &str) -> i32 {
         of_group(image, group, "consumer.heartbeat.interval.ms", &self.consumer.heartbeat_interval_ms)
     }
 
-    /// How long targets hold at least.
+    /// The minimum time between two target assignments of a consumer group.
     pub(crate) fn assignment_interval_ms(&self, image: &Image, group: &str) -> i32 {
         of_group(image, group, "consumer.assignment.interval.ms", &self.consumer.assignment_interval_ms)
     }
 }
 
-/// What the metadata sets on a group, within the node's bounds.
+/// The effective value of a group setting: the group's override clamped to the node's bounds, or the default.
 pub(crate) fn of_group(image: &Image, group: &str, key: &str, broker: &Bounded) -> i32 {
     let resource = ConfigResource { kind: ResourceType::GROUP, name: Arc::from(group) };
     let own = image.configs.value(&resource, key);
@@ -59,11 +59,11 @@ pub(crate) fn of_group(image: &Image, group: &str, key: &str, broker: &Bounded) 
 /// `group.consumer.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerConfig {
-    /// `group.consumer.session.timeout.ms`, and what a group may set it to.
+    /// `group.consumer.session.timeout.ms`, with the bounds for group overrides.
     pub session_timeout_ms: Bounded,
-    /// `group.consumer.heartbeat.interval.ms`, and what a group may set it to.
+    /// `group.consumer.heartbeat.interval.ms`, with the bounds for group overrides.
     pub heartbeat_interval_ms: Bounded,
-    /// `group.consumer.assignment.interval.ms`, and what a group may set it to.
+    /// `group.consumer.assignment.interval.ms`, with the bounds for group overrides.
     pub assignment_interval_ms: Bounded,
     /// `group.consumer.max.size`.
     pub max_size: usize,
@@ -75,19 +75,19 @@ pub struct ConsumerConfig {
     pub regex_refresh_interval_ms: i32,
 }
 
-/// A value for all groups, and the bounds of a value of one group.
+/// The default of a group setting, and the bounds for overrides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounded {
     /// For groups without a value of their own.
     pub default: i32,
-    /// The least that counts.
+    /// Lower overrides are raised to this value.
     pub min: i32,
-    /// The most that counts.
+    /// Higher overrides are lowered to this value.
     pub max: i32,
 }
 
 impl Bounded {
-    /// A group's own value, held within the bounds, else the default.
+    /// A group's override clamped to the bounds, or the default.
     #[must_use]
     pub fn of_group(&self, own: Option<i32>) -> i32 {
         own.map_or(self.default, |own| own.min(self.max).max(self.min))
@@ -97,30 +97,28 @@ impl Bounded {
 /// In which direction a group with members may change its protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MigrationPolicy {
-    /// In none.
     Disabled,
     /// From consumer to classic.
     Downgrade,
     /// From classic to consumer.
     Upgrade,
-    /// In both.
     Bidirectional,
 }
 
 impl MigrationPolicy {
-    /// From classic to consumer?
+    /// Whether a classic group may become a consumer group.
     #[must_use]
     pub fn upgrades(self) -> bool {
         matches!(self, MigrationPolicy::Upgrade | MigrationPolicy::Bidirectional)
     }
 
-    /// From consumer to classic?
+    /// Whether a consumer group may become a classic group.
     #[must_use]
     pub fn downgrades(self) -> bool {
         matches!(self, MigrationPolicy::Downgrade | MigrationPolicy::Bidirectional)
     }
 
-    /// The policy of a configured word, in whatever case.
+    /// Parses the setting's value, ignoring case.
     #[must_use]
     pub fn parse(word: &str) -> Option<Self> {
         match word.to_ascii_lowercase().as_str() {

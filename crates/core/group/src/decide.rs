@@ -1,4 +1,4 @@
-//! Operations: what the coordinator can be asked, each with its answer, and what decides it.
+//! The operations of the group coordinator, with their response types and handlers.
 
 use std::sync::Arc;
 
@@ -38,29 +38,27 @@ use crate::timers::{Deadline, TimerKey};
 
 pub(crate) use headwater_coordinator::Ticket;
 
-/// What a decision depends on beside state and operation.
+/// The inputs of a decision other than the state and the operation.
 pub type Context<'a> = headwater_coordinator::Context<'a, GroupConfig>;
 
-/// What was decided.
+/// The outcome of a group operation.
 pub type Decision = headwater_coordinator::Decision<Shard>;
 
-/// Who asks.
+/// The client that sent a request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Caller {
     /// `client.id`; empty if there is none.
     pub client_id: String,
-    /// The other end's address, as Kafka writes it: `/127.0.0.1`.
+    /// The client's address in Kafka's format: `/127.0.0.1`.
     pub client_host: String,
-    /// Who it is.
+    /// The authenticated principal.
     pub principal: Principal,
 }
 
 /// JoinGroup.
 #[derive(Clone, Debug)]
 pub struct JoinGroup {
-    /// The request.
     pub request: JoinGroupRequest,
-    /// Who joins.
     pub caller: Caller,
     /// The request's version.
     pub version: i16,
@@ -69,16 +67,14 @@ pub struct JoinGroup {
 /// ConsumerGroupHeartbeat, after [`crate::consumer::check_heartbeat`].
 #[derive(Clone, Debug)]
 pub struct ConsumerGroupHeartbeat {
-    /// The request.
     pub request: ConsumerGroupHeartbeatRequest,
-    /// Who sends it.
     pub caller: Caller,
 }
 
 /// OffsetCommit.
 #[derive(Clone, Debug)]
 pub struct CommitOffsets {
-    /// The request. Topics have names.
+    /// The request, with topic ids resolved to names.
     pub request: OffsetCommitRequest,
     /// The request's version.
     pub version: i16,
@@ -87,7 +83,7 @@ pub struct CommitOffsets {
 /// OffsetFetch of one group.
 #[derive(Clone, Debug)]
 pub struct FetchOffsets {
-    /// The request. Topics have names.
+    /// The request, with topic ids resolved to names.
     pub request: OffsetFetchRequestGroup,
     /// Only offsets that no open transaction can change.
     pub stable: bool,
@@ -160,17 +156,17 @@ headwater_coordinator::operations! { Shard,
         |shard, context, _ticket, it| shard.regex_resolved(context, it);
 }
 
-/// A change to what is not in the log.
+/// A change to state that is not stored in the log.
 #[derive(Clone, Debug)]
 pub enum Soft {
-    /// A group is like this from now on.
+    /// Replaces the in-memory state of a classic group.
     Group(Arc<ClassicGroup>),
     /// A change to a streams group.
     Streams(Arc<str>, streams::SoftChange),
-    /// A deadline is set, or taken away.
+    /// Sets or cancels a timer.
     Timer(TimerKey, Option<Deadline>),
-    /// A consumer group has looked at its topics.
+    /// A consumer group has refreshed its topic metadata.
     MetadataRefresh(Arc<str>, Refresh),
-    /// A consumer group's regular expressions are being resolved, at most until then; or no more.
+    /// Sets the deadline of a group's running regex job, or clears it when the job is done.
     Resolving(Arc<str>, Option<i64>),
 }

@@ -8,7 +8,7 @@ use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
 impl Shard {
-    /// What takes a group without members out of the log; its offsets are another matter.
+    /// The tombstones that delete an empty group, excluding its offsets.
     pub(crate) fn group_tombstones(&self, id: &str) -> Vec<GroupRecord> {
         match self.groups.get(id) {
             None => Vec::new(),

@@ -1,6 +1,6 @@
-//! DescribeGroups (key 15): a classic group as it stands (`GroupMetadataManager.describeGroups`).
+//! DescribeGroups (key 15): the current state of a classic group (`GroupMetadataManager.describeGroups`).
 //!
-//! Since version 6 a group that does not exist, or is of another protocol, is GROUP_ID_NOT_FOUND; before it is a dead one.
+//! A group that does not exist or has another type gives GROUP_ID_NOT_FOUND since version 6, and only the state `Dead` before.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::describe_groups_response::{DescribedGroup, DescribedGroupMember};
@@ -37,7 +37,7 @@ impl Shard {
             client_id: member.client_id.clone(),
             client_host: member.client_host.clone(),
             member_metadata: if stable { member.metadata(protocol).to_vec() } else { Vec::new() },
-            // Also while the group rebalances: what was assigned last.
+            // The latest assignment, even during a rebalance.
             member_assignment: member.assignment.clone(),
         };
         DescribedGroup {

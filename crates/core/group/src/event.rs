@@ -1,4 +1,4 @@
-//! What happened to a group, and why: for the log and for metrics.
+//! Group events and their reasons, for logging and metrics.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,9 +12,9 @@ pub enum EventKind {
     Generation,
     /// A generation has its assignment.
     Stable,
-    /// A member was put out by the coordinator.
+    /// The coordinator evicted a member.
     Evicted,
-    /// A member left by itself, or an administrator took it out.
+    /// A member left, or an administrator removed it.
     Left,
     /// The group has no member any more.
     Empty,
@@ -25,7 +25,6 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// All of them.
     pub const ALL: [EventKind; 8] = [
         EventKind::Rebalance,
         EventKind::Generation,
@@ -37,7 +36,7 @@ impl EventKind {
         EventKind::Replaced,
     ];
 
-    /// A word for logs and metrics.
+    /// The label in logs and metrics.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -53,27 +52,26 @@ impl EventKind {
     }
 }
 
-/// The limits that a member can pass.
+/// The limits for which a member can be evicted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Limit {
-    /// It was silent for its session timeout.
+    /// The member's session timed out.
     Session,
-    /// A rebalance waited for it for the rebalance timeout.
+    /// The member did not rejoin or revoke its partitions within the rebalance timeout.
     Rebalance,
-    /// Its assignment lay there for the rebalance timeout.
+    /// The member sent no SyncGroup within the rebalance timeout.
     Sync,
-    /// It got its id, and did not come back with it within its session timeout.
+    /// A new member did not rejoin with its assigned id within the session timeout.
     FirstJoin,
-    /// The group had no room for it any more (`group.max.size`).
+    /// The group is full (`group.max.size`).
     Size,
 }
 
 impl Limit {
-    /// All of them.
     pub const ALL: [Limit; 5] =
         [Limit::Session, Limit::Rebalance, Limit::Sync, Limit::FirstJoin, Limit::Size];
 
-    /// A word for logs and metrics.
+    /// The label in logs and metrics.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -86,24 +84,24 @@ impl Limit {
     }
 }
 
-/// Who was put out, for which limit, and what was measured.
+/// An evicted member, the limit that it exceeded, and the measured value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Eviction {
-    /// Its member id.
+    /// The member id.
     pub member: Arc<str>,
-    /// Its `client.id`; empty if nobody knows it.
+    /// `client.id`; empty if unknown.
     pub client: String,
-    /// What it passed.
+    /// The exceeded limit.
     pub limit: Limit,
-    /// The limit, in milliseconds; of [`Limit::Size`] in members.
+    /// The limit in milliseconds, or in members for [`Limit::Size`].
     pub limit_value: i64,
-    /// How long it was waited for, as measured, in milliseconds; of [`Limit::Size`] how many members there are.
+    /// The time that the coordinator waited in milliseconds, or the member count for [`Limit::Size`].
     pub measured: i64,
-    /// How long ago it was last heard of by heartbeat, join, sync or commit, in milliseconds; `None` if nobody kept it.
+    /// Milliseconds since the member's last heartbeat, join, sync or commit; `None` if unknown.
     pub silent_ms: Option<i64>,
-    /// What it did not do, in words that follow its name.
+    /// The phrase after the member's name in the message, such as "did not join again".
     pub what: String,
-    /// Nobody heard of it since this node took the group over: how long it was silent before is not known.
+    /// The member has sent nothing since this node loaded the group, so its last contact is unknown.
     pub since_load: bool,
 }
 
@@ -133,48 +131,47 @@ impl fmt::Display for Eviction {
     }
 }
 
-/// What happened, once it is in the log.
+/// An event, reported after its records are appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// To a group.
+    /// A change of a group's state or membership.
     Group(GroupEvent),
-    /// So many offsets were committed.
+    /// The number of offsets committed.
     OffsetsCommitted(usize),
-    /// So many offsets were deleted by request.
+    /// The number of offsets deleted by request.
     OffsetsDeleted(usize),
-    /// So many offsets were too old.
+    /// The number of offsets that expired.
     OffsetsExpired(usize),
 }
 
-/// What happened to a group. Its text names who, which limit, and how it compares.
+/// A change of a group's state or membership. The text of an eviction names the member, the limit and the measured value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupEvent {
-    /// What happened.
     pub kind: EventKind,
-    /// To which group.
+    /// The group id.
     pub group: Arc<str>,
-    /// In which generation, as far as it has one.
+    /// The group's generation or epoch.
     pub generation: i32,
-    /// Who was put out, if somebody was.
+    /// The details, if the event is an eviction.
     pub eviction: Option<Box<Eviction>>,
-    /// Why, in words.
+    /// A human-readable reason.
     pub reason: String,
 }
 
 impl GroupEvent {
-    /// An event that puts nobody out.
+    /// An event other than an eviction.
     pub(crate) fn new(kind: EventKind, group: &Arc<str>, generation: i32, reason: impl Into<String>) -> Self {
         Self { kind, group: Arc::clone(group), generation, eviction: None, reason: reason.into() }
     }
 
-    /// A member is put out.
+    /// An eviction event.
     pub(crate) fn evicted(group: &Arc<str>, generation: i32, eviction: Eviction) -> Self {
         let reason = eviction.to_string();
         let eviction = Some(Box::new(eviction));
         Self { kind: EventKind::Evicted, group: Arc::clone(group), generation, eviction, reason }
     }
 
-    /// The limit that a member passed who was put out, in a word; empty for everything else.
+    /// The label of the exceeded limit; empty unless the event is an eviction.
     #[must_use]
     pub fn limit(&self) -> &'static str {
         self.eviction.as_ref().map_or("", |eviction| eviction.limit.name())
@@ -187,7 +184,7 @@ impl fmt::Display for GroupEvent {
     }
 }
 
-/// Why a member is fenced: a static one of the same instance has come.
+/// The reason to log when a static member replaces another with the same instance id.
 pub(crate) fn replaced(new: &str, old: &str, instance: Option<&str>, silent_ms: Option<i64>) -> String {
     let instance = instance.unwrap_or_default();
     let last = silent_ms.map(|silent_ms| format!(", last heard of {silent_ms} ms ago")).unwrap_or_default();

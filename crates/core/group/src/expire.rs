@@ -1,4 +1,4 @@
-//! A deadline is due.
+//! Handles expired timers.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
 impl Shard {
-    /// What follows from the earliest deadline, if it is due.
+    /// Handles the earliest deadline, if it is due.
     pub(crate) fn expire_first(&self, context: &Context<'_>) -> Decision {
         let Some((deadline, key)) = self.timers.first() else { return Decision::default() };
         if *deadline > context.now_ms {
@@ -27,22 +27,22 @@ impl Shard {
             Group::Consumer(group) => return time_is_up(context, self, group, key),
         };
         let mut work = Work::new(context, &self.timers, ClassicGroup::clone(group));
-        // First of all it is over; what follows may set it anew.
+        // Cancel the timer first, because the handler may set it again.
         work.timer(key.clone(), None);
         match key {
             TimerKey::ShareInitialization(_) => {}
             TimerKey::Join(_) => work.join_time_is_up(),
             TimerKey::Sync(_) => work.sync_time_is_up(),
             TimerKey::Member(_, member) => work.member_time_is_up(&Arc::clone(member)),
-            // They were of a consumer group that this one was before.
+            // These timers are left over from before the group was downgraded.
             TimerKey::Rebalance(..) | TimerKey::MemberJoin(..) | TimerKey::MemberSync(..) => {}
             TimerKey::DeletedTopics | TimerKey::ExpiredOffsets => {}
         }
         work.done()
     }
 
-    /// Offsets of deleted topics go, as much at once as one batch may hold, until none are left; those that have expired go
-    /// every `offsets.retention.check.interval.ms`.
+    /// Removes offsets of deleted topics, one batch at a time until none are left, and expired offsets every
+    /// `offsets.retention.check.interval.ms`.
     fn clean_up(&self, context: &Context<'_>, key: &TimerKey) -> Decision {
         let next =
             |key: TimerKey, after_ms: i64| Soft::Timer(key, Some(Deadline::after(context.now_ms, after_ms)));
@@ -55,7 +55,7 @@ impl Shard {
             return Decision { records, soft, ..Decision::default() };
         }
         let mut decision = self.expire_offsets(context);
-        // Some may have stayed because a transaction was open on them.
+        // Retry offsets of deleted topics that were skipped because of an open transaction.
         decision.soft.push(next(TimerKey::DeletedTopics, 0));
         decision
     }

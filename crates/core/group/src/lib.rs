@@ -1,24 +1,24 @@
-//! The group coordinator as a replicated machine: consumer groups of the classic protocol ([`classic`]) and of KIP-848
-//! ([`consumer`]), which become one another while they run, share groups ([`share`]), streams groups ([`streams`]), and
-//! committed offsets ([`offsets`]).
+//! The group coordinator as a replicated state machine: consumer groups of the classic protocol ([`classic`]) and of KIP-848
+//! ([`consumer`]) with online migration between them, share groups ([`share`]), streams groups ([`streams`]), and committed offsets
+//! ([`offsets`]).
 //!
-//! One [`Shard`] holds what one partition of `__consumer_offsets` adds up to. It is a [`Machine`](headwater_coordinator::Machine),
-//! and what it can be asked are the operations of `decide.rs`; `headwater_coordinator` says how they are carried out.
+//! A [`Shard`] is the state of one partition of `__consumer_offsets`. It is a [`Machine`](headwater_coordinator::Machine) whose
+//! operations are in `decide.rs`; `headwater_coordinator` describes how they are executed.
 //!
-//! A request that has to wait (a member for the others to join, or for the leader's assignment) is a ticket in the state, and is
-//! answered by a later decision.
+//! A request that has to wait (for other members to join, or for the leader's assignment) is stored as a ticket and completed by a
+//! later decision.
 //!
-//! Invariants: a generation has one leader, who is a member; whoever is answered in a generation was a member of it;
-//! an instance id belongs to one member; a partition of a consumer group has one owner, and is given to nobody else before
-//! that one has said that it gave it up, or is gone; epochs do not go back; offsets never change but by records; replaying
-//! the log gives the same stored groups and offsets, and all of a consumer group.
+//! Invariants: a generation has one leader, which is a member; only members of a generation get its responses; an instance id belongs
+//! to one member; a partition of a consumer group has one owner, and is not reassigned until that member has revoked it or is gone;
+//! epochs never decrease; offsets change only through records; replaying the log reproduces the stored groups and offsets, and the full
+//! state of consumer groups.
 //!
-//! What takes long (which topics a regular expression matches) is an effect, whose result is an operation.
+//! Slow work (resolving regular expressions) is an effect, whose result comes back as an operation.
 //!
-//! What it does not know: logs, connections, clocks, who may do what. Time comes in twice: monotonic for timers, the
-//! wall clock for what is written.
+//! Out of scope: log storage, connections, clocks and authorization. The caller supplies monotonic time for timers and wall-clock time
+//! for records.
 //!
-//! Records of kinds that this version does not know are passed over and stay in the log.
+//! Records of unknown types are skipped and stay in the log.
 //!
 //! Semantics come from `GroupMetadataManager`, `ClassicGroup`, `ConsumerGroup` and `OffsetMetadataManager` of Apache Kafka 4.3.1.
 
@@ -52,5 +52,5 @@ pub use record::GroupRecord;
 pub use state::{Refresh, Shard};
 pub use timers::{Deadline, TimerKey};
 
-/// What a client sends as member id when it has none yet.
+/// The member id that a client sends before it has one.
 pub(crate) const UNKNOWN_MEMBER: &str = "";

@@ -33,12 +33,12 @@ impl Shard {
             filter.is_empty() || filter.iter().any(|wanted| wanted.trim().eq_ignore_ascii_case(name))
         };
         let of_type = |group: &Group| named(&request.types_filter, group.type_name());
-        // Falling names, as the reference's hash table gives names that count up: its own tests know them so.
+        // Kafka's hash table yields sequential names in descending order, and Kafka's tests rely on that.
         let groups = self.groups.iter().rev().filter(|(_, group)| of_type(group));
         let groups = groups.map(|(id, group)| (id, group, group.state_name()));
         groups
             .filter(|(.., state)| {
-                // Kafka's filter knows this state only by the second name.
+                // Kafka's filter matches `NotReady` only as `not_ready`.
                 named(&request.states_filter, state)
                     || *state == "NotReady" && named(&request.states_filter, "not_ready")
             })

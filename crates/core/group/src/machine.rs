@@ -1,4 +1,4 @@
-//! The shard as the driver of coordinators knows it.
+//! The shard's implementation of `Machine`, which the coordinator driver calls.
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ impl Machine for Shard {
     fn apply_soft(&mut self, soft: Soft) {
         match soft {
             Soft::Group(mut group) => {
-                // What the log says of the group comes from the log alone.
+                // Keep `stored`, which only applying a record may change.
                 let stored = self.classic(&group.id).and_then(|known| known.stored.clone());
                 Arc::make_mut(&mut group).stored = stored;
                 self.groups.insert(Arc::clone(&group.id), Group::Classic(group));
@@ -53,7 +53,7 @@ impl Machine for Shard {
         }
     }
 
-    /// Sessions begin (`onLoaded`).
+    /// Starts the session timers (`onLoaded`).
     fn loaded(&mut self, context: &Context<'_>) {
         let timers = &mut self.timers;
         let mut begin = |key: TimerKey, after_ms: i32| {
@@ -105,7 +105,7 @@ impl Machine for Shard {
         timers.set(TimerKey::ExpiredOffsets, Some(Deadline::after(context.now_ms, interval_ms)));
     }
 
-    /// Groups look at these topics again with their next heartbeat (`onMetadataUpdate`).
+    /// Makes groups that subscribe to these topics refresh their metadata at the next heartbeat (`onMetadataUpdate`).
     fn topics_changed(&mut self, context: &Context<'_>, changed: &ChangedTopics) {
         if changed.created {
             self.new_topics_version = context.image.provenance.offset.0;

@@ -27,7 +27,7 @@ use crate::streams::StreamsRecord;
 /// Versions of the values that 4.3.1 writes.
 const GROUP_METADATA_VERSION: i16 = 3;
 const OFFSET_COMMIT_VERSION: i16 = 4;
-/// All records of consumer groups.
+/// The version of all consumer group records.
 const CONSUMER_GROUP_VERSION: i16 = 0;
 /// The only version that carries an expiry of its own, which a client before OffsetCommit v5 may ask for.
 const OFFSET_COMMIT_EXPIRING_VERSION: i16 = 1;
@@ -47,21 +47,21 @@ pub enum GroupRecord {
     ConsumerGroup(ConsumerGroupMetadataKey, Option<ConsumerGroupMetadataValue>),
     /// Topics of a consumer group, as they were written before 4.1.
     ConsumerPartitionMetadata(ConsumerGroupPartitionMetadataKey, Option<ConsumerGroupPartitionMetadataValue>),
-    /// Who a member of a consumer group is, and what it wants.
+    /// The metadata and subscription of a consumer group member.
     ConsumerMember(ConsumerGroupMemberMetadataKey, Option<ConsumerGroupMemberMetadataValue>),
-    /// The epoch of the targets of a consumer group.
+    /// The assignment epoch of a consumer group.
     ConsumerTargetEpoch(
         ConsumerGroupTargetAssignmentMetadataKey,
         Option<ConsumerGroupTargetAssignmentMetadataValue>,
     ),
-    /// What a member of a consumer group shall have.
+    /// The target assignment of a consumer group member.
     ConsumerTarget(ConsumerGroupTargetAssignmentMemberKey, Option<ConsumerGroupTargetAssignmentMemberValue>),
-    /// What a member of a consumer group has.
+    /// The current assignment of a consumer group member.
     ConsumerCurrent(
         ConsumerGroupCurrentMemberAssignmentKey,
         Option<ConsumerGroupCurrentMemberAssignmentValue>,
     ),
-    /// What a regular expression of a consumer group matches.
+    /// The topics that a regular expression of a consumer group matches.
     ConsumerRegex(ConsumerGroupRegularExpressionKey, Option<ConsumerGroupRegularExpressionValue>),
 }
 
@@ -82,12 +82,12 @@ impl GroupRecord {
 
     /// About how many bytes a tombstone takes in a batch.
     pub(crate) fn tombstone_bytes(&self) -> usize {
-        /// Lengths, offsets and numbers of a record.
+        /// The bytes of a record other than the names in its key.
         const OVERHEAD: usize = 40;
         let names = match self {
             GroupRecord::Offset(key, _) => key.group.len() + key.topic.len(),
             GroupRecord::Group(key, _) => key.group.len(),
-            // A group's own records are few, and go together.
+            // The other records of a group are few, and are deleted together.
             _ => 0,
         };
         OVERHEAD + names
@@ -126,10 +126,10 @@ impl GroupRecord {
         Ok((key.encode()?, value))
     }
 
-    /// Reads a record; `None` for kinds that other machines own or that nobody knows yet.
+    /// Decodes a record; `None` if its type is unknown or belongs to another coordinator.
     ///
     /// # Errors
-    /// Bytes that are no such record.
+    /// If the record is malformed.
     pub fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self>, FrameError> {
         let key = match RecordKey::decode(key) {
             Ok(key) => key,
@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn records_survive_encoding_and_decoding() {
         let key = OffsetCommitKey { group: "g".into(), topic: "t".into(), partition: 3 };
         let plain =
             OffsetCommitValue { offset: 7, leader_epoch: 2, metadata: "m".into(), ..Default::default() };
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn p14_kinds_of_others_are_passed_over_and_lies_are_refused() {
+    fn p14_unknown_record_types_are_skipped_and_malformed_records_rejected() {
         assert_eq!(GroupRecord::decode(&[0, 98, 0, 1, b'g'], Some(&[0, 0, 0, 0, 0, 1])), Ok(None));
         assert_eq!(GroupRecord::decode(&[0, 99, 1, 2, 3], None), Ok(None));
         assert!(GroupRecord::decode(&[0, 2, 0, 9, b'g'], None).is_err(), "a length beyond the bytes");

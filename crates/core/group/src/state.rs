@@ -1,4 +1,4 @@
-//! What one partition of `__consumer_offsets` adds up to.
+//! The state built from one partition of `__consumer_offsets`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,9 +13,9 @@ use crate::timers::Timers;
 /// A group of one of the protocols.
 #[derive(Clone, Debug)]
 pub(crate) enum Group {
-    /// The clients assign.
+    /// The group leader computes the assignment.
     Classic(Arc<ClassicGroup>),
-    /// The coordinator assigns (KIP-848).
+    /// The coordinator computes the assignment (KIP-848).
     Consumer(Arc<ConsumerGroup>),
     /// Members share partitions (KIP-932).
     Share(Arc<ShareGroup>),
@@ -24,7 +24,7 @@ pub(crate) enum Group {
 }
 
 impl Group {
-    /// Kafka's name of its protocol.
+    /// Kafka's name for the group's protocol.
     pub(crate) fn protocol_name(&self) -> &'static str {
         match self {
             Group::Share(_) => "share",
@@ -34,7 +34,7 @@ impl Group {
         }
     }
 
-    /// Kafka's name of its state.
+    /// Kafka's name for the group's state.
     pub(crate) fn state_name(&self) -> &'static str {
         match self {
             Group::Share(group) => group.state_name(),
@@ -44,7 +44,7 @@ impl Group {
         }
     }
 
-    /// Whether it has no members, and nobody is about to join.
+    /// Whether the group is in the `Empty` state.
     pub(crate) fn is_empty(&self) -> bool {
         match self {
             Group::Share(group) => group.members.is_empty(),
@@ -57,7 +57,7 @@ impl Group {
     /// Whether members consume a topic.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         match self {
-            // It has no committed offsets that a subscription could protect.
+            // A share group has no committed offsets that a subscription could protect.
             Group::Share(_) => false,
             Group::Classic(group) => group.is_subscribed_to(topic),
             Group::Consumer(group) => group.is_subscribed_to(topic),
@@ -66,12 +66,12 @@ impl Group {
     }
 }
 
-/// Until when, and from which epoch on, a consumer group's picture of its topics holds.
+/// The time and epoch for which a consumer group's topic metadata is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refresh {
     /// Monotonic time in milliseconds.
     pub(crate) deadline_ms: i64,
-    /// The group's epoch then; a group of an earlier one has lost what was decided.
+    /// The group epoch at the refresh. If the group's epoch is lower, the refresh's records were lost.
     pub(crate) epoch: i32,
 }
 
@@ -80,13 +80,13 @@ pub struct Shard {
     pub(crate) groups: BTreeMap<Arc<str>, Group>,
     pub(crate) offsets: Offsets,
     pub(crate) timers: Timers,
-    /// Of consumer groups whose topics nobody changed since they were looked at.
+    /// The consumer groups whose topics have not changed since their last metadata refresh.
     pub(crate) refreshes: BTreeMap<Arc<str>, Refresh>,
-    /// Consumer groups whose regular expressions are being resolved, and until when it is waited for.
+    /// The deadlines of running regex jobs, by group.
     pub(crate) resolving: BTreeMap<Arc<str>, i64>,
     /// The state of streams groups that is not in the log.
     pub(crate) streams: BTreeMap<Arc<str>, streams::SoftState>,
-    /// Offset of the last metadata with new topics.
+    /// The offset of the last metadata update that created topics.
     pub(crate) new_topics_version: i64,
 }
 
@@ -99,7 +99,7 @@ impl Shard {
         }
     }
 
-    /// Forgets a group and all its deadlines.
+    /// Removes a group with its timers and soft state.
     pub(crate) fn forget(&mut self, id: &str) {
         if let Some((id, _)) = self.groups.remove_entry(id) {
             self.timers.forget(&id);
@@ -109,7 +109,7 @@ impl Shard {
         }
     }
 
-    /// The groups that there are, and those that have offsets alone.
+    /// The ids of all groups, including those that only have offsets.
     #[must_use]
     pub fn group_ids(&self) -> BTreeSet<Arc<str>> {
         self.groups.keys().cloned().chain(self.offsets.all().map(|(group, ..)| group)).collect()
@@ -135,7 +135,7 @@ impl Shard {
         counts
     }
 
-    /// The protocol of a group, in Kafka's name.
+    /// Kafka's name for a group's protocol.
     #[must_use]
     pub fn protocol_of(&self, group: &str) -> Option<&'static str> {
         self.groups.get(group).map(Group::protocol_name)
@@ -153,13 +153,13 @@ impl Shard {
         self.offsets.len()
     }
 
-    /// How many deadlines of groups and members run.
+    /// The number of running group and member timers.
     #[must_use]
     pub fn timer_count(&self) -> usize {
         self.timers.len()
     }
 
-    /// What the log alone says: equal for two shards that applied the same records.
+    /// A dump of the persistent state, which is equal for two shards that applied the same records.
     #[must_use]
     pub fn replicated(&self) -> String {
         let mut text = String::new();

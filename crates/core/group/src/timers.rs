@@ -3,31 +3,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// What a deadline is for.
+/// Identifies a timer.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TimerKey {
-    /// The rebalance waits no longer for members to join. Of a streams group: the initial rebalance delay ends.
+    /// The end of a rebalance's join phase or, for a streams group, of the initial rebalance delay.
     Join(Arc<str>),
-    /// The generation waits no longer for members to ask for their assignment.
+    /// The deadline for all members of a generation to send SyncGroup.
     Sync(Arc<str>),
     /// The initialization of a share group's state may be requested again.
     ShareInitialization(Arc<str>),
-    /// A member of a group must be heard of.
+    /// A member's session timeout.
     Member(Arc<str>, Arc<str>),
-    /// A member of a consumer group must give up partitions.
+    /// The deadline for a member to revoke partitions or tasks.
     Rebalance(Arc<str>, Arc<str>),
-    /// A classic member of a consumer group must join again.
+    /// The deadline for a classic member of a consumer group to rejoin.
     MemberJoin(Arc<str>, Arc<str>),
-    /// A classic member of a consumer group must ask for its assignment.
+    /// The deadline for a classic member of a consumer group to send SyncGroup.
     MemberSync(Arc<str>, Arc<str>),
-    /// Offsets may be left of topics that were deleted.
+    /// The cleanup of offsets of deleted topics.
     DeletedTopics,
-    /// Offsets may have expired.
+    /// The periodic check for expired offsets.
     ExpiredOffsets,
 }
 
 impl TimerKey {
-    /// The group that it is about.
+    /// The group that the timer belongs to.
     pub(crate) fn group(&self) -> Option<&Arc<str>> {
         match self {
             TimerKey::Join(group)
@@ -41,7 +41,7 @@ impl TimerKey {
         }
     }
 
-    /// The member that it is about.
+    /// The member that the timer belongs to.
     pub(crate) fn member(&self) -> Option<&Arc<str>> {
         match self {
             TimerKey::Join(_) | TimerKey::Sync(_) | TimerKey::DeletedTopics | TimerKey::ExpiredOffsets => {
@@ -62,29 +62,29 @@ impl TimerKey {
     }
 }
 
-/// A deadline that runs, in monotonic milliseconds.
+/// A running timer, in monotonic milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deadline {
-    /// When it is due.
+    /// The expiry time.
     pub at_ms: i64,
-    /// Since when it runs: the member was heard of, or the wait began.
+    /// The start time: the member's last contact, or the beginning of the wait.
     pub since_ms: i64,
-    /// It began when this node took the group over, not by what a member did.
+    /// The timer was started by loading the group, not by a request.
     pub since_load: bool,
 }
 
 impl Deadline {
-    /// So many milliseconds from now.
+    /// A deadline `after_ms` from now.
     pub(crate) fn after(now_ms: i64, after_ms: i64) -> Self {
         Self { at_ms: now_ms.saturating_add(after_ms.max(0)), since_ms: now_ms, since_load: false }
     }
 
-    /// How long it runs already.
+    /// The time since the timer started.
     pub(crate) fn waited_ms(&self, now_ms: i64) -> i64 {
         now_ms.saturating_sub(self.since_ms)
     }
 
-    /// How long it was to run.
+    /// The timer's full duration.
     pub(crate) fn limit_ms(&self) -> i64 {
         self.at_ms.saturating_sub(self.since_ms)
     }
@@ -111,14 +111,14 @@ impl Timers {
         }
     }
 
-    /// The first deadline is due later; what is measured by it goes on from where it began.
+    /// Postpones the earliest deadline and keeps its start time.
     pub(crate) fn postpone_first(&mut self, until_ms: i64) {
         let Some((_, key)) = self.by_time.first().cloned() else { return };
         let Some(deadline) = self.get(&key).copied() else { return };
         self.set(key, Some(Deadline { at_ms: until_ms, ..deadline }));
     }
 
-    /// Forgets what belongs to a group.
+    /// Cancels all timers of a group.
     pub(crate) fn forget(&mut self, group: &Arc<str>) {
         for first in TimerKey::all_of_member(group, &Arc::from("")) {
             let of_kind = self.by_key.range(first.clone()..).map(|(key, _)| key);
@@ -139,7 +139,7 @@ impl Timers {
         self.by_key.get(key)
     }
 
-    /// How long ago a member was last heard of, in milliseconds; `None` if it owes nothing.
+    /// Milliseconds since a member's last contact; `None` if it has no session timer.
     pub(crate) fn silent_ms(&self, group: &Arc<str>, member: &Arc<str>, now_ms: i64) -> Option<i64> {
         let heard = self.get(&TimerKey::Member(Arc::clone(group), Arc::clone(member)));
         heard.map(|heard| heard.waited_ms(now_ms))
@@ -150,7 +150,7 @@ impl Timers {
         self.by_time.first()
     }
 
-    /// How many are about groups and members.
+    /// The number of group and member timers.
     pub(crate) fn len(&self) -> usize {
         self.by_key.keys().filter(|key| key.group().is_some()).count()
     }
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_postponed_is_measured_from_where_it_began() {
+    fn a_postponed_timer_keeps_its_start_time() {
         let mut timers = Timers::default();
         timers.set(member("g", "a"), Some(Deadline::after(5, 10)));
         timers.postpone_first(40);
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_is_forgotten_whole_and_alone() {
+    fn removing_a_group_cancels_all_its_timers_and_no_others() {
         let mut timers = Timers::default();
         for (group, id) in [("a", "1"), ("g", "1"), ("g", "2"), ("ga", "1")] {
             timers.set(member(group, id), at(1));

@@ -1,8 +1,7 @@
-//! Picks who gives and who gets, among the subscribers of one topic (`MemberAssignmentBalancer`).
+//! Selects the subscribers of one topic that lose and gain partitions (`MemberAssignmentBalancer`).
 //!
-//! The members stand in order of how many partitions they have. At the low end is a range of members with equally few, at
-//! the high end one with equally many; whoever is picked counts as changed, and a range that is through grows by the
-//! members that have as many as it has now.
+//! Members are sorted by partition count. A range at each end holds the least and the most loaded members. A selected member is assumed
+//! to gain or lose one partition. Once all members of a range were selected, it grows to include the members at its new count.
 
 use super::Owner;
 
@@ -14,7 +13,7 @@ pub(super) struct Balancer {
     high_start: usize,
     high_end: usize,
     high_level: i64,
-    /// One more than the index of the next to give.
+    /// One more than the index of the next member to lose a partition.
     high_next: usize,
 }
 
@@ -32,7 +31,7 @@ impl Balancer {
         }
     }
 
-    /// Begins with a topic's subscribers, of which there is at least one. Gives the difference between most and least.
+    /// Starts with a topic's subscribers (at least one). Returns the difference between the highest and lowest partition counts.
     pub(super) fn begin(&mut self, subscribers: &[Owner], sizes: &[i64]) -> i64 {
         self.members.clear();
         self.members.extend_from_slice(subscribers);
@@ -53,7 +52,7 @@ impl Balancer {
         sizes[self.members[index] as usize]
     }
 
-    /// Who gets the next partition.
+    /// The member that gets the next partition.
     pub(super) fn least_loaded(&mut self, sizes: &[i64]) -> Owner {
         if self.low_next >= self.low_end {
             self.low_level += 1;
@@ -67,11 +66,11 @@ impl Balancer {
         member
     }
 
-    /// Who gives a partition next, if anybody can.
+    /// The next member to lose a partition, if any.
     pub(super) fn most_loaded(&mut self, sizes: &[i64]) -> Option<Owner> {
         if self.high_next <= self.high_start {
             if self.high_end <= self.high_start && self.high_start > 0 {
-                // All of the range had nothing to give: begin a new one with whoever comes next.
+                // All members of the range were excluded: start a new range at the next most loaded member.
                 self.high_level = self.size_at(self.high_start - 1, sizes);
             } else {
                 self.high_level -= 1;
@@ -85,13 +84,13 @@ impl Balancer {
         Some(self.members[self.high_next])
     }
 
-    /// Whom [`Balancer::most_loaded`] named last has nothing to give, and is not asked again.
+    /// Excludes the member that [`Balancer::most_loaded`] last returned, because it has no partition of this topic left.
     pub(super) fn exclude_most_loaded(&mut self) {
         self.high_end -= 1;
         self.members.swap(self.high_next, self.high_end);
     }
 
-    /// Whether more moves would not make it more even.
+    /// Whether further moves would not improve the balance.
     pub(super) fn is_balanced(&self) -> bool {
         self.high_level - self.low_level <= 1
     }

@@ -1,8 +1,8 @@
-//! `uniform` when members want different topics (`UniformHeterogeneousAssignmentBuilder`).
+//! The `uniform` assignor for members with different subscriptions (`UniformHeterogeneousAssignmentBuilder`).
 //!
-//! Members keep what they have, as far as they still want it. What nobody has goes, topic by topic, to the subscriber with
-//! the fewest partitions. Then partitions move from those with many to those with few, again and again over all topics,
-//! until a round changes nothing or the limit is reached.
+//! Members keep their partitions of topics that they still subscribe to. Unassigned partitions go, topic by topic, to the least loaded
+//! subscriber. Then partitions move from the most to the least loaded members, in rounds over all topics, until a round changes nothing
+//! or the round limit is reached.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use headwater_base::Uuid;
 use super::balancer::Balancer;
 use super::{GroupAssignment, GroupSpec, NOBODY, Owner, Owners, PartitionCounts, UnknownTopic};
 
-/// Rounds over all topics. Most groups are even after one; each further one about halves the difference.
+/// The maximum number of balancing rounds. Most groups need one; each further round roughly halves the imbalance.
 const MAX_ROUNDS: usize = 16;
 
 pub(super) fn assign(
@@ -36,7 +36,7 @@ pub(super) fn assign(
 
 struct Builder {
     owners: Owners,
-    /// By topic, in ascending order. Never empty.
+    /// The subscribers of each topic, in ascending order. Never empty.
     subscribers: BTreeMap<Uuid, Vec<Owner>>,
     /// How many partitions each member has.
     sizes: Vec<i64>,
@@ -44,7 +44,7 @@ struct Builder {
 }
 
 impl Builder {
-    /// Members keep what they still want.
+    /// Members keep their partitions of topics that they still subscribe to.
     fn keep(&mut self, group: &GroupSpec<'_>) {
         for (index, member) in (0..).zip(&group.members) {
             for (topic, partitions) in member.assigned.iter() {
@@ -63,7 +63,7 @@ impl Builder {
         }
     }
 
-    /// What nobody has goes to who has the least.
+    /// Gives each unassigned partition to the least loaded subscriber.
     fn hand_out(&mut self) {
         let mut topics: Vec<Uuid> = self.subscribers.keys().copied().collect();
         topics.retain(|topic| self.owners.by_topic[topic].contains(&NOBODY));
@@ -83,7 +83,7 @@ impl Builder {
         let facts = |topic: &Uuid| (self.owners.by_topic[topic].len(), self.subscribers[topic].len());
         topics.sort_by(|left, right| {
             let ((left_count, left_members), (right_count, right_members)) = (facts(left), facts(right));
-            // The fractions' order without fractions.
+            // Compare the ratios by cross-multiplication.
             let share = (right_count * left_members).cmp(&(left_count * right_members));
             share.then(left_members.cmp(&right_members)).then_with(|| java_order(*left, *right))
         });
@@ -106,13 +106,13 @@ impl Builder {
         }
     }
 
-    /// Moves partitions of one topic until its subscribers are even, or those with many have none of it. True if one moved.
+    /// Moves partitions of one topic until its subscribers are balanced or the most loaded have none left. True if one moved.
     fn balance_topic(&mut self, topic: Uuid) -> bool {
         if self.balancer.begin(&self.subscribers[&topic], &self.sizes) <= 1 {
             return false;
         }
         let owners = self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
-        // What each had at the beginning, its last at the end. Whoever gets one here does not give it again.
+        // Each member's initial partitions, in ascending order. A partition moves at most once here.
         let mut given: BTreeMap<Owner, Vec<usize>> = BTreeMap::new();
         for (partition, owner) in owners.iter().enumerate() {
             given.entry(*owner).or_default().push(partition);
@@ -139,7 +139,7 @@ impl Builder {
     }
 }
 
-/// The order of Kafka's ids: two signed halves.
+/// Kafka's `Uuid` order, which compares two signed 64-bit halves.
 fn java_order(left: Uuid, right: Uuid) -> Ordering {
     let halves = |id: Uuid| ((id.0 >> 64) as i64, id.0 as i64);
     halves(left).cmp(&halves(right))

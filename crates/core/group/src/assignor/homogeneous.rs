@@ -1,7 +1,7 @@
-//! `uniform` when all members want the same topics (`UniformHomogeneousAssignmentBuilder`).
+//! The `uniform` assignor for members with identical subscriptions (`UniformHomogeneousAssignmentBuilder`).
 //!
-//! Nobody has more than one partition more than anybody else. Members keep what they have up to their quota; the rest goes
-//! to those who are below theirs. The odd ones stay with those who have one more already, else who comes last gets them.
+//! Partition counts differ by at most one. Members keep their partitions up to their quota; the rest go to members below quota. The
+//! remainder of the division stays with members that already have an extra partition, or else goes to the last members.
 
 use headwater_base::Uuid;
 
@@ -30,13 +30,13 @@ pub(super) fn assign(
                         quota -= 1;
                     }
                     Some(owner) if *owner == NOBODY => revoked.push((*topic, partition)),
-                    // Another topic than the group's, or a partition that does not exist.
+                    // An unsubscribed topic, or a partition that does not exist.
                     _ => (),
                 }
             }
         }
         if may_have_more && quota > 0 && group.members.len() - index as usize > extra {
-            // It has no use for one more at present, and enough others follow.
+            // This member has no extra partition to keep, and enough later members can take one.
             quota -= 1;
             may_have_more = false;
         }
@@ -49,7 +49,7 @@ pub(super) fn assign(
     Ok(owners.into_assignment(group))
 }
 
-/// The partitions of the group's topics that nobody has yet, by topic and number.
+/// The unassigned partitions of the group's topics, sorted by topic and index.
 fn not_assigned(group: &GroupSpec<'_>, owners: &Owners) -> Vec<(Uuid, i32)> {
     let mut marks = Owners { by_topic: owners.by_topic.clone() };
     for (index, member) in (0..).zip(&group.members) {
@@ -70,7 +70,7 @@ fn not_assigned(group: &GroupSpec<'_>, owners: &Owners) -> Vec<(Uuid, i32)> {
     free
 }
 
-/// First what nobody had, then what was taken from those who had too much.
+/// Assigns the unassigned partitions first, then those revoked from members over quota.
 fn hand_out(
     owners: &mut Owners,
     below: Vec<(Owner, usize)>,

@@ -1,8 +1,7 @@
-//! Server-side assignors of the consumer protocol: who of a group shall own which partitions.
+//! Server-side partition assignors of the consumer protocol.
 //!
-//! Pure functions from a [`GroupSpec`] to a target. They look at no clock and at no order but the one given, so the same
-//! group gets the same target wherever it is computed. Like Kafka's own two assignors they look at no racks
-//! (`org.apache.kafka.coordinator.group.assignor` of 4.3.1).
+//! Pure functions from a [`GroupSpec`] to a target assignment. They depend only on their input and its order, so every node computes
+//! the same result. Like Kafka's two assignors, they ignore racks (`org.apache.kafka.coordinator.group.assignor` of 4.3.1).
 //!
 //! A new assignor is a file here and a row in [`ASSIGNORS`].
 
@@ -17,41 +16,38 @@ use std::sync::Arc;
 
 use headwater_base::Uuid;
 
-/// Partitions by topic: in ascending order, each once, and no topic without any.
+/// Partitions by topic. Each list is sorted, non-empty and free of duplicates.
 pub type TopicPartitions = BTreeMap<Uuid, Vec<i32>>;
 
-/// Whether all members want the same topics. It is decided by names, of which some may not exist.
+/// Whether all members subscribe to the same topic names, including names of topics that do not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SubscriptionType {
-    /// They do.
     Homogeneous,
-    /// They do not.
     Heterogeneous,
 }
 
-/// What an assignor knows of one member.
+/// An assignor's input for one member.
 #[derive(Clone, Debug)]
 pub struct MemberSpec<'a> {
-    /// The member's id.
     pub member_id: &'a str,
     /// The id of a static member.
     pub instance_id: Option<&'a str>,
-    /// The existing topics that it wants, in ascending order, each once.
+    /// The subscribed topics that exist, sorted and without duplicates.
     pub subscribed: &'a [Uuid],
-    /// Its current target (not what it owns at present). For a static member that comes back, its predecessor's.
+    /// The member's target assignment, not its owned partitions. A rejoining static member inherits that of its old member id.
     pub assigned: Arc<TopicPartitions>,
 }
 
-/// What an assignor knows of a group.
+/// An assignor's input for a group.
 #[derive(Clone, Debug)]
 pub struct GroupSpec<'a> {
     /// The members, in ascending order of their ids.
     pub members: Vec<MemberSpec<'a>>,
-    /// Whether all of them want the same.
+    /// Whether all members have the same subscription.
     pub subscription_type: SubscriptionType,
 }
 
-/// Tells how many partitions a topic has (`SubscribedTopicDescriber`).
+/// Provides the partition counts of topics (`SubscribedTopicDescriber`).
 pub trait PartitionCounts {
     /// The number of partitions; `None` if there is no such topic.
     fn partition_count(&self, topic: Uuid) -> Option<i32>;
@@ -63,7 +59,7 @@ impl PartitionCounts for BTreeMap<Uuid, i32> {
     }
 }
 
-/// A member wants a topic that the describer does not know.
+/// A member subscribes to a topic whose partition count is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnknownTopic(pub Uuid);
 
@@ -80,7 +76,7 @@ type Assign = fn(&GroupSpec<'_>, &dyn PartitionCounts) -> Result<GroupAssignment
 
 /// One assignor.
 pub struct Assignor {
-    /// The name by which members and configuration ask for it.
+    /// The name used in requests and in the configuration.
     pub name: &'static str,
     assign: Assign,
 }
@@ -92,10 +88,10 @@ impl Assignor {
         ASSIGNORS.iter().find(|assignor| assignor.name == name)
     }
 
-    /// Computes a group's target.
+    /// Computes a group's target assignment.
     ///
     /// # Errors
-    /// When a member wants a topic of which nothing is known.
+    /// If a member subscribes to an unknown topic.
     pub fn assign(
         &self,
         group: &GroupSpec<'_>,
@@ -118,7 +114,7 @@ impl fmt::Debug for Assignor {
 pub static ASSIGNORS: [Assignor; 2] =
     [Assignor { name: "uniform", assign: uniform }, Assignor { name: "range", assign: range::assign }];
 
-/// `uniform`: everybody has as many as the others, and keeps what he can (`UniformAssignor`).
+/// `uniform`: balances partition counts while moving as few partitions as it can (`UniformAssignor`).
 fn uniform(group: &GroupSpec<'_>, counts: &dyn PartitionCounts) -> Result<GroupAssignment, UnknownTopic> {
     match group.subscription_type {
         SubscriptionType::Homogeneous => homogeneous::assign(group, counts),
@@ -129,10 +125,10 @@ fn uniform(group: &GroupSpec<'_>, counts: &dyn PartitionCounts) -> Result<GroupA
 /// A partition's owner as index into [`GroupSpec::members`].
 type Owner = u32;
 
-/// Stands for no owner.
+/// Marks an unassigned partition.
 const NOBODY: Owner = Owner::MAX;
 
-/// Who owns the partitions of each topic, while a target is being worked out.
+/// The owner of each partition while a target assignment is computed.
 struct Owners {
     by_topic: BTreeMap<Uuid, Vec<Owner>>,
 }
@@ -157,7 +153,7 @@ impl Owners {
         self.by_topic.get_mut(&topic)?.get_mut(usize::try_from(partition).ok()?)
     }
 
-    /// The target that this adds up to.
+    /// Converts the owners to a target assignment for each member.
     fn into_assignment(self, group: &GroupSpec<'_>) -> GroupAssignment {
         let mut targets: Vec<TopicPartitions> = vec![BTreeMap::new(); group.members.len()];
         for (topic, owners) in self.by_topic {
@@ -171,7 +167,7 @@ impl Owners {
     }
 }
 
-/// Gives back a member's own target where the new one is equal.
+/// Reuses the `Arc` of each member whose target assignment is unchanged.
 fn unchanged_or_new(group: &GroupSpec<'_>, targets: Vec<TopicPartitions>) -> GroupAssignment {
     let both = group.members.iter().zip(targets);
     both.map(

@@ -1,7 +1,7 @@
-//! `range`: each topic is cut into as many runs as it has subscribers, and the same member gets the same place in every
-//! topic, so that topics with equally many partitions are assigned together (`RangeAssignor`).
+//! `range`: each topic is split into one contiguous range per subscriber, in the same member order for every topic, so that topics with
+//! equal partition counts are co-partitioned (`RangeAssignor`).
 //!
-//! Static members come first, in the order of their instance ids: a restart of them changes nobody's place.
+//! Static members come first, sorted by instance id, so that restarting them does not change the order.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -12,12 +12,12 @@ use super::{
     GroupAssignment, GroupSpec, MemberSpec, PartitionCounts, TopicPartitions, UnknownTopic, unchanged_or_new,
 };
 
-/// How a topic is cut.
+/// The state of splitting one topic into ranges.
 struct Cut {
-    /// The next partition to hand out, and the number of all.
+    /// The next partition to assign, and the partition count.
     next: i32,
     count: i32,
-    /// What everybody gets, and how many still get one more.
+    /// Partitions per member, and the number of members that still get an extra one.
     quota: i32,
     extra: i32,
 }
@@ -66,7 +66,7 @@ fn by_place(left: &MemberSpec<'_>, right: &MemberSpec<'_>) -> Ordering {
     }
 }
 
-/// The order of Java's strings, which differs from ours beyond the first 65,536 characters.
+/// Java's UTF-16 string order, which differs from Rust's for code points above U+FFFF.
 fn java_order(left: &str, right: &str) -> Ordering {
     if left.is_ascii() && right.is_ascii() {
         left.cmp(right)

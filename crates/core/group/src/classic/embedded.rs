@@ -1,5 +1,5 @@
-//! What consumers put into the classic protocol (`ConsumerProtocol`): subscriptions and assignments. Nobody checked it when
-//! the member joined.
+//! The subscriptions and assignments that consumers embed in the classic protocol (`ConsumerProtocol`). The bytes are not validated
+//! when a member joins.
 
 use headwater_metadata::Image;
 use headwater_protocol::data::consumer_protocol_assignment::{
@@ -10,17 +10,17 @@ use headwater_protocol::{Reader, Writer};
 
 use crate::assignor::TopicPartitions;
 
-/// The highest version of both; what is newer begins in the same way.
+/// The highest known version of subscriptions and assignments. Newer versions only append fields.
 const HIGHEST: i16 = 3;
 
-/// The version that stands before a subscription or an assignment.
+/// The version prefix of a subscription or an assignment.
 pub(crate) fn version(bytes: &[u8]) -> Option<i16> {
     let mut reader = Reader::new(bytes);
     let version = reader.i16();
     (bytes.len() >= 2 && version >= 0).then_some(version.min(HIGHEST))
 }
 
-/// The topics, or `None` for bytes that are no subscription.
+/// The subscribed topics, or `None` if the subscription is malformed.
 pub(crate) fn topics(metadata: &[u8]) -> Option<Vec<String>> {
     version(metadata)?;
     // All versions begin with the topics.
@@ -28,13 +28,13 @@ pub(crate) fn topics(metadata: &[u8]) -> Option<Vec<String>> {
     Some(subscription.topics)
 }
 
-/// The subscription, or `None` for bytes that are none.
+/// Decodes a subscription; `None` if it is malformed.
 pub(crate) fn subscription(metadata: &[u8]) -> Option<ConsumerProtocolSubscription> {
     let version = version(metadata)?;
     ConsumerProtocolSubscription::decode(&mut Reader::new(&metadata[2..]), version).ok()
 }
 
-/// The assignment, or `None` for bytes that are none.
+/// Decodes an assignment; `None` if it is malformed.
 pub(crate) fn assignment(bytes: &[u8]) -> Option<ConsumerProtocolAssignment> {
     let version = version(bytes)?;
     ConsumerProtocolAssignment::decode(&mut Reader::new(&bytes[2..]), version).ok()
@@ -53,7 +53,7 @@ pub(crate) fn by_id(image: &Image, assignment: &ConsumerProtocolAssignment) -> T
     partitions
 }
 
-/// An assignment in a version.
+/// Encodes an assignment in the given version.
 pub(crate) fn assignment_bytes(image: &Image, partitions: &TopicPartitions, version: i16) -> Vec<u8> {
     let topics = partitions.iter().filter_map(|(id, partitions)| {
         let topic = image.topics.by_id(*id)?.name.to_string();
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn p14_lying_metadata_tells_no_topics() {
+    fn p14_malformed_metadata_yields_no_topics() {
         assert_eq!(topics(&[]), None);
         assert_eq!(topics(&[0, 1, 127, 255, 255, 255]), None);
         assert_eq!(topics(&[0, 0, 0, 0, 0, 1, 0, 9, b't']), None);

@@ -1,4 +1,4 @@
-//! A classic group: its members, its generation, and the rules that need nothing else (`ClassicGroup`).
+//! The state of a classic group, and the rules that depend only on it (`ClassicGroup`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,12 +24,12 @@ pub enum ClassicState {
     PreparingRebalance,
     /// Waits for the leader's assignment.
     CompletingRebalance,
-    /// All have their assignment.
+    /// The leader has sent the assignment.
     Stable,
 }
 
 impl ClassicState {
-    /// Kafka's name.
+    /// Kafka's name for the state.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -46,7 +46,7 @@ impl ClassicState {
 pub(crate) struct InitialWait {
     pub(crate) delay_ms: i64,
     pub(crate) remaining_ms: i64,
-    /// Somebody came during the last delay.
+    /// A member joined during the last delay.
     pub(crate) member_added: bool,
 }
 
@@ -55,45 +55,44 @@ pub(crate) struct InitialWait {
 pub struct ClassicGroup {
     /// `group.id`.
     pub id: Arc<str>,
-    /// Where it stands.
     pub state: ClassicState,
-    /// Since when, by the wall clock; `None` for a group that was loaded from a record without it.
+    /// The wall-clock time of the last state change; `None` if the loaded record had none.
     pub state_since_ms: Option<i64>,
     /// Counts rebalances.
     pub generation: i32,
-    /// What the members speak: `consumer`, `connect` …
+    /// For example `consumer` or `connect`.
     pub protocol_type: Option<Arc<str>>,
     /// The protocol of this generation.
     pub protocol: Option<Arc<str>>,
-    /// The member that assigns.
+    /// The member that computes the assignment.
     pub leader: Option<Arc<str>>,
     /// All members, by id.
     pub members: OrdMap<Arc<str>, Arc<Member>>,
     /// Ids of static members, by instance id.
     pub(crate) instances: OrdMap<Arc<str>, Arc<str>>,
-    /// Ids that were given out and did not come back yet.
+    /// Member ids returned with MEMBER_ID_REQUIRED that have not joined yet.
     pub(crate) pending_joins: OrdSet<Arc<str>>,
-    /// Members of this generation that have not asked for their assignment.
+    /// Members of this generation that have not sent SyncGroup.
     pub(crate) pending_syncs: OrdSet<Arc<str>>,
-    /// How many members wait to join.
+    /// The number of members with a pending JoinGroup request.
     pub(crate) joining: usize,
-    /// How many members know a protocol.
+    /// The number of members that support each protocol.
     supporters: OrdMap<Arc<str>, usize>,
-    /// Topics of all members, as far as the coordinator can tell.
+    /// The topics that any member subscribes to; `None` if unknown.
     pub(crate) subscribed: Option<Arc<BTreeSet<String>>>,
     /// The first rebalance of an empty group.
     pub(crate) initial: Option<InitialWait>,
-    /// What the log says last.
+    /// The group's latest record in the log.
     pub(crate) stored: Option<Arc<GroupMetadataValue>>,
 }
 
 impl ClassicGroup {
-    /// A group that did not exist.
+    /// A new, empty group.
     pub(crate) fn new(id: Arc<str>, wall_ms: i64) -> Self {
         Self { state_since_ms: Some(wall_ms), ..Self::simple(id) }
     }
 
-    /// A group for offsets alone.
+    /// A group that only stores offsets.
     pub(crate) fn simple(id: Arc<str>) -> Self {
         Self {
             id,
@@ -115,7 +114,7 @@ impl ClassicGroup {
         }
     }
 
-    /// The group of a record.
+    /// Restores a group from its record.
     pub(crate) fn loaded(id: Arc<str>, value: &GroupMetadataValue) -> Self {
         let mut group = Self::simple(id);
         group.generation = value.generation;
@@ -157,7 +156,7 @@ impl ClassicGroup {
         GroupRecord::Group(GroupMetadataKey { group: self.id.to_string() }, Some(value))
     }
 
-    /// A group of no protocol, without anybody who is about to join.
+    /// Whether the group has no protocol type, no members and no pending members.
     #[must_use]
     pub fn is_simple(&self) -> bool {
         self.protocol_type.is_none() && self.state == ClassicState::Empty && self.pending_joins.is_empty()
@@ -208,7 +207,7 @@ impl ClassicGroup {
         self.joining -= usize::from(member.joining.is_some());
     }
 
-    /// Takes a member out, whatever it was.
+    /// Removes a member or a pending member.
     pub(crate) fn remove(&mut self, id: &str) -> Option<Arc<Member>> {
         let removed = self.members.remove(id);
         if let Some(member) = &removed {
@@ -225,7 +224,7 @@ impl ClassicGroup {
         removed
     }
 
-    /// The member behind an id and, if it names one, an instance.
+    /// Looks up a member by id, and validates its instance id if one is given.
     ///
     /// # Errors
     /// UNKNOWN_MEMBER_ID, or FENCED_INSTANCE_ID when another member has the instance now.
@@ -239,7 +238,7 @@ impl ClassicGroup {
         self.members.get(member).ok_or(ErrorCode::UnknownMemberId)
     }
 
-    /// Whether somebody who speaks these protocols can be with the members there are.
+    /// Whether a member with these protocols is compatible with the current members.
     pub(crate) fn supports(&self, protocol_type: &str, protocols: &[JoinGroupRequestProtocol]) -> bool {
         if self.state == ClassicState::Empty {
             return !protocol_type.is_empty() && !protocols.is_empty();
@@ -256,12 +255,12 @@ impl ClassicGroup {
         self.joining == self.members.len() && self.pending_joins.is_empty()
     }
 
-    /// The longest time that a member wants for a rebalance.
+    /// The largest rebalance timeout among the members.
     pub(crate) fn rebalance_timeout_ms(&self) -> i64 {
         i64::from(self.members.values().map(|member| member.rebalance_timeout_ms).max().unwrap_or(0))
     }
 
-    /// The protocol that most members prefer among those that all know. Of equals the one that sorts first.
+    /// The protocol that most members prefer among those that all support. Ties go to the name that sorts first.
     pub(crate) fn elect_protocol(&self) -> Option<Arc<str>> {
         let mut votes: BTreeMap<&str, usize> = BTreeMap::new();
         for member in self.members.values() {
@@ -273,7 +272,7 @@ impl ClassicGroup {
         votes.iter().find(|(_, count)| **count == most).map(|(name, _)| Arc::from(*name))
     }
 
-    /// Topics of all members, if they are consumers that can be understood.
+    /// The topics that any member subscribes to; `None` unless all members are consumers with valid subscriptions.
     pub(crate) fn read_subscriptions(&self) -> Option<Arc<BTreeSet<String>>> {
         if !self.is_consumer() {
             return None;
@@ -289,7 +288,7 @@ impl ClassicGroup {
         Some(Arc::new(topics))
     }
 
-    /// Whether members consume a topic; if their metadata tells nothing, a consumer's group is taken to.
+    /// Whether the group subscribes to a topic. A group of consumers with unknown subscriptions is assumed to.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         self.subscribed.as_ref().map_or(self.is_consumer(), |topics| topics.contains(topic))
     }

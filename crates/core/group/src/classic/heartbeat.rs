@@ -21,7 +21,7 @@ impl Shard {
             return self.classic_beats_in_consumer_group(context, ticket, group, request);
         }
         match self.heard(context, request) {
-            // The group itself stays as it is: nothing is copied.
+            // Only a timer changes, so the group is not copied.
             Ok((soft, error)) => Decision { soft: vec![soft], ..Decision::answer(ticket, error) },
             Err(error) => Decision::answer(ticket, error),
         }

@@ -1,17 +1,17 @@
 //! JoinGroup (key 11) to a classic group (`GroupMetadataManager.classicGroupJoin…`).
 //!
-//! | who | group | what |
+//! | sender | group state | result |
 //! |---|---|---|
-//! | no member id, no instance | any | since version 4: an id is given out, MEMBER_ID_REQUIRED; before: joins |
+//! | no member id, no instance | any | since version 4: MEMBER_ID_REQUIRED with a new id; before: joins |
 //! | no member id, an instance that is known | any | takes the place of the member that had the instance (`join_static.rs`) |
 //! | no member id, a new instance | any | joins |
-//! | an id that was given out | any | joins |
+//! | a pending member | any | joins |
 //! | a member | PreparingRebalance | waits with the others |
-//! | a member, same protocols | CompletingRebalance | hears of the generation again |
+//! | a member, same protocols | CompletingRebalance | gets the current generation again |
 //! | a member, other protocols | CompletingRebalance, Stable | rebalance |
-//! | the leader | Stable | rebalance: it knows why |
-//! | another member, same protocols | Stable | hears of the generation again |
-//! | anybody else | | UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID |
+//! | the leader | Stable | rebalance: it may have seen a metadata change |
+//! | another member, same protocols | Stable | gets the current generation again |
+//! | any other | | UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID |
 
 use std::sync::Arc;
 
@@ -27,10 +27,10 @@ use crate::decide::{Caller, Context, Decision, Ticket};
 use crate::event::{Event, EventKind, Eviction, GroupEvent, Limit};
 use crate::state::{Group, Shard};
 
-/// The first version in which a member without an id is sent away to come back with one (KIP-394).
+/// The first version in which a member without an id gets MEMBER_ID_REQUIRED and must rejoin (KIP-394).
 pub(crate) const MEMBER_ID_REQUIRED_FROM: i16 = 4;
 
-/// A JoinGroup and who sent it.
+/// A JoinGroup request and its sender.
 pub(super) struct Joining<'a> {
     pub(super) request: &'a JoinGroupRequest,
     pub(super) caller: &'a Caller,
@@ -99,7 +99,7 @@ impl Shard {
         let joining = Joining { request: &request, caller, ticket, version };
         work.join(&joining);
         if known.is_none() && work.out.records.is_empty() {
-            // The group exists from now on, also if nobody ever completes it.
+            // Persist the new group, even if its first rebalance never completes.
             let empty = ClassicGroup::new(Arc::clone(&work.group.id), context.wall_ms);
             work.out.records.push(empty.record(|_| Vec::new()));
         }
@@ -129,7 +129,7 @@ impl Work<'_> {
             self.join_unknown(joining);
         } else if self.group.pending_joins.contains(member) {
             if request.group_instance_id.is_some() {
-                // Ids are given out to members without an instance alone.
+                // Only dynamic members can be pending.
                 return self.refuse(joining, member, ErrorCode::UnknownServerError);
             }
             self.add(joining, Arc::from(member));
@@ -144,8 +144,8 @@ impl Work<'_> {
         }
     }
 
-    /// Whether there is room. While members gather those are counted who have come, so that the last ones to come are
-    /// left out when `group.max.size` was lowered.
+    /// Whether the group has room for a member. In PreparingRebalance only members that have rejoined count, so that the last ones are
+    /// excluded after `group.max.size` was lowered.
     fn accepts(&self, member: &str) -> bool {
         let (group, max) = (&self.group, self.context.config.max_size);
         let known = group.members.get(member);
@@ -160,7 +160,7 @@ impl Work<'_> {
         }
     }
 
-    /// A member that the group had, and that comes too late after `group.max.size` was lowered.
+    /// Reports the eviction of a member that rejoins a full group after `group.max.size` was lowered.
     fn no_room_for(&mut self, member: &str) {
         let Some(known) = self.group.members.get(member) else { return };
         let eviction = Eviction {
@@ -211,12 +211,12 @@ impl Work<'_> {
             initial.member_added = true;
         }
         group.put(Member::joined(Arc::clone(&id), joining.request, joining.caller, joining.ticket));
-        // It cannot send heartbeats before it hears its id. If it gave up meanwhile it must not stay for ever.
+        // A new member cannot send heartbeats before the JoinGroup response. This timeout removes it if it has given up.
         self.member_timer(&id, Some(NEW_MEMBER_JOIN_TIMEOUT_MS));
         self.rebalance_or_complete(&format!("member {id} joins; client reason: {}", joining.reason()));
     }
 
-    /// A member joins that is one.
+    /// Handles JoinGroup from an existing member.
     fn join_again(&mut self, joining: &Joining<'_>, member: &Arc<Member>) {
         let same = member.protocols == joining.request.protocols;
         let reason = match self.group.state {
@@ -234,11 +234,11 @@ impl Work<'_> {
         self.rebalance_or_complete(&reason);
     }
 
-    /// Takes what a member joins with.
+    /// Updates a member's protocols and timeouts from its JoinGroup request.
     pub(super) fn update(&mut self, joining: &Joining<'_>, id: &str) {
         let superseded = self.group.members.get(id).and_then(|member| member.joining);
         if let Some(ticket) = superseded {
-            // It asked twice: nobody reads the first answer any more, but a connection waits for it.
+            // A retry supersedes the earlier request, which still needs a response to unblock its connection.
             self.answer(ticket, join_refused(id, ErrorCode::RebalanceInProgress));
         }
         self.change(id, |member| {
@@ -249,7 +249,7 @@ impl Work<'_> {
         });
     }
 
-    /// The members are known already, or it is not the leader's business: only this one is told.
+    /// Resends the current generation to one member, without a rebalance.
     fn tell_again(&mut self, joining: &Joining<'_>, member: &str) {
         let mut answer = self.joined(member);
         if self.group.state == ClassicState::Stable {

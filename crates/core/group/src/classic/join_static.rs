@@ -1,8 +1,8 @@
-//! A static member comes back without its member id: it takes its own place (KIP-345,
+//! A static member rejoins without a member id and replaces its previous incarnation (KIP-345,
 //! `updateStaticMemberThenRebalanceOrCompleteJoin`).
 //!
-//! The old member id is fenced. In a stable group whose protocol stays the same nobody rebalances: the member gets the
-//! generation as it is, and its assignment with it.
+//! The old member id is fenced. A stable group whose protocol is unchanged does not rebalance: the member gets the current generation
+//! and its previous assignment.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use super::member::Member;
 use super::work::{Work, join_refused, sync_refused};
 use crate::event::{EventKind, replaced};
 
-/// The first version whose answer tells the members of a generation to a leader that need not assign (KIP-814).
+/// The first version whose response can list the members while instructing the leader to skip the assignment (KIP-814).
 const SKIP_ASSIGNMENT_FROM: i16 = 9;
 
 impl Work<'_> {
@@ -45,7 +45,7 @@ impl Work<'_> {
         }
     }
 
-    /// The same member under another id. Who waits under the old id is fenced.
+    /// Moves a member to a new id. Pending requests under the old id get FENCED_INSTANCE_ID.
     fn put_in_place(&mut self, before: &Arc<str>, id: &Arc<str>) {
         self.answer_join(before, join_refused(before, ErrorCode::FencedInstanceId));
         self.answer_sync(before, sync_refused(ErrorCode::FencedInstanceId));
@@ -72,7 +72,7 @@ impl Work<'_> {
         if joining.version >= SKIP_ASSIGNMENT_FROM {
             answer.skip_assignment = was_leader;
         } else {
-            // It would believe that it has to assign. With the old leader's id it takes itself for a follower.
+            // Return the old leader id, so that the member acts as a follower and computes no assignment.
             answer.members.clear();
             answer.leader = old_leader.as_deref().unwrap_or_default().to_owned();
         }

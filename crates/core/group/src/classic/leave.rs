@@ -1,4 +1,4 @@
-//! LeaveGroup (key 13) of members of a classic group: by themselves, or by an administrator who names instances
+//! LeaveGroup (key 13) for a classic group, from a member or from an admin client that lists instance ids
 //! (`classicGroupLeaveToClassicGroup`).
 
 use std::sync::Arc;
@@ -32,7 +32,7 @@ impl Shard {
             return self.classic_leaves_consumer_group(context, ticket, group, request);
         }
         let Some(group) = self.classic(&request.group_id) else {
-            // Whoever is named is no member, each by itself.
+            // There is no such classic group, so each listed member gets UNKNOWN_MEMBER_ID.
             let members = request.members.iter().map(|member| respond(member, ErrorCode::UnknownMemberId));
             let answer = LeaveGroupResponse { members: members.collect(), ..LeaveGroupResponse::default() };
             return Decision::answer(ticket, answer);

@@ -10,7 +10,7 @@ use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 use crate::consumer::ConsumerMember;
 use crate::decide::{Caller, Ticket};
 
-/// Shared, and copied when it changes.
+/// A member's state. Shared, and copied on write.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Member {
     /// `member.id`.
@@ -19,21 +19,21 @@ pub struct Member {
     pub instance_id: Option<Arc<str>>,
     /// `client.id`.
     pub client_id: String,
-    /// Where it comes from.
+    /// The client's address.
     pub client_host: String,
-    /// How long it may take to join again.
+    /// The time that the member has to rejoin in a rebalance.
     pub rebalance_timeout_ms: i32,
-    /// How long it may be silent.
+    /// `session.timeout.ms`.
     pub session_timeout_ms: i32,
-    /// What it can, best first, with its metadata for each.
+    /// The supported protocols in order of preference, each with its metadata.
     pub protocols: Vec<JoinGroupRequestProtocol>,
-    /// What the leader gave it in this generation.
+    /// The member's assignment in this generation.
     pub assignment: Vec<u8>,
-    /// Its JoinGroup that waits for the others.
+    /// The pending JoinGroup request, which waits for the other members.
     pub joining: Option<Ticket<JoinGroupResponse>>,
-    /// Its SyncGroup that waits for the leader.
+    /// The pending SyncGroup request, which waits for the leader.
     pub syncing: Option<Ticket<SyncGroupResponse>>,
-    /// It has never been in a generation.
+    /// The member has not been part of a generation yet.
     pub is_new: bool,
 }
 
@@ -65,7 +65,7 @@ impl Member {
             instance_id: stored.group_instance_id.as_deref().map(Arc::from),
             client_id: stored.client_id.clone(),
             client_host: stored.client_host.clone(),
-            // Before version 1 there was none.
+            // Version 0 records have no rebalance timeout.
             rebalance_timeout_ms: if stored.rebalance_timeout == -1 {
                 stored.session_timeout
             } else {
@@ -83,7 +83,7 @@ impl Member {
         }
     }
 
-    /// A classic member of a consumer group that becomes a classic one.
+    /// Converts a classic-protocol member of a consumer group that is being downgraded.
     pub(crate) fn from_consumer(member: &ConsumerMember) -> Self {
         let classic = member.classic.as_deref().cloned().unwrap_or_default();
         let protocols = classic.supported_protocols.into_iter();
@@ -104,22 +104,22 @@ impl Member {
         }
     }
 
-    /// Its metadata for a protocol.
+    /// The member's metadata for a protocol.
     #[must_use]
     pub fn metadata(&self, protocol: &str) -> &[u8] {
         self.protocols.iter().find(|known| known.name == protocol).map_or(&[], |known| &known.metadata)
     }
 
-    /// The first of its protocols that is a candidate.
+    /// The member's preferred protocol among the candidates.
     pub(crate) fn vote(&self, is_candidate: impl Fn(&str) -> bool) -> Option<&str> {
         self.protocols.iter().map(|protocol| protocol.name.as_str()).find(|name| is_candidate(name))
     }
 
-    /// A member that has been answered its first join, and is parked in neither phase, must send heartbeats
+    /// A member must send heartbeats after its first JoinGroup response, unless it has a pending JoinGroup or SyncGroup request
     /// (`hasSatisfiedHeartbeat`).
     pub(crate) fn owes_heartbeats(&self) -> bool {
         if self.is_new {
-            // It does not know its id yet.
+            // A new member is still waiting for its first JoinGroup response.
             return false;
         }
         self.joining.is_none() && self.syncing.is_none()

@@ -1,13 +1,13 @@
-//! Groups of the classic protocol: the clients' leader assigns, the coordinator counts heads.
+//! Groups of the classic protocol: the group leader computes the assignment, and the coordinator tracks membership.
 //!
 //! | state | comes from | goes to, when |
 //! |---|---|---|
 //! | Empty | nothing; PreparingRebalance | PreparingRebalance: the first member joins |
-//! | PreparingRebalance | all others | CompletingRebalance: all have joined, or those who have when the time is up; Empty: nobody is left |
-//! | CompletingRebalance | PreparingRebalance | Stable: the leader has sent the assignment; PreparingRebalance: a member joins, leaves or is silent |
-//! | Stable | CompletingRebalance; loading | PreparingRebalance: a member joins, leaves or is silent |
+//! | PreparingRebalance | all others | CompletingRebalance: all members have joined, or the timeout expires; Empty: no member is left |
+//! | CompletingRebalance | PreparingRebalance | Stable: the leader has sent the assignment; PreparingRebalance: a member joins, leaves or times out |
+//! | Stable | CompletingRebalance; loading | PreparingRebalance: a member joins, leaves or times out |
 //!
-//! A group without members and protocol is a "simple" one: it holds offsets of consumers that assign themselves.
+//! A "simple" group has no members and no protocol: it stores the offsets of consumers that use manual assignment.
 
 pub(crate) mod embedded;
 mod group;

@@ -1,4 +1,4 @@
-//! The way from one generation to the next.
+//! Rebalances of a classic group.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::event::{EventKind, Limit};
 use crate::timers::{Deadline, TimerKey};
 
 impl Work<'_> {
-    /// Begins a rebalance, or goes on with the one that runs.
+    /// Starts a rebalance, or tries to complete the join phase of the current one.
     pub(super) fn rebalance_or_complete(&mut self, reason: &str) {
         if self.group.state == ClassicState::PreparingRebalance {
             self.complete_join_if_all_are_there();
@@ -49,7 +49,7 @@ impl Work<'_> {
         }
     }
 
-    /// A group that was empty waits, because members of one application tend to come one after the other.
+    /// Delays the first rebalance of an empty group, because an application's members usually start in quick succession.
     fn wait_for_more(&mut self) {
         let delay_ms = i64::from(self.context.config.initial_rebalance_delay_ms);
         let remaining_ms = (self.group.rebalance_timeout_ms() - delay_ms).max(0);
@@ -72,7 +72,7 @@ impl Work<'_> {
         self.join_timer(Some(step_ms));
     }
 
-    /// Goes on when nobody is missing (`maybeCompleteJoinPhase`). The first rebalance of an empty group ends by time.
+    /// Completes the join phase if all members have joined (`maybeCompleteJoinPhase`), except during the initial rebalance delay.
     pub(super) fn complete_join_if_all_are_there(&mut self) {
         let preparing = self.group.state == ClassicState::PreparingRebalance;
         if preparing && self.group.initial.is_none() && self.group.all_joined() {
@@ -80,8 +80,8 @@ impl Work<'_> {
         }
     }
 
-    /// Begins the next generation with those who are there (`completeClassicGroupJoin`). Static members may be missing:
-    /// their sessions decide.
+    /// Starts the next generation and evicts members that did not rejoin (`completeClassicGroupJoin`). Static members stay until their
+    /// sessions expire.
     pub(super) fn complete_join(&mut self) {
         self.group.initial = None;
         self.join_timer(None);
@@ -99,7 +99,7 @@ impl Work<'_> {
             self.take_out(&id);
         }
         if !self.elect_leader() && !self.group.members.is_empty() {
-            // Nobody came, but static members may yet.
+            // No member has rejoined, but static members still may.
             let wait_ms = self.group.rebalance_timeout_ms();
             self.event(EventKind::Rebalance, format!("no member came; waits another {wait_ms} ms"));
             return self.join_timer(Some(wait_ms));
@@ -107,7 +107,7 @@ impl Work<'_> {
         self.next_generation();
     }
 
-    /// The leader must be there. True if there is one who is.
+    /// Replaces the leader if it has not rejoined. Returns false if no member has.
     fn elect_leader(&mut self) -> bool {
         let group = &mut self.group;
         let Some(leader) = group.leader.clone() else { return false };
@@ -146,7 +146,7 @@ impl Work<'_> {
         self.sync_timer(Some(wait_ms));
     }
 
-    /// The sync timer is due: who has not asked for its assignment is put out (`expirePendingSync`).
+    /// The sync timer is due: evicts members that have not sent SyncGroup (`expirePendingSync`).
     pub(crate) fn sync_time_is_up(&mut self) {
         let waiting = matches!(self.group.state, ClassicState::CompletingRebalance | ClassicState::Stable);
         let silent: Vec<Arc<str>> = self.group.pending_syncs.iter().cloned().collect();
@@ -188,7 +188,7 @@ impl Work<'_> {
         self.without(&reason);
     }
 
-    /// A member has been taken out: what follows from that.
+    /// Starts or advances a rebalance after a member was removed.
     pub(super) fn without(&mut self, reason: &str) {
         match self.group.state {
             ClassicState::Stable | ClassicState::CompletingRebalance => self.prepare_rebalance(reason),
@@ -197,7 +197,7 @@ impl Work<'_> {
         }
     }
 
-    /// As [`Work::complete_join_if_all_are_there`], but also while an empty group waits for more: there may be nobody left.
+    /// Like [`Work::complete_join_if_all_are_there`], but also during the initial rebalance delay, as no member may be left.
     fn complete_join_if_nobody_is_missing(&mut self) {
         if self.group.state == ClassicState::PreparingRebalance && self.group.all_joined() {
             self.complete_join();

@@ -1,8 +1,7 @@
 //! SyncGroup (key 14) to a classic group: the leader brings the assignment, the others fetch theirs
 //! (`classicGroupSyncToClassicGroup`).
 //!
-//! The group is stable as soon as the record of its generation is in the log; the members hear of it when the record is
-//! committed.
+//! The group is stable as soon as the record of its generation is appended. The responses are sent when it is committed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -48,7 +47,7 @@ fn check(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(), ErrorCo
     if request.generation_id != group.generation {
         return Err(ErrorCode::IllegalGeneration);
     }
-    // Before version 5 the request does not say.
+    // Requests before version 5 have no protocol type or name.
     let differs = |said: &Option<String>, known: &Option<Arc<str>>| {
         said.as_deref().is_some_and(|said| known.as_deref().is_some_and(|known| known != said))
     };
@@ -76,7 +75,7 @@ impl Work<'_> {
             let answer = self.assigned(assignment.unwrap_or_default());
             return self.answer(ticket, answer);
         }
-        // Whoever asks twice hears once; its first connection is told to ask again.
+        // A retry supersedes the member's pending request, which gets REBALANCE_IN_PROGRESS.
         self.answer_sync(&id, sync_refused(ErrorCode::RebalanceInProgress));
         self.change(&id, |member| member.syncing = Some(ticket));
         if self.group.is_leader(&id) {

@@ -1,4 +1,4 @@
-//! One decision on one group while it is being made: a copy of the group, and what comes out.
+//! A decision in progress for one classic group: a working copy of the group, and the output so far.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ impl<'a> Work<'a> {
         Self { context, timers, group, out: Decision::default() }
     }
 
-    /// The decision, with the group as it is now.
+    /// Finishes the decision, adding the updated group as a soft change.
     pub(crate) fn done(mut self) -> Decision {
         self.out.soft.push(Soft::Group(Arc::new(self.group)));
         self.out
@@ -43,7 +43,7 @@ impl<'a> Work<'a> {
         self.out.events.push(Event::Group(event));
     }
 
-    /// A member passed a limit of time and is put out; `deadline` is the one that was waited for. Gives the reason.
+    /// Reports the eviction of a member whose `deadline` expired. Returns the reason.
     pub(crate) fn evicted(
         &mut self,
         (limit, limit_ms): (Limit, i64),
@@ -91,14 +91,13 @@ impl<'a> Work<'a> {
         self.timer(TimerKey::Member(Arc::clone(&self.group.id), Arc::clone(member)), after_ms);
     }
 
-    /// A member was heard of: its session begins anew.
+    /// Restarts a member's session timer.
     pub(crate) fn heard(&mut self, member: &Arc<str>) {
         if let Some(session_ms) = self.group.members.get(member).map(|known| known.session_timeout_ms) {
             self.member_timer(member, Some(i64::from(session_ms)));
         }
     }
 
-    /// Changes a member.
     pub(crate) fn change(&mut self, id: &str, change: impl FnOnce(&mut Member)) {
         if let Some(member) = self.group.members.get(id) {
             let mut member = Member::clone(member);
@@ -107,7 +106,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Answers a member that waits to join.
+    /// Completes a member's pending JoinGroup request, if any.
     pub(crate) fn answer_join(&mut self, id: &str, answer: JoinGroupResponse) {
         let waiting = self.group.members.get(id).and_then(|member| member.joining);
         if let Some(ticket) = waiting {
@@ -116,7 +115,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Answers a member that waits for its assignment. True if it did.
+    /// Completes a member's pending SyncGroup request. Returns whether there was one.
     pub(crate) fn answer_sync(&mut self, id: &str, answer: SyncGroupResponse) -> bool {
         let waiting = self.group.members.get(id).and_then(|member| member.syncing);
         if let Some(ticket) = waiting {
@@ -126,7 +125,7 @@ impl<'a> Work<'a> {
         waiting.is_some()
     }
 
-    /// What a member of this generation hears; the leader also who the members are.
+    /// The JoinGroup response for this generation. Only the leader's lists the members.
     pub(crate) fn joined(&self, member: &str) -> JoinGroupResponse {
         let group = &self.group;
         let protocol = group.protocol.as_deref().unwrap_or_default();
@@ -158,7 +157,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// Takes a member out. If it waits to join it hears that it is unknown, so that it tries again if it is alive.
+    /// Removes a member. Its pending requests get UNKNOWN_MEMBER_ID, so that a live client rejoins.
     pub(crate) fn take_out(&mut self, id: &Arc<str>) {
         self.member_timer(id, None);
         self.answer_join(id, join_refused(UNKNOWN_MEMBER, ErrorCode::UnknownMemberId));
@@ -167,7 +166,7 @@ impl<'a> Work<'a> {
     }
 }
 
-/// A JoinGroup that is refused.
+/// A JoinGroup error response.
 pub(crate) fn join_refused(member: &str, error: ErrorCode) -> JoinGroupResponse {
     JoinGroupResponse {
         error_code: error.code(),
@@ -177,7 +176,7 @@ pub(crate) fn join_refused(member: &str, error: ErrorCode) -> JoinGroupResponse 
     }
 }
 
-/// A SyncGroup that is refused.
+/// A SyncGroup error response.
 pub(crate) fn sync_refused(error: ErrorCode) -> SyncGroupResponse {
     SyncGroupResponse {
         error_code: error.code(),

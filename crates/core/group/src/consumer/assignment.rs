@@ -1,4 +1,4 @@
-//! Partitions of members: those that a member has, with epochs, and those that it shall have.
+//! The current assignments of members, with epochs, and their target assignments.
 
 use std::collections::BTreeMap;
 
@@ -12,8 +12,8 @@ use crate::assignor::TopicPartitions;
 /// Partitions by topic, each with the group epoch in which the member got it. No topic is without partitions.
 pub type PartitionEpochs = BTreeMap<Uuid, BTreeMap<i32, i32>>;
 
-/// What a record says a member has. A record of a time without epochs, or with a wrong number of them, means that all
-/// came in the member's own epoch.
+/// Reads a current assignment from a record. If the assignment epochs are absent (older records) or their count is wrong, all
+/// partitions get the member epoch.
 pub(super) fn of_current(topics: &[current::TopicPartitions], member_epoch: i32) -> PartitionEpochs {
     let mut read = PartitionEpochs::new();
     for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
@@ -55,7 +55,7 @@ pub(super) fn to_target(partitions: &TopicPartitions) -> Vec<target::TopicPartit
     topics.collect()
 }
 
-/// The partitions alone, as a heartbeat's answer has them.
+/// The partitions without epochs, for a heartbeat response.
 pub(super) fn to_answer(partitions: &PartitionEpochs) -> heartbeat::Assignment {
     let topic_partitions = partitions.iter().map(|(topic_id, partitions)| heartbeat::TopicPartitions {
         topic_id: *topic_id,
@@ -64,7 +64,7 @@ pub(super) fn to_answer(partitions: &PartitionEpochs) -> heartbeat::Assignment {
     heartbeat::Assignment { topic_partitions: topic_partitions.collect() }
 }
 
-/// All of these partitions in one epoch.
+/// Gives all partitions the same assignment epoch.
 pub(super) fn in_epoch(partitions: &TopicPartitions, epoch: i32) -> PartitionEpochs {
     let topics = partitions.iter().map(|(topic, partitions)| {
         (*topic, partitions.iter().map(|partition| (*partition, epoch)).collect::<BTreeMap<_, _>>())
@@ -72,7 +72,7 @@ pub(super) fn in_epoch(partitions: &TopicPartitions, epoch: i32) -> PartitionEpo
     topics.collect()
 }
 
-/// Whether the partition is among these.
+/// Whether an assignment contains the partition.
 pub(super) fn holds(partitions: &PartitionEpochs, topic: Uuid, partition: i32) -> bool {
     partitions.get(&topic).is_some_and(|partitions| partitions.contains_key(&partition))
 }
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn epochs_of_records_without_them_are_the_members() {
+    fn missing_assignment_epochs_default_to_the_member_epoch() {
         let topic = |partitions: Vec<i32>, assignment_epochs| current::TopicPartitions {
             topic_id: Uuid(7),
             partitions,

@@ -1,4 +1,4 @@
-//! What makes a ConsumerGroupHeartbeat wrong by itself, whatever the group (`GroupCoordinatorService`).
+//! Validation of a ConsumerGroupHeartbeat request that needs no group state (`GroupCoordinatorService`).
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -6,18 +6,18 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGrou
 use super::member::{AWAY_EPOCH, LEAVE_EPOCH};
 use crate::config::GroupConfig;
 
-/// From here on clients make their own member ids.
+/// The first version in which clients generate their own member ids.
 const CLIENTS_OWN_ID_FROM: i16 = 1;
 
 pub(crate) fn is_blank(text: &str) -> bool {
-    // As Java's `String.trim`: everything up to the blank is one.
+    // Like Java's `String.trim`, treats all characters up to U+0020 as whitespace.
     text.trim_matches(|char: char| char <= ' ').is_empty()
 }
 
 /// Checks a request before it goes to its coordinator.
 ///
 /// # Errors
-/// INVALID_REQUEST or UNSUPPORTED_ASSIGNOR, in Kafka's words.
+/// INVALID_REQUEST or UNSUPPORTED_ASSIGNOR, with Kafka's message.
 pub fn check_heartbeat(
     request: &ConsumerGroupHeartbeatRequest,
     version: i16,
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn each_mistake_has_its_words() {
+    fn each_invalid_request_has_its_own_message() {
         assert_eq!(words(&joins(), 1), "");
         let without_id = ConsumerGroupHeartbeatRequest { member_id: String::new(), ..joins() };
         assert_eq!(words(&without_id, 0), "", "the coordinator gives one");

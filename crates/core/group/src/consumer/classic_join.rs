@@ -1,8 +1,7 @@
-//! JoinGroup to a group of the consumer protocol: a classic member inside of it (`classicGroupJoinToConsumerGroup`).
+//! JoinGroup from a classic member to a group of the consumer protocol (`classicGroupJoinToConsumerGroup`).
 //!
-//! It is a member as the others are. Its protocol knows no partitions to give up first and no epochs: it is told the epoch
-//! as a generation, and that it is no leader; its SyncGroup brings what it has; and it is told to join again whenever
-//! something changes for it.
+//! The member is reconciled like any other, but its protocol has no revocation step and no epochs. It gets its epoch as the generation,
+//! is never the leader, receives its assignment through SyncGroup, and must rejoin whenever that changes.
 
 use std::sync::Arc;
 
@@ -29,7 +28,7 @@ use crate::decide::{Caller, Context, Decision, Ticket};
 use crate::state::Shard;
 use crate::timers::TimerKey;
 
-/// A member that says nothing about its rebalance timeout.
+/// The rebalance timeout of a request that does not set one.
 const NOT_SAID: i32 = -1;
 
 impl Shard {
@@ -140,10 +139,10 @@ impl Work<'_> {
         Ok(reached)
     }
 
-    /// The last member that spoke the consumer protocol was static, and a classic one takes its place.
+    /// Downgrades the group when a classic member replaces the last consumer-protocol member, which was static.
     ///
-    /// The group rebalances at once. Apache Kafka lets it go on where the assignment is up to date. But no member was ever
-    /// told that it leads, so nobody would see that a topic grew or was made anew, and its partitions had no reader.
+    /// The group always rebalances. Apache Kafka skips that if the assignment is up to date. But no member knows that it is the leader,
+    /// so none would notice an expanded or recreated topic, whose partitions would stay unassigned.
     fn downgrade_with(&mut self, joining: &ConsumerMember) {
         let reason =
             format!("downgrade group {} from consumer to classic: it has no leader yet", self.group.id);
@@ -151,7 +150,7 @@ impl Work<'_> {
     }
 }
 
-/// What the member says it has, by ids.
+/// The partitions that the member reports as owned, by topic id.
 fn owned_partitions(context: &Context<'_>, subscription: &ConsumerProtocolSubscription) -> Vec<Owned> {
     let topics = subscription.owned_partitions.iter().filter_map(|topic| {
         let topic_id = context.image.topics.id_of(&topic.topic)?;
@@ -160,7 +159,7 @@ fn owned_partitions(context: &Context<'_>, subscription: &ConsumerProtocolSubscr
     topics.collect()
 }
 
-/// The member with what it joins with.
+/// The member, updated from its JoinGroup request.
 fn joined(
     member: &ConsumerMember,
     request: &JoinGroupRequest,

@@ -21,7 +21,7 @@ use crate::state::Shard;
 use crate::timers::TimerKey;
 
 impl ConsumerGroup {
-    /// A classic member, in its generation.
+    /// Looks up a classic member and its session timeout, and validates the generation.
     fn classic_member(
         &self,
         id: &str,
@@ -113,7 +113,7 @@ fn find_leaving<'a>(
         error: ErrorCode::UnknownMemberId,
         message: format!("Instance id {instance} is unknown."),
     })?;
-    // An administrator names the instance alone.
+    // An admin client may send only the instance id.
     if identity.member_id != UNKNOWN_MEMBER {
         check_not_fenced(holder, &identity.member_id, instance)?;
     }
@@ -166,7 +166,7 @@ impl Work<'_> {
         Ok(())
     }
 
-    /// A classic member has been told to join again: from the first time on its time runs.
+    /// Starts the rejoin timer of a classic member, unless it is already running.
     fn expect_join(&mut self, member: &ConsumerMember) {
         let key = TimerKey::MemberJoin(Arc::clone(&self.group.id), Arc::clone(&member.id));
         if self.shard.timers.get(&key).is_none() {

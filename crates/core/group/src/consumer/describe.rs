@@ -1,4 +1,4 @@
-//! ConsumerGroupDescribe (key 69): a consumer group as it stands (`ConsumerGroup.asDescribedGroup`).
+//! ConsumerGroupDescribe (key 69): the current state of a consumer group (`ConsumerGroup.asDescribedGroup`).
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::member::ConsumerMember;
 use crate::decide::Context;
 use crate::state::Shard;
 
-/// What a member speaks, as numbers in the answer.
+/// The values of `MemberType` in the response.
 const CLASSIC_MEMBER: i8 = 0;
 const CONSUMER_MEMBER: i8 = 1;
 
@@ -35,7 +35,7 @@ impl Shard {
             group_epoch: group.epoch,
             assignment_epoch: group.assignment_epoch,
             assignor_name: group.preferred_assignor(None, None).unwrap_or(configured),
-            // The reference's order is a hash table's, and ids that count up come out falling: its own tests know them so.
+            // Kafka's hash table yields sequential ids in descending order, and Kafka's tests rely on that.
             members: group.members.values().rev().map(|known| member(context, group, known)).collect(),
             ..described
         }
@@ -62,7 +62,7 @@ fn member(context: &Context<'_>, group: &ConsumerGroup, member: &ConsumerMember)
     }
 }
 
-/// Topics that are gone are left out.
+/// Deleted topics are omitted.
 fn described(context: &Context<'_>, partitions: &BTreeMap<Uuid, Vec<i32>>) -> Assignment {
     let topics = partitions.iter().filter_map(|(topic_id, partitions)| {
         Some(TopicPartitions {

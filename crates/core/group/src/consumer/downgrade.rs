@@ -1,5 +1,4 @@
-//! A consumer group becomes a classic one when nobody is left in it who speaks the consumer protocol
-//! (`convertToClassicGroup`).
+//! A consumer group becomes a classic group when its last consumer-protocol member is gone (`convertToClassicGroup`).
 
 use std::sync::Arc;
 
@@ -10,9 +9,9 @@ use super::work::Work;
 use crate::classic::{self, CONSUMER, ClassicGroup, ClassicState, Member, embedded};
 use crate::event::EventKind;
 
-/// What happens to a group beside that it changes its protocol.
+/// The membership changes that accompany a downgrade.
 pub(super) struct Downgrade<'a> {
-    /// Members that go.
+    /// Members that leave the group.
     pub(super) leaving: &'a [Arc<ConsumerMember>],
     /// A static member that takes the place of one under another id.
     pub(super) joining: Option<&'a ConsumerMember>,
@@ -21,7 +20,7 @@ pub(super) struct Downgrade<'a> {
 }
 
 impl Work<'_> {
-    /// Makes the group a classic one if these were the last that kept it from being one. True if it did.
+    /// Downgrades the group if only classic members remain after these leave. Returns whether it did.
     pub(super) fn downgrade_without(&mut self, leaving: &[Arc<ConsumerMember>]) -> bool {
         let group = Arc::clone(&self.group);
         let leaving_classic = leaving.iter().filter(|member| member.classic.is_some()).count();
@@ -50,7 +49,7 @@ impl Work<'_> {
         let replaced = downgrade.joining.and_then(|joining| {
             group.instances.get(joining.instance_id.as_ref()?).map(|holder| (holder, &joining.id))
         });
-        // Its own records were replaced a moment ago.
+        // This decision has already rewritten the replaced member's records under the new id.
         self.out.records.extend(group_tombstones(&group, |id| match &replaced {
             Some((holder, joining)) if ***holder == *id => joining,
             _ => id,
@@ -68,7 +67,7 @@ impl Work<'_> {
         self.out.records.extend(done.records);
         self.out.replies.extend(done.replies);
         self.out.events.extend(done.events);
-        // What is not in the log of the consumer group goes with its tombstone.
+        // The tombstone discards the consumer group's soft state, so only the classic group's changes are kept.
         self.out.soft = done.soft;
     }
 

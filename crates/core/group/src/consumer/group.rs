@@ -1,4 +1,4 @@
-//! A group of the consumer protocol: what its records add up to (`ConsumerGroup`).
+//! The state of a group of the consumer protocol, built from its records (`ConsumerGroup`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,24 +11,24 @@ use super::member::{ConsumerMember, MemberState};
 use super::subscriptions::Subscriptions;
 use crate::assignor::TopicPartitions;
 
-/// The epoch of a group of which no record tells one, and of a target that was never computed.
+/// The initial group epoch and assignment epoch, until records set them.
 const FIRST_EPOCH: i32 = 1;
 
-/// How a group stands.
+/// The state of a consumer group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConsumerState {
     /// No members.
     Empty,
-    /// The target is of an earlier epoch.
+    /// The assignment epoch is lower than the group epoch.
     Assigning,
-    /// Members are on their way to the target.
+    /// Some members have not reached their target assignment.
     Reconciling,
-    /// All have reached it.
+    /// All members have reached their target assignment.
     Stable,
 }
 
 impl ConsumerState {
-    /// Kafka's name.
+    /// Kafka's name for the state.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -40,46 +40,46 @@ impl ConsumerState {
     }
 }
 
-/// The topics that a regular expression matches, as of some metadata.
+/// The topics that a regular expression matched at one metadata offset.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolvedRegex {
     /// The topics, in order.
     pub topics: BTreeSet<String>,
-    /// Offset of the metadata that was looked through.
+    /// The metadata offset at the time of resolution.
     pub version: i64,
-    /// When, by the wall clock.
+    /// The wall-clock time of resolution.
     pub timestamp_ms: i64,
 }
 
-/// All of it comes from records.
+/// A consumer group. All its state comes from records.
 #[derive(Clone, Debug)]
 pub struct ConsumerGroup {
     /// `group.id`.
     pub id: Arc<str>,
-    /// Counts what changed who shall have what.
+    /// The group epoch, incremented by every change that requires a new target assignment.
     pub epoch: i32,
     /// A hash over the subscribed topics as they were in this epoch.
     pub metadata_hash: i64,
-    /// The epoch of the targets.
+    /// The group epoch for which the target assignment was computed.
     pub assignment_epoch: i32,
-    /// When they were computed, by the wall clock; 0 if that is not known.
+    /// The wall-clock time at which the target assignment was computed; 0 if unknown.
     pub assignment_timestamp_ms: i64,
     /// All members, by id.
     pub members: BTreeMap<Arc<str>, Arc<ConsumerMember>>,
-    /// What they shall have, by member.
+    /// Target assignments, by member id.
     pub targets: BTreeMap<Arc<str>, Arc<TopicPartitions>>,
-    /// What their regular expressions match.
+    /// The topics that each subscribed regular expression matches.
     pub regexes: BTreeMap<Arc<str>, Arc<ResolvedRegex>>,
     /// Ids of static members, by instance id.
     pub(crate) instances: BTreeMap<Arc<str>, Arc<str>>,
-    /// A record of a time before the hash is in the log.
+    /// The log has a partition metadata record, which predates the metadata hash.
     pub(crate) has_legacy_metadata: bool,
     pub(crate) subscriptions: Subscriptions,
-    /// Whoever has a partition: its member epoch.
+    /// The member epoch of each partition's current owner.
     owners: BTreeMap<(Uuid, i32), i32>,
     /// How many members prefer an assignor.
     assignors: BTreeMap<String, usize>,
-    /// How many members speak the classic protocol, and how many of these know its protocols.
+    /// The number of classic members, in total and for each protocol that they support.
     pub(crate) classic_members: usize,
     classic_protocols: BTreeMap<String, usize>,
 }
@@ -105,7 +105,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// How it stands. Looks at every member.
+    /// Computes the group's state, in time linear in the number of members.
     #[must_use]
     pub fn state(&self) -> ConsumerState {
         if self.members.is_empty() {
@@ -119,23 +119,23 @@ impl ConsumerGroup {
         }
     }
 
-    /// Whether a member wants the topic, by name or by a regular expression.
+    /// Whether any member subscribes to the topic, by name or by regular expression.
     #[must_use]
     pub fn is_subscribed_to(&self, topic: &str) -> bool {
         self.subscriptions.topics.contains_key(topic)
     }
 
-    /// The member that has an instance.
+    /// The static member with this instance id.
     pub(crate) fn static_member(&self, instance: &str) -> Option<&Arc<ConsumerMember>> {
         self.members.get(self.instances.get(instance)?)
     }
 
-    /// What a member shall have.
+    /// A member's target assignment.
     pub(crate) fn target(&self, member: &str) -> Arc<TopicPartitions> {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
-    /// What a member shall have; of a static member that comes back, what it had under its id of before.
+    /// A member's target assignment. A rejoining static member inherits that of its old member id.
     pub(crate) fn target_of(&self, member: &ConsumerMember) -> Arc<TopicPartitions> {
         match &member.instance_id {
             None => self.target(&member.id),
@@ -145,12 +145,12 @@ impl ConsumerGroup {
         }
     }
 
-    /// The epoch of the member that has a partition; `None` if nobody has.
+    /// The member epoch of a partition's owner, if it has one.
     pub(crate) fn owner_epoch(&self, topic: Uuid, partition: i32) -> Option<i32> {
         self.owners.get(&(topic, partition)).copied()
     }
 
-    /// The assignor that most members prefer if one of them changes like this. Of equals, the one that sorts first.
+    /// The assignor that most members prefer after `old` is replaced by `new`. Ties go to the name that sorts first.
     pub(crate) fn preferred_assignor(
         &self,
         old: Option<&ConsumerMember>,
@@ -172,7 +172,6 @@ impl ConsumerGroup {
         self.members.insert(Arc::clone(&member.id), Arc::new(member));
     }
 
-    /// Takes a member out.
     pub(crate) fn remove(&mut self, id: &str) {
         let Some(member) = self.members.remove(id) else { return };
         self.recount(Some(&member), None);
@@ -211,7 +210,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// A partition that somebody else got meanwhile, in another epoch, stays with him.
+    /// Releases partitions, except those that another member has since acquired in a different epoch.
     fn release(&mut self, partitions: &PartitionEpochs, epoch: i32) {
         for (topic, partitions) in partitions {
             for partition in partitions.keys() {
@@ -222,7 +221,7 @@ impl ConsumerGroup {
         }
     }
 
-    /// A regular expression is resolved.
+    /// Stores the topics that a regular expression matches.
     pub(crate) fn resolve(&mut self, regex: &str, value: &ConsumerGroupRegularExpressionValue) {
         self.forget_regex(regex);
         let resolved = ResolvedRegex {
@@ -234,21 +233,21 @@ impl ConsumerGroup {
         self.regexes.insert(Arc::from(regex), Arc::new(resolved));
     }
 
-    /// Nobody wants a regular expression any more.
+    /// Removes the resolved topics of a regular expression.
     pub(crate) fn forget_regex(&mut self, regex: &str) {
         if let Some(resolved) = self.regexes.remove(regex) {
             self.subscriptions.matches_no_more(&resolved.topics);
         }
     }
 
-    /// The names of all topics that a member wants.
+    /// The names of all topics that a member subscribes to.
     pub(crate) fn topics_of<'a>(&'a self, member: &'a ConsumerMember) -> impl Iterator<Item = &'a str> {
         let resolved = member.regex().and_then(|regex| self.regexes.get(regex));
         let matched = resolved.into_iter().flat_map(|resolved| &resolved.topics);
         member.subscribed.iter().chain(matched).map(String::as_str)
     }
 
-    /// Whether somebody who speaks these protocols can be with the classic members there are.
+    /// Whether a member with these protocols is compatible with the current classic members.
     pub(crate) fn supports_classic<'a>(
         &self,
         protocol_type: &str,
@@ -263,7 +262,7 @@ impl ConsumerGroup {
         protocols.any(|name| self.classic_protocols.get(name).copied().unwrap_or(0) == self.classic_members)
     }
 
-    /// Whether a member waits for a partition that somebody else still has.
+    /// Whether a member waits for a partition that another member still owns.
     pub(crate) fn waits_for_others(&self, member: &ConsumerMember) -> bool {
         member.state == MemberState::UnreleasedPartitions
             && self.target(&member.id).iter().any(|(topic, partitions)| {
@@ -274,7 +273,7 @@ impl ConsumerGroup {
             })
     }
 
-    /// When its regular expressions were looked at last, and the metadata of then.
+    /// The time and metadata offset at which the group's regular expressions were last resolved.
     pub(crate) fn last_resolution(&self) -> Option<&Arc<ResolvedRegex>> {
         self.regexes.values().next()
     }

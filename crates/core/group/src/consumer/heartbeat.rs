@@ -1,15 +1,15 @@
-//! ConsumerGroupHeartbeat (key 68): a member joins, says what it wants and has, and hears what it shall have
+//! ConsumerGroupHeartbeat (key 68): a member joins, reports its subscription and owned partitions, and receives its assignment
 //! (`GroupMetadataManager.consumerGroupHeartbeat`).
 //!
-//! | member epoch | what |
+//! | member epoch | meaning |
 //! |---|---|
-//! | 0 | joins, or begins anew; makes the group if there is none |
-//! | > 0 | goes on in its epoch; the epoch before is good as long as the member has nothing that it was not given |
+//! | 0 | joins or rejoins; creates the group if needed |
+//! | > 0 | a regular heartbeat; the previous epoch is accepted if the member owns only assigned partitions |
 //! | −1 | leaves (`leave.rs`) |
-//! | −2 | a static member leaves for a while (`leave.rs`) |
+//! | −2 | a static member leaves temporarily (`leave.rs`) |
 //!
-//! A change of what members want begins a new group epoch. In it the next heartbeat computes everybody's target, and each
-//! member goes there by its own heartbeats (`reconcile.rs`).
+//! A subscription change bumps the group epoch. The next heartbeat computes the target assignment, and each member converges to it
+//! through its own heartbeats (`reconcile.rs`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use super::work::{Refusal, Subscribed, Work, refuse};
 use crate::decide::{Caller, Context, Decision, Ticket};
 use crate::state::{Group, Shard};
 
-/// A member that says nothing about its rebalance timeout.
+/// The rebalance timeout of a request that does not set one.
 const NOT_SAID: i32 = -1;
 
 impl Shard {
@@ -74,7 +74,7 @@ impl Shard {
         Ok((work.out, answer))
     }
 
-    /// The group of a heartbeat; whoever joins makes it.
+    /// Looks up the group of a heartbeat. A joining member creates or upgrades it.
     fn consumer_group_for<'a>(
         &'a self,
         context: &'a Context<'a>,
@@ -143,7 +143,7 @@ impl Work<'_> {
     }
 }
 
-/// Why a member's change begins an epoch.
+/// The reason to log when a member's change bumps the group epoch.
 fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> String {
     let (id, client) = (&new.id, &new.client_id);
     if !group.members.contains_key(id) && old.epoch == 0 {
@@ -153,7 +153,7 @@ fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Str
     }
 }
 
-/// The member with what the request says of it; what it does not say stays.
+/// The member, updated from the request. Omitted fields keep their values.
 fn updated(
     member: &ConsumerMember,
     request: &ConsumerGroupHeartbeatRequest,

@@ -1,13 +1,13 @@
-//! Which member a request is of (`getOrMaybeSubscribeDynamicConsumerGroupMember`, `…Static…`).
+//! Finds or creates the member that sent a request (`getOrMaybeSubscribeDynamicConsumerGroupMember`, `…Static…`).
 //!
-//! | who | joins | goes on |
+//! | sender | join | later heartbeat |
 //! |---|---|---|
-//! | a dynamic member | is made if it is not there | must be there, in its epoch or the one before |
-//! | a static member, instance unknown | is made | UNKNOWN_MEMBER_ID |
-//! | a static member, instance is away (−2) | takes its place, with all it shall have | FENCED_INSTANCE_ID under another id |
-//! | a static member, instance is not away | UNRELEASED_INSTANCE_ID | FENCED_INSTANCE_ID under another id |
+//! | a dynamic member | is created if unknown | must exist, and send its current or previous epoch |
+//! | a static member, instance unknown | is created | UNKNOWN_MEMBER_ID |
+//! | a static member, instance released (−2) | replaces it and inherits its assignment | FENCED_INSTANCE_ID under another id |
+//! | a static member, instance in use | UNRELEASED_INSTANCE_ID | FENCED_INSTANCE_ID under another id |
 //!
-//! A member that spoke the classic protocol, or speaks it now, takes an instance without waiting for it to be released.
+//! If the old or the new member uses the classic protocol, the instance id need not be released first.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ impl ConsumerGroup {
         })
     }
 
-    /// The static member of an instance, which must be this one.
+    /// Looks up a static member by instance id, and validates its member id.
     pub(super) fn known_static(&self, member: &str, instance: &str) -> Result<&Arc<ConsumerMember>, Refusal> {
         let Some(holder) = self.static_member(instance) else {
             return refuse(ErrorCode::UnknownMemberId, format!("Instance id {instance} is unknown."));
@@ -77,7 +77,7 @@ impl Work<'_> {
         Ok(ConsumerMember::clone(holder))
     }
 
-    /// A static member joins: it is new, or takes the place of whoever had the instance.
+    /// Creates a joining static member, or replaces the member that has its instance id.
     pub(super) fn take_instance(
         &mut self,
         id: &Arc<str>,
@@ -120,7 +120,7 @@ fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> 
     let relation = if epoch > known {
         "greater"
     } else {
-        // An answer that got lost is told again, if the member has taken nothing that was not its own.
+        // The previous epoch means a lost response. Accept it if the member owns only assigned partitions.
         let asks_again = epoch == member.previous_epoch && has_only(owned, member);
         if epoch == 0 || epoch == known || asks_again {
             return Ok(());

@@ -1,4 +1,4 @@
-//! A member leaves, for good or for a while, or is put out (`consumerGroupLeave`, `consumerGroupFenceMembers`).
+//! A member leaves permanently or temporarily, or is fenced (`consumerGroupLeave`, `consumerGroupFenceMembers`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::event::EventKind;
 use crate::state::{Group, Shard};
 
 impl Shard {
-    /// The consumer group of an id, for whoever does not make one.
+    /// Looks up an existing consumer group.
     pub(super) fn known_consumer_group(&self, id: &str) -> Result<&Arc<ConsumerGroup>, Refusal> {
         match self.groups.get(id) {
             Some(Group::Consumer(group)) => Ok(group),
@@ -58,7 +58,7 @@ impl Shard {
     }
 }
 
-/// A static member that will be back: what it has stays its own, what it had to give up is free.
+/// A static member that leaves temporarily keeps its assigned partitions and releases those pending revocation.
 fn away(member: &ConsumerMember) -> ConsumerMember {
     let mut assigned = member.assigned.clone();
     assigned.values_mut().flat_map(BTreeMap::values_mut).for_each(|since| *since = 0);
@@ -66,7 +66,7 @@ fn away(member: &ConsumerMember) -> ConsumerMember {
 }
 
 impl Work<'_> {
-    /// Takes members out; those who stay get a new epoch.
+    /// Removes members and bumps the group epoch.
     pub(super) fn put_out(&mut self, members: &[Arc<ConsumerMember>]) {
         let group = Arc::clone(&self.group);
         if members.is_empty() || self.downgrade_without(members) {

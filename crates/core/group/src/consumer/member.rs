@@ -11,21 +11,21 @@ use headwater_protocol::group::consumer_group_member_metadata_value::{
 
 use super::assignment::{PartitionEpochs, of_current, to_current};
 
-/// A member epoch that says: gone for good.
+/// The member epoch with which a member leaves permanently.
 pub const LEAVE_EPOCH: i32 = -1;
-/// A member epoch that says: a static member is away and comes back.
+/// The member epoch with which a static member leaves temporarily.
 pub const AWAY_EPOCH: i32 = -2;
 
-/// How far a member is on its way to its target.
+/// The reconciliation state of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MemberState {
-    /// It has all that can be given to it in its epoch.
+    /// The member has its full assignment for its epoch.
     Stable,
-    /// It has to give up partitions first; until it has, it stays in its epoch.
+    /// The member must revoke partitions before it can advance to the next epoch.
     UnrevokedPartitions,
-    /// It waits for partitions that others have not given up yet.
+    /// The member waits for partitions that other members have not revoked yet.
     UnreleasedPartitions,
-    /// A state of a later time.
+    /// A state written by a newer version.
     Unknown,
 }
 
@@ -41,7 +41,7 @@ impl MemberState {
         }
     }
 
-    /// The state of a number.
+    /// The state with this code in a record.
     #[must_use]
     pub fn from_code(code: i8) -> Self {
         match code {
@@ -53,49 +53,48 @@ impl MemberState {
     }
 }
 
-/// Shared, and copied when it changes.
+/// A member's state. Shared, and copied on write.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ConsumerMember {
     /// `member.id`.
     pub id: Arc<str>,
-    /// The epoch that it has reached.
+    /// The member epoch.
     pub epoch: i32,
-    /// The one before, in which it may ask again if it missed an answer.
+    /// The previous member epoch, which the member still sends if it missed a response.
     pub previous_epoch: i32,
-    /// How far it is.
     pub state: MemberState,
     /// `group.instance.id` of a static member.
     pub instance_id: Option<Arc<str>>,
     /// `client.rack`.
     pub rack_id: Option<String>,
-    /// How long it may take to give partitions up; −1 if it never said.
+    /// The time that the member has to revoke partitions; −1 if never set.
     pub rebalance_timeout_ms: i32,
     /// `client.id`.
     pub client_id: String,
-    /// Where it comes from.
+    /// The client's address.
     pub client_host: String,
-    /// Topics that it wants by name.
+    /// The topics subscribed by name.
     pub subscribed: Arc<BTreeSet<String>>,
-    /// Topics that it wants by a regular expression; empty if it does not.
+    /// The subscribed regular expression; empty if there is none.
     pub regex: Option<String>,
-    /// The server's assignor that it prefers.
+    /// The preferred server-side assignor.
     pub assignor: Option<String>,
-    /// What it has.
+    /// The currently assigned partitions.
     pub assigned: PartitionEpochs,
-    /// What it has and must give up.
+    /// The partitions pending revocation.
     pub revoking: PartitionEpochs,
-    /// Set for a member that speaks the classic protocol.
+    /// Set for a member that uses the classic protocol.
     pub classic: Option<Arc<ClassicMemberMetadata>>,
 }
 
 impl ConsumerMember {
-    /// The epoch since which it has a partition, also if it has to give it up (KIP-1251).
+    /// The epoch in which the member was assigned a partition, even one pending revocation (KIP-1251).
     pub(crate) fn has_since(&self, topic: Uuid, partition: i32) -> Option<i32> {
         let since = |of: &PartitionEpochs| of.get(&topic)?.get(&partition).copied();
         since(&self.assigned).or_else(|| since(&self.revoking))
     }
 
-    /// A member of which nothing is known yet.
+    /// A new member without subscription or assignment.
     pub(crate) fn new(id: Arc<str>) -> Self {
         Self {
             id,
@@ -127,12 +126,12 @@ impl ConsumerMember {
         self.regex.as_deref().filter(|regex| !regex.is_empty())
     }
 
-    /// Whether it has all that its epoch gives it, and this is the epoch of the target.
+    /// Whether the member is stable at the assignment epoch.
     pub(crate) fn is_reconciled_to(&self, assignment_epoch: i32) -> bool {
         self.state == MemberState::Stable && self.epoch == assignment_epoch
     }
 
-    /// The name of the protocol that a classic member was told.
+    /// The protocol name that a classic member gets in its JoinGroup response.
     pub(crate) fn classic_protocol(&self) -> Option<&str> {
         self.classic.as_ref()?.supported_protocols.first().map(|protocol| protocol.name.as_str())
     }
@@ -187,7 +186,7 @@ impl ConsumerMember {
         }
     }
 
-    /// As it is once its current assignment is gone.
+    /// The member after the tombstone of its current assignment.
     pub(super) fn without_assignment(&self) -> Self {
         Self {
             epoch: LEAVE_EPOCH,

@@ -1,15 +1,14 @@
-//! A hash over the topics of a group as the metadata has them: when it differs, the group's targets are out of date
-//! (`Utils.computeGroupHash`, `Utils.computeTopicHash`).
+//! A hash of the metadata of a group's topics. When it changes, the target assignment is out of date (`Utils.computeGroupHash`,
+//! `Utils.computeTopicHash`).
 
 use headwater_metadata::{Image, TopicImage};
 
 use super::xxh3;
 
-/// Would change if what is hashed changed.
+/// The version of the hash input format.
 const MAGIC: u8 = 0;
 
-/// Bytes to hash, as `hash4j`'s stream takes them: numbers with the low byte first, text as UTF-16 with its length
-/// behind it.
+/// Hash input in the encoding of `hash4j`'s stream: little-endian numbers, and strings as UTF-16 followed by their length.
 #[derive(Default)]
 struct Input(Vec<u8>);
 
@@ -29,7 +28,7 @@ impl Input {
     }
 }
 
-/// The hash of the topics of these names that exist. The names come in order, each once.
+/// Hashes the named topics that exist. The names must be sorted and unique.
 pub(crate) fn metadata_hash<'a>(image: &Image, topics: impl IntoIterator<Item = &'a str>) -> i64 {
     let mut all = Input::default();
     // Java's order of strings is that of their UTF-16 units. Names of topics are ASCII, where it is the same.

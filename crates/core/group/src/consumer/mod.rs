@@ -1,18 +1,18 @@
-//! Groups of the consumer protocol (KIP-848): the coordinator assigns, and each member goes from what it has to what it
-//! shall have by its own heartbeats, without a stop for the others.
+//! Groups of the consumer protocol (KIP-848): the coordinator computes a target assignment, and each member converges to it through its
+//! own heartbeats, without pausing the others.
 //!
 //! | state of a group | when |
 //! |---|---|
 //! | Empty | no members |
-//! | Assigning | the group's epoch is ahead of its targets' |
-//! | Reconciling | a member has not reached the targets' epoch, or not all that it shall have |
-//! | Stable | all have |
+//! | Assigning | the group epoch is higher than the assignment epoch |
+//! | Reconciling | a member has not reached the assignment epoch or its full target assignment |
+//! | Stable | all members are reconciled |
 //!
-//! Three epochs: the *group's* grows with everything that changes who shall have what; the *assignment's* is the one for
-//! which targets were computed; a *member's* is the one that it has reached. A partition has one owner: whoever holds it,
-//! or has to give it up and has not said yet that it did. Nobody else gets it before.
+//! The *group epoch* grows with every change that requires a new target assignment. The *assignment epoch* is the group epoch for which
+//! that was computed. The *member epoch* is the one that a member has reached. A partition has one owner, and is not reassigned until
+//! that member has acknowledged the revocation.
 //!
-//! Everything here comes from records: what a decision changes are the records that it gives, and deadlines.
+//! All group state comes from records: a decision only emits records and sets deadlines.
 
 mod assignment;
 mod check;

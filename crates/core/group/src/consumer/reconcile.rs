@@ -1,18 +1,18 @@
-//! One step of a member from what it has to what it shall have (`CurrentAssignmentBuilder`).
+//! One reconciliation step from a member's current assignment to its target (`CurrentAssignmentBuilder`).
 //!
 //! | state | what happens | next |
 //! |---|---|---|
-//! | Stable, in the target's epoch | a topic that it wants no more is taken away | Stable, or UnrevokedPartitions |
-//! | Stable, in an earlier epoch | the difference to the target is worked out | see below |
-//! | UnrevokedPartitions, has not given up yet | nothing | the same |
-//! | UnrevokedPartitions, has given up | the difference is worked out | see below |
-//! | UnreleasedPartitions | the difference is worked out | see below |
-//! | Unknown, has nothing | the difference is worked out | see below |
-//! | Unknown, may have something | it is fenced | |
+//! | Stable, in the target's epoch | unsubscribed topics are revoked | Stable, or UnrevokedPartitions |
+//! | Stable, in an earlier epoch | the next assignment is computed | see below |
+//! | UnrevokedPartitions, not revoked yet | nothing | the same |
+//! | UnrevokedPartitions, revoked | the next assignment is computed | see below |
+//! | UnreleasedPartitions | the next assignment is computed | see below |
+//! | Unknown, owns no partitions | the next assignment is computed | see below |
+//! | Unknown, may own partitions | the member is fenced | |
 //!
-//! The difference: partitions to give up come first, and the member stays in its epoch with UnrevokedPartitions until it
-//! reports that it has none of them. Then it reaches the target's epoch and gets what is free; while something is not,
-//! it is in UnreleasedPartitions, else Stable.
+//! Revocation comes first: the member stays in its epoch, in UnrevokedPartitions, until it reports that it owns none of the revoked
+//! partitions. It then advances to the target's epoch and gets the partitions that are free. It is in UnreleasedPartitions while others
+//! own the rest, and then Stable.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,23 +25,23 @@ use super::group::ConsumerGroup;
 use super::member::{ConsumerMember, MemberState};
 use crate::assignor::TopicPartitions;
 
-/// What a member is reconciled to.
+/// The inputs of a member's reconciliation.
 pub(super) struct Goal<'a> {
-    /// The group, for who has what.
+    /// The group, to look up partition owners.
     pub(super) group: &'a ConsumerGroup,
     /// The target's epoch.
     pub(super) epoch: i32,
-    /// What the member shall have.
+    /// The member's target assignment.
     pub(super) target: Arc<TopicPartitions>,
-    /// The topics that it wants and that exist.
+    /// The subscribed topics that exist.
     pub(super) subscribed: BTreeSet<Uuid>,
-    /// It wants other topics than a moment ago.
+    /// This request changed the member's subscription.
     pub(super) subscription_changed: bool,
-    /// What it says it has; `None` if it does not say.
+    /// The partitions that the member reports as owned; `None` if the request omits them.
     pub(super) owned: Option<&'a [Owned]>,
 }
 
-/// The member must give up everything and join again.
+/// The member must abandon all its partitions and rejoin.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Fenced;
 
@@ -64,7 +64,7 @@ impl Goal<'_> {
         })
     }
 
-    /// Whether the member may still have one of these.
+    /// Whether the member may still own any of these partitions.
     fn still_has(&self, partitions: &PartitionEpochs) -> bool {
         let Some(owned) = self.owned else { return true };
         owned
@@ -72,7 +72,7 @@ impl Goal<'_> {
             .any(|topic| topic.partitions.iter().any(|index| holds(partitions, topic.topic_id, *index)))
     }
 
-    /// Takes away what it wants no more, at once: it may not consume what it did not subscribe to.
+    /// Revokes the partitions of unsubscribed topics immediately, because the member must not consume them.
     fn drop_unwanted(&self, member: &ConsumerMember) -> Option<ConsumerMember> {
         let (assigned, unwanted): (PartitionEpochs, PartitionEpochs) =
             member.assigned.clone().into_iter().partition(|(topic, _)| self.subscribed.contains(topic));

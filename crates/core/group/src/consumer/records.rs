@@ -34,23 +34,23 @@ fn regex_key(group: &str, regex: &str) -> ConsumerGroupRegularExpressionKey {
     ConsumerGroupRegularExpressionKey { group_id: group.to_owned(), regular_expression: regex.to_owned() }
 }
 
-/// Who a member is and what it wants.
+/// A member's metadata and subscription.
 pub(super) fn subscription(group: &str, member: &ConsumerMember) -> GroupRecord {
     GroupRecord::ConsumerMember(member_key(group, &member.id), Some(member.subscription_value()))
 }
 
-/// What a member has.
+/// A member's current assignment.
 pub(super) fn current(group: &str, member: &ConsumerMember) -> GroupRecord {
     GroupRecord::ConsumerCurrent(current_key(group, &member.id), Some(member.assignment_value()))
 }
 
-/// What a member shall have.
+/// A member's target assignment.
 pub(super) fn target(group: &str, member: &str, partitions: &TopicPartitions) -> GroupRecord {
     let value = ConsumerGroupTargetAssignmentMemberValue { topic_partitions: to_target(partitions) };
     GroupRecord::ConsumerTarget(target_key(group, member), Some(value))
 }
 
-/// The epoch of the targets.
+/// The assignment epoch.
 pub(super) fn target_epoch(group: &str, assignment_epoch: i32, assignment_timestamp: i64) -> GroupRecord {
     let key = ConsumerGroupTargetAssignmentMetadataKey { group_id: group.to_owned() };
     let value = ConsumerGroupTargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
@@ -63,7 +63,7 @@ pub(super) fn epoch(group: &str, epoch: i32, metadata_hash: i64) -> GroupRecord 
     GroupRecord::ConsumerGroup(key, Some(ConsumerGroupMetadataValue { epoch, metadata_hash }))
 }
 
-/// What a regular expression matches.
+/// The topics that a regular expression matches.
 pub(super) fn regex(group: &str, regex: &str, resolved: &ResolvedRegex) -> GroupRecord {
     let value = ConsumerGroupRegularExpressionValue {
         topics: resolved.topics.iter().cloned().collect(),
@@ -73,18 +73,18 @@ pub(super) fn regex(group: &str, regex: &str, resolved: &ResolvedRegex) -> Group
     GroupRecord::ConsumerRegex(regex_key(group, regex), Some(value))
 }
 
-/// A regular expression that nobody wants.
+/// Deletes a regular expression that no member subscribes to.
 pub(super) fn regex_tombstone(group: &str, regex: &str) -> GroupRecord {
     GroupRecord::ConsumerRegex(regex_key(group, regex), None)
 }
 
-/// A record of a time before the metadata's hash goes.
+/// Deletes the partition metadata record, which predates the metadata hash.
 pub(super) fn legacy_metadata_tombstone(group: &str) -> GroupRecord {
     let key = ConsumerGroupPartitionMetadataKey { group_id: group.to_owned() };
     GroupRecord::ConsumerPartitionMetadata(key, None)
 }
 
-/// A member goes.
+/// The tombstones that delete a member.
 pub(super) fn member_tombstones(group: &str, member: &str) -> [GroupRecord; 3] {
     [
         GroupRecord::ConsumerCurrent(current_key(group, member), None),
@@ -93,7 +93,7 @@ pub(super) fn member_tombstones(group: &str, member: &str) -> [GroupRecord; 3] {
     ]
 }
 
-/// The whole group goes. `member_id` gives the ids under which its members are in the log.
+/// The tombstones that delete a group. `member_id` maps each member to its id in the log.
 pub(super) fn group_tombstones<'a>(
     group: &'a ConsumerGroup,
     member_id: impl Fn(&'a str) -> &'a str,
@@ -113,13 +113,13 @@ pub(super) fn group_tombstones<'a>(
 }
 
 impl ConsumerGroup {
-    /// The whole group goes.
+    /// The tombstones that delete the group.
     pub(crate) fn tombstones(&self) -> Vec<GroupRecord> {
         group_tombstones(self, |id| id)
     }
 }
 
-/// A group that comes into being whole.
+/// The records that create a group together with its members.
 pub(super) fn whole_group(group: &ConsumerGroup) -> Vec<GroupRecord> {
     let id = &*group.id;
     let mut records: Vec<GroupRecord> =

@@ -1,9 +1,9 @@
-//! Members that choose topics by a regular expression. What one matches is worked out beside the coordinator, as a
-//! [`RegexJob`], and kept in the log (`maybeUpdateRegularExpressions`, `TopicRegexResolver`).
+//! Subscriptions by regular expression. A [`RegexJob`] resolves the matching topics outside the coordinator, and the result is stored
+//! in the log (`maybeUpdateRegularExpressions`, `TopicRegexResolver`).
 //!
-//! All expressions of a group are resolved together: when one is new, when there are new topics, and every
-//! `group.consumer.regex.refresh.interval.ms`; but not more than every ten seconds. A member of an expression that is not
-//! resolved yet goes on with what it has.
+//! All expressions of a group are resolved together: when one is new, when topics are created, and every
+//! `group.consumer.regex.refresh.interval.ms`, but at most every ten seconds. A member whose expression is not resolved yet keeps its
+//! target assignment.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,24 +21,23 @@ use crate::event::EventKind;
 use crate::regex::Pattern;
 use crate::state::{Group, Shard};
 
-/// How often at most a group's expressions are resolved.
+/// The minimum interval between resolutions of a group's expressions.
 const MIN_INTERVAL_MS: i64 = 10_000;
 
-/// A job that gave no result in this time is lost: its result could not be written, or nobody ran it.
+/// A job without a result after this time is considered lost: it never ran, or its result could not be written.
 const JOB_LOST_AFTER_MS: i64 = 60_000;
 
-/// What became of a member's expression.
+/// How a request changed a member's regular expression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RegexChange {
-    /// Nothing.
     None,
-    /// It is another one, of which nothing is known yet.
+    /// The new expression is not resolved yet.
     Changed,
-    /// It is another one, or none, and what it matches is known.
+    /// The expression was removed, or the new one is already resolved.
     Resolved,
 }
 
-/// Finds out which topics match. Looks at all topics: not for the coordinator's own core.
+/// Resolves a group's regular expressions. It scans all topics, so it must not run on the coordinator's thread.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegexJob {
     group: Arc<str>,
@@ -46,7 +45,7 @@ pub struct RegexJob {
     regexes: Vec<Arc<str>>,
 }
 
-/// What a [`RegexJob`] found.
+/// The result of a [`RegexJob`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegexResult {
     group: Arc<str>,
@@ -54,7 +53,7 @@ pub struct RegexResult {
 }
 
 impl RegexResult {
-    /// The group whose expressions they are.
+    /// The group id.
     #[must_use]
     pub fn group(&self) -> &str {
         &self.group
@@ -62,8 +61,8 @@ impl RegexResult {
 }
 
 impl RegexJob {
-    /// Looks through the topics of an image; the result goes back to the group's machine. Topics that the member may not describe
-    /// whose heartbeat asked for this match nothing.
+    /// Matches the topics of an image; the result goes back to the coordinator. Excludes topics that the sender of the triggering
+    /// heartbeat is not authorized to describe.
     #[must_use]
     pub fn run(
         self,
@@ -74,7 +73,7 @@ impl RegexJob {
         let Self { group, asker, regexes } = self;
         let version = image.provenance.offset.0;
         let resolve = |regex: Arc<str>| {
-            // One that cannot be read was written by another version; it matches nothing.
+            // An expression that does not compile was written by another version, and matches nothing.
             let pattern = Pattern::compile(&regex).ok();
             let names = image.topics.iter().map(|topic| &*topic.name);
             let matching = names
@@ -153,15 +152,15 @@ impl Work<'_> {
     }
 }
 
-/// Whether members who now want nothing but a new expression have a target still. Apache Kafka begins no epoch when the
-/// expression matches nothing, and what they had stays with nobody until something else changes.
+/// Whether members that subscribe to a new expression still have a target assignment. Apache Kafka does not bump the epoch if the
+/// expression matches nothing, so their old partitions have no owner until the next change.
 fn frees_something(group: &ConsumerGroup, regex: &str) -> bool {
     let mut members = group.members.values().filter(|member| member.regex() == Some(regex));
     members.any(|member| !group.target(&member.id).is_empty())
 }
 
 impl Shard {
-    /// What regular expressions match is known (`handleRegularExpressionsResult`).
+    /// Handles the result of a [`RegexJob`] (`handleRegularExpressionsResult`).
     pub(crate) fn regex_resolved(&self, context: &Context<'_>, result: RegexResult) -> Decision {
         let done = Soft::Resolving(Arc::clone(&result.group), None);
         let Some(Group::Consumer(group)) = self.groups.get(&result.group) else {

@@ -1,4 +1,4 @@
-//! What a record changes in a consumer group.
+//! Applies records to consumer groups.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use super::member::ConsumerMember;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
-/// What assignment epoch a group has while its targets are being taken away.
+/// The assignment epoch after its tombstone, while a group is being deleted.
 const NO_EPOCH: i32 = -1;
 
 impl Shard {
@@ -78,14 +78,14 @@ impl Shard {
         }
     }
 
-    /// The group of a record; a tombstone makes none.
+    /// The group that a record applies to. A tombstone does not create it.
     fn consumer_for(&mut self, id: &str, create: bool) -> Option<&mut ConsumerGroup> {
         let is_there = matches!(self.groups.get(id), Some(Group::Consumer(_)));
         (create || is_there).then(|| self.consumer_mut(id))
     }
 
-    /// The group of a record. A group of another protocol by this name ends with it: it may be one that holds offsets
-    /// alone, as whoever replaces a real one takes it out of the log first.
+    /// Gets or creates the group that a record applies to, replacing a group of another type. That can only be a simple group, because
+    /// any other is deleted by a tombstone first.
     fn consumer_mut(&mut self, id: &str) -> &mut ConsumerGroup {
         let id = self.groups.get_key_value(id).map_or_else(|| Arc::from(id), |(id, _)| Arc::clone(id));
         let group = self

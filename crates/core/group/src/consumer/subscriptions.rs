@@ -1,4 +1,4 @@
-//! What the members of a group want together: counted, so that one member's change needs no look at the others.
+//! The combined subscriptions of a group, reference-counted so that one member's change needs no scan of the others.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -7,20 +7,20 @@ use std::sync::Arc;
 use super::member::ConsumerMember;
 use crate::assignor::SubscriptionType;
 
-/// How often a topic is wanted.
+/// The number of subscriptions to a topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Count {
-    /// By members that name it.
+    /// Members that subscribe to the topic by name.
     pub(crate) by_name: usize,
-    /// By regular expressions that match it, each counted once.
+    /// Distinct regular expressions that match the topic.
     pub(crate) by_regex: usize,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Subscriptions {
-    /// By topic.
+    /// Subscription counts by topic.
     pub(crate) topics: BTreeMap<Arc<str>, Count>,
-    /// Members by regular expression.
+    /// Member counts by regular expression.
     pub(crate) regexes: BTreeMap<Arc<str>, usize>,
 }
 
@@ -35,7 +35,7 @@ impl Subscriptions {
         }
     }
 
-    /// A member is replaced by another, or by nobody.
+    /// Updates the counts when a member is added, changed or removed.
     pub(crate) fn replace(&mut self, old: Option<&ConsumerMember>, new: Option<&ConsumerMember>) {
         let names = |member: Option<&ConsumerMember>| member.map(|member| Arc::clone(&member.subscribed));
         let (old_names, new_names) = (names(old), names(new));
@@ -66,24 +66,24 @@ impl Subscriptions {
         }
     }
 
-    /// A regular expression is known to match these topics.
+    /// Counts the topics that a regular expression matches.
     pub(crate) fn matches<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
         topics.into_iter().for_each(|topic| self.change(topic, |count| count.by_regex += 1));
     }
 
-    /// A regular expression matches these topics no more.
+    /// Stops counting the topics that a regular expression matched.
     pub(crate) fn matches_no_more<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
         for topic in topics {
             self.change(topic, |count| count.by_regex = count.by_regex.saturating_sub(1));
         }
     }
 
-    /// How many members want this regular expression.
+    /// The number of members that subscribe to this regular expression.
     pub(crate) fn members_of(&self, regex: &str) -> usize {
         self.regexes.get(regex).copied().unwrap_or(0)
     }
 
-    /// Whether all want the same (`ConsumerGroup.subscriptionType`).
+    /// Whether all members have the same subscription (`ConsumerGroup.subscriptionType`).
     pub(crate) fn kind(&self, members: usize) -> SubscriptionType {
         let same = match self.regexes.values().next() {
             None => self.topics.values().all(|count| count.by_name == members),
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_come_and_go() {
+    fn counts_follow_added_and_removed_members() {
         let (a, b) = (member("a", &["x", "y"], ""), member("b", &["x"], "z.*"));
         let mut all = Subscriptions::default();
         all.replace(None, Some(&a));

@@ -1,4 +1,4 @@
-//! What every member of a group shall have (`TargetAssignmentBuilder`).
+//! Computes the target assignment of a group (`TargetAssignmentBuilder`).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,13 +24,13 @@ impl PartitionCounts for Counts<'_> {
     }
 }
 
-/// New targets.
+/// A new target assignment.
 pub(super) struct Computed {
-    /// For members whose target differs.
+    /// Records for the members whose target changed.
     pub(super) records: Vec<GroupRecord>,
-    /// The target of the member in question.
+    /// The target of the member that sent the request.
     pub(super) of_member: Arc<TopicPartitions>,
-    /// Of how many members.
+    /// The number of members in the assignment.
     pub(super) members: usize,
 }
 
@@ -47,13 +47,13 @@ pub(super) fn assignor(
     preferred.as_ref().and_then(named).or_else(|| configured.and_then(named)).unwrap_or(&ASSIGNORS[0])
 }
 
-/// The topics of members that want the same are looked up once.
+/// Caches topic ids for members with identical subscriptions.
 #[derive(Default)]
 struct Lookups<'a> {
     known: Vec<(&'a BTreeSet<String>, Option<&'a str>, Vec<Uuid>)>,
 }
 
-/// Of how many different subscriptions the topics are remembered.
+/// The maximum number of distinct subscriptions in the cache.
 const MAX_LOOKUPS: usize = 8;
 
 impl<'a> Lookups<'a> {
@@ -113,7 +113,7 @@ pub(super) fn compute(
 }
 
 impl ConsumerGroup {
-    /// The target that a member has now; of one that takes a static member's place, that one's.
+    /// A member's existing target assignment, or that of the static member that it replaces.
     fn target_of_changed(&self, member: &ConsumerMember) -> Arc<TopicPartitions> {
         let holder = member.instance_id.as_ref().and_then(|instance| self.instances.get(instance));
         self.target(holder.unwrap_or(&member.id))

@@ -1,11 +1,11 @@
 //! Deadlines of members of a consumer group.
 //!
-//! | deadline | who is put out |
+//! | deadline | evicts |
 //! |---|---|
-//! | session | a member that was not heard of |
-//! | rebalance | a member that has not given up what it must |
-//! | join | a classic member that was told to join again and did not |
-//! | sync | a classic member that joined and did not ask for its assignment |
+//! | session | a member that sent no heartbeat |
+//! | rebalance | a member that has not revoked its partitions |
+//! | join | a classic member that did not rejoin |
+//! | sync | a classic member that joined and sent no SyncGroup |
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::event::{Event, Eviction, GroupEvent, Limit};
 use crate::state::Shard;
 use crate::timers::TimerKey;
 
-/// What follows from a deadline that is due.
+/// Handles an expired deadline.
 pub(crate) fn time_is_up(
     context: &Context<'_>,
     shard: &Shard,
@@ -47,7 +47,7 @@ pub(crate) fn time_is_up(
     work.out
 }
 
-/// The limit that a member has passed, how much it is in milliseconds, and what the member did not do.
+/// The timeout that a member exceeded, its value in milliseconds, and a description for the log.
 fn limit_exceeded(
     context: &Context<'_>,
     group: &ConsumerGroup,
@@ -63,14 +63,14 @@ fn limit_exceeded(
             );
             Some((Limit::Session, session_ms, "was not heard of".to_owned()))
         }
-        // A static member that left for a while has nothing to give up any more.
+        // A static member that left temporarily has nothing left to revoke.
         TimerKey::Rebalance(..)
             if member.state == MemberState::UnrevokedPartitions && epoch != AWAY_EPOCH =>
         {
             let what = format!("did not give up its partitions in epoch {epoch}");
             Some((Limit::Rebalance, rebalance_ms, what))
         }
-        // A member that has come to the consumer protocol meanwhile need not.
+        // Join and sync timeouts do not apply to a member that has switched to the consumer protocol.
         TimerKey::MemberJoin(..) | TimerKey::MemberSync(..) if member.classic.is_none() => None,
         TimerKey::MemberJoin(..) => Some((Limit::Rebalance, rebalance_ms, "did not join again".to_owned())),
         TimerKey::MemberSync(..) => {

@@ -1,8 +1,7 @@
-//! A classic group becomes one of the consumer protocol when the first member joins that speaks it
-//! (`convertToConsumerGroup`).
+//! A classic group becomes a consumer group when the first consumer-protocol member joins (`convertToConsumerGroup`).
 //!
-//! An empty group is replaced. The members of any other stay, with what they have, and go on in the classic protocol
-//! inside of the new group; whoever waits for an answer is told to begin again.
+//! An empty group is replaced. Otherwise the members keep their assignments and continue to use the classic protocol in the new group;
+//! those with a pending request have to rejoin.
 
 use std::sync::Arc;
 
@@ -27,7 +26,7 @@ use crate::record::GroupRecord;
 use crate::state::Shard;
 
 impl Shard {
-    /// The consumer group in a classic one's place.
+    /// Converts a classic group to a consumer group.
     pub(super) fn upgrade<'a>(
         &'a self,
         context: &'a Context<'a>,
@@ -95,7 +94,7 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
     let generation = classic.generation;
     let mut group = ConsumerGroup::new(Arc::clone(&classic.id));
     (group.epoch, group.assignment_epoch) = (generation, generation);
-    // Before the first generation there is none; all know the one that would be chosen.
+    // Before the first generation no protocol is selected; all members support the one that would be.
     let Some(protocol) = classic.protocol.clone().or_else(|| classic.elect_protocol()) else {
         return cannot(classic, MALFORMED);
     };
@@ -148,9 +147,9 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
 
 /// Whether each partition of the subscribed topics, as they are now, belongs to one member.
 ///
-/// The classic protocol does not keep the metadata from which the leader assigned. Without a hash the next heartbeat begins
-/// an epoch, which a rebalance that was under way needs, and a topic that has grown since (Apache Kafka takes the hash of now,
-/// and the new partitions stay without an owner). With one, a static member that returns moves nothing.
+/// The classic protocol does not store the metadata that the leader assigned from. Without a metadata hash the next heartbeat bumps the
+/// epoch, which is needed after an unfinished rebalance or if a topic has grown (Apache Kafka stores the current hash, and the new
+/// partitions stay unassigned). With a hash, a rejoining static member causes no reassignment.
 fn assigns_all(image: &Image, group: &ConsumerGroup) -> bool {
     let topics = group.subscriptions.topics.keys().filter_map(|name| image.topics.by_name(name));
     let mut existing: Vec<(Uuid, i32)> =

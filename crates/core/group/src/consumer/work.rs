@@ -1,4 +1,4 @@
-//! One decision on one consumer group while it is being made.
+//! A decision in progress for one consumer group.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,10 +20,10 @@ use crate::event::{Event, EventKind, GroupEvent};
 use crate::state::{Refresh, Shard};
 use crate::timers::{Deadline, TimerKey};
 
-/// How long what is known of the topics holds, if nobody says that they changed.
+/// How long a group's topic metadata stays valid, unless a metadata update invalidates it.
 const REFRESH_AFTER_MS: i64 = i32::MAX as i64;
 
-/// Why a request is refused: code and words.
+/// The error code and message of a rejected request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Refusal {
     pub(crate) error: ErrorCode,
@@ -34,24 +34,24 @@ pub(crate) fn refuse<T>(error: ErrorCode, message: impl Into<String>) -> Result<
     Err(Refusal { error, message: message.into() })
 }
 
-/// The group's epoch once the decision holds, and how its members subscribe, if that may be different then.
+/// The group epoch after the decision, and the subscription type if it may have changed.
 pub(super) struct Subscribed {
     pub(super) epoch: i32,
     pub(super) kind: Option<SubscriptionType>,
 }
 
-/// What a member shall have, as of which epoch.
+/// A member's target assignment and its epoch.
 pub(super) struct Target {
     pub(super) epoch: i32,
     pub(super) partitions: Arc<TopicPartitions>,
 }
 
-/// The group stays as it is; what changes it are the records that come out.
+/// Builds a decision. The group is read-only: it changes when the resulting records are applied.
 pub(super) struct Work<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
     pub(super) group: Arc<ConsumerGroup>,
-    /// The group's epoch once the decision holds.
+    /// The group epoch after the decision.
     epoch: i32,
     pub(super) out: Decision,
 }
@@ -80,15 +80,14 @@ impl<'a> Work<'a> {
         self.timer(TimerKey::Rebalance(Arc::clone(&self.group.id), Arc::clone(member)), after_ms);
     }
 
-    /// Takes all deadlines of a member away.
+    /// Cancels all timers of a member.
     pub(super) fn forget_timers(&mut self, member: &Arc<str>) {
         for key in TimerKey::all_of_member(&self.group.id, member) {
             self.timer(key, None);
         }
     }
 
-    /// Brings what is known of the group's topics up to date; begins an epoch if it differs, or if `why` says so
-    /// (`updateSubscriptionMetadata`).
+    /// Recomputes the group's metadata hash, and bumps the epoch if it changed or `why` is set (`updateSubscriptionMetadata`).
     pub(super) fn update_metadata(
         &mut self,
         why: Option<String>,
@@ -117,7 +116,7 @@ impl<'a> Work<'a> {
         Subscribed { epoch, kind: Some(kind) }
     }
 
-    /// Whether the group's topics have to be looked at again (`hasMetadataExpired`).
+    /// Whether the group's topic metadata must be refreshed (`hasMetadataExpired`).
     pub(super) fn metadata_is_out_of_date(&self) -> bool {
         let refresh = self.shard.refreshes.get(&self.group.id);
         refresh.is_none_or(|refresh| {
@@ -125,7 +124,7 @@ impl<'a> Work<'a> {
         })
     }
 
-    /// What is known of the topics is of now.
+    /// Marks the group's topic metadata as up to date.
     pub(super) fn refreshed(&mut self, epoch: i32) {
         let deadline_ms = self.context.now_ms.saturating_add(REFRESH_AFTER_MS);
         let refresh = Refresh { deadline_ms, epoch };
@@ -166,8 +165,8 @@ impl<'a> Work<'a> {
         Ok(Target { epoch: subscribed.epoch, partitions: computed.of_member })
     }
 
-    /// Apache Kafka waits for a clock that was set back to come by again; till then new members have nothing and what
-    /// those who are gone had lies idle. Here the interval is over at once.
+    /// Whether the assignment interval has passed. It counts as passed if the clock was set back. Apache Kafka waits for the clock to
+    /// catch up, leaving new members idle and the partitions of departed members unassigned.
     fn may_compute_target(&self) -> bool {
         let interval_ms =
             i64::from(self.context.config.assignment_interval_ms(self.context.image, &self.group.id));
@@ -175,7 +174,7 @@ impl<'a> Work<'a> {
         last_ms == 0 || interval_ms == 0 || self.context.since_ms(last_ms) >= interval_ms
     }
 
-    /// One step of a member to its target (`maybeReconcile`).
+    /// Advances a member one step towards its target assignment (`maybeReconcile`).
     pub(super) fn reconcile(
         &mut self,
         member: ConsumerMember,
@@ -215,7 +214,7 @@ impl<'a> Work<'a> {
         Ok(next)
     }
 
-    /// One line when the last member has reached the group's epoch.
+    /// Emits an event when the last member has reached the group epoch.
     fn tell_if_stable(&mut self, member: &ConsumerMember, target_epoch: i32) {
         let group = Arc::clone(&self.group);
         if !member.is_reconciled_to(target_epoch) || target_epoch < self.epoch {
@@ -231,7 +230,7 @@ impl<'a> Work<'a> {
     }
 }
 
-/// What members want once one of them has changed (`computeSubscribedTopicNames`).
+/// The group's subscriptions after one member's change (`computeSubscribedTopicNames`).
 fn subscriptions_with(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Subscriptions {
     let mut subscriptions = group.subscriptions.clone();
     if let Some(regex) = old.regex().filter(|regex| new.regex() != Some(regex))
@@ -244,7 +243,7 @@ fn subscriptions_with(group: &ConsumerGroup, old: &ConsumerMember, new: &Consume
     subscriptions
 }
 
-/// Topics that a member wants and that there are.
+/// The ids of a member's subscribed topics that exist.
 pub(super) fn existing_topics(
     context: &Context<'_>,
     group: &ConsumerGroup,

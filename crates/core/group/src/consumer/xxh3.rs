@@ -1,8 +1,8 @@
 //! XXH3, 64 bits, without seed (`hash4j`'s `Hashing.xxh3_64`): the hash in `ConsumerGroupMetadataValue.metadataHash`.
 //!
-//! Not a hash of this project's choice: Apache Kafka compares the stored one with its own.
+//! The algorithm must match Apache Kafka's, which compares the stored hash with its own.
 
-/// The secret of the algorithm's authors.
+/// The default secret of XXH3.
 #[rustfmt::skip]
 const SECRET: [u8; 192] = [
     0xb8, 0xfe, 0x6c, 0x39, 0x23, 0xa4, 0x4b, 0xbe, 0x7c, 0x01, 0x81, 0x2c, 0xf7, 0x21, 0xad, 0x1c,
@@ -30,7 +30,7 @@ const PRIME64: [u64; 5] = [
 const PRIME_MX1: u64 = 0x1656_6791_9E37_79F9;
 const PRIME_MX2: u64 = 0x9FB2_1C65_1E98_DF25;
 
-/// Bytes of a stripe, and by how many bytes of the secret the next stripe moves on.
+/// The stripe length, and the bytes by which the secret advances per stripe.
 const STRIPE: usize = 64;
 const SECRET_STEP: usize = 8;
 /// Stripes until the accumulators are scrambled.
@@ -48,7 +48,7 @@ fn u64_at(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(word)
 }
 
-/// The product's two halves, one over the other.
+/// XORs the two halves of the 128-bit product.
 fn fold(a: u64, b: u64) -> u64 {
     let product = u128::from(a) * u128::from(b);
     (product as u64) ^ ((product >> 64) as u64)
@@ -159,7 +159,7 @@ fn hash_long(bytes: &[u8]) -> u64 {
     let mut sums: Accumulators =
         [PRIME32[2], PRIME64[0], PRIME64[1], PRIME64[2], PRIME64[3], PRIME32[1], PRIME64[4], PRIME32[0]];
     let length = bytes.len();
-    // The last stripe is taken from the end, whole, and is not among these.
+    // The last stripe is the final 64 bytes of the input, and is processed after the loop.
     for stripe in 0..(length - 1) / STRIPE {
         let in_block = stripe % STRIPES_PER_BLOCK;
         accumulate(&mut sums, &bytes[stripe * STRIPE..], &SECRET[in_block * SECRET_STEP..]);
@@ -179,7 +179,7 @@ fn hash_long(bytes: &[u8]) -> u64 {
 
 #[cfg(test)]
 mod tests {
-    /// Lengths and what `hash4j` 0.22 makes of that many bytes, byte `i` being `7 i + 3`.
+    /// Input lengths and their hashes from `hash4j` 0.22, where byte `i` is `7 i + 3`.
     const REFERENCE: [(usize, i64); 42] = [
         (0, 3_244_421_341_483_603_138),
         (1, 1_433_843_135_270_481_901),

@@ -1,12 +1,11 @@
-//! How much one decision of the coordinator's own may write: a batch stays far below what a log takes by default, and the
-//! rest waits for the next decision.
+//! The size limit of one cleanup pass. A batch stays far below the default `max.message.bytes`; the rest waits for the next pass.
 
 use crate::record::GroupRecord;
 
 /// A quarter of the default of `max.message.bytes`.
 const MAX_BYTES: usize = 256 * 1024;
 
-/// Tombstones, as long as there is room for them.
+/// A size-limited batch of tombstones.
 #[derive(Default)]
 pub(super) struct Tombstones {
     pub(super) records: Vec<GroupRecord>,
@@ -14,7 +13,7 @@ pub(super) struct Tombstones {
 }
 
 impl Tombstones {
-    /// Adds a tombstone; false if it has to wait.
+    /// Adds a tombstone. Returns false if the batch is full.
     pub(super) fn push(&mut self, record: GroupRecord) -> bool {
         if self.is_full() {
             return false;

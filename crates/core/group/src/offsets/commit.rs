@@ -1,7 +1,7 @@
-//! OffsetCommit (key 8): by a member of a group, or by somebody who assigns himself (`commitOffset`).
+//! OffsetCommit (key 8), from a group member or a consumer with manual assignment (`commitOffset`).
 //!
-//! Who commits is heard of. Nothing is promised before the records are committed; an offset whose metadata is too long
-//! fails alone.
+//! In a classic group a commit renews the member's session. The response waits until the records are committed. Metadata that is too
+//! long fails only its own partition.
 
 use std::sync::Arc;
 
@@ -24,13 +24,13 @@ use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
-/// From here on a group that does not exist is called so.
+/// The first version that returns GROUP_ID_NOT_FOUND for an unknown group.
 const GROUP_ID_NOT_FOUND_FROM: i16 = 9;
 
 /// The first version in which members of a consumer group commit.
 const CONSUMERS_FROM: i16 = 9;
 
-/// What a client says that has no wish of its own for how long its offsets live.
+/// The retention time in a request that selects the broker's default.
 const DEFAULT_RETENTION: i64 = -1;
 
 impl Shard {
@@ -78,7 +78,7 @@ impl Shard {
         Decision { records, soft, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Whether this request may commit; and who was heard of by it.
+    /// Validates the sender, and returns the renewal of its session, if any.
     fn may_commit(
         &self,
         context: &Context<'_>,
@@ -87,7 +87,7 @@ impl Shard {
     ) -> Result<Option<Soft>, ErrorCode> {
         let generation = request.generation_id_or_member_epoch;
         let Some(group) = self.groups.get(request.group_id.as_str()) else {
-            // Nobody's member: a group for its offsets alone.
+            // A commit without a generation creates a simple group.
             return match generation {
                 ..0 => Ok(None),
                 _ if version >= GROUP_ID_NOT_FOUND_FROM => Err(ErrorCode::GroupIdNotFound),
@@ -138,7 +138,7 @@ fn check_consumer(
         |topic: Uuid, partition: i32| member.has_since(topic, partition).is_some_and(|since| epoch >= since);
     let all = request.topics.iter().all(|topic| {
         let partitions = topic.partitions.iter();
-        // What cannot be committed anyway is not looked at.
+        // Skip partitions whose commit fails anyway.
         let mut partitions =
             partitions.filter(|partition| check_metadata(context, partition) == ErrorCode::None);
         partitions.all(|partition| had_since(topic.topic_id, partition.partition_index))
@@ -170,7 +170,7 @@ fn check_metadata(context: &Context<'_>, partition: &OffsetCommitRequestPartitio
     check_length(context, partition.committed_metadata.as_deref())
 }
 
-/// What a client writes beside an offset has a limit.
+/// Enforces `offset.metadata.max.bytes`.
 pub(super) fn check_length(context: &Context<'_>, metadata: Option<&str>) -> ErrorCode {
     let length = metadata.map_or(0, |text| text.encode_utf16().count());
     if length > context.config.offset_metadata_max {

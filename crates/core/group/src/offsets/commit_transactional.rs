@@ -1,7 +1,6 @@
-//! TxnOffsetCommit (key 28): offsets that count when the transaction of their producer commits
-//! (`commitTransactionalOffset`).
+//! TxnOffsetCommit (key 28): offsets that take effect when the producer's transaction commits (`commitTransactionalOffset`).
 //!
-//! The transaction is checked before this is asked. Until it ends, offset fetches that want stable offsets wait.
+//! The caller has already verified the transaction. Until it ends, fetches that require stable offsets have to retry.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{ProducerEpoch, ProducerId, Uuid};
@@ -61,7 +60,7 @@ impl Shard {
         Decision { records, transaction, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Members say who they are; older clients cannot, and their transactional id alone fences them.
+    /// Validates the member. Older clients send no member id, and are fenced only by their transactional id.
     fn check_transactional(
         &self,
         context: &Context<'_>,

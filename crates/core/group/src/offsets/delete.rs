@@ -1,4 +1,4 @@
-//! OffsetDelete (key 47), and what is left of topics that were deleted.
+//! OffsetDelete (key 47), and the removal of offsets of deleted topics.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +39,7 @@ impl Shard {
             && group.state != ClassicState::Empty
             && !group.is_consumer()
         {
-            // Nobody can tell what its members use.
+            // The members' subscriptions are unknown.
             return refuse(ErrorCode::NonEmptyGroup);
         }
         let mut records = Vec::new();
@@ -63,9 +63,9 @@ impl Shard {
         Decision { independent: records.len(), records, events, ..Decision::answer(ticket, answer) }
     }
 
-    /// Tombstones for what is committed on deleted topics, as many as one batch may hold. New topics may have their names.
+    /// Up to one batch of tombstones for offsets of deleted topics, including topics that were recreated.
     pub(crate) fn forget_deleted_topics(&self, image: &Image) -> Vec<GroupRecord> {
-        // A committed offset and one of an open transaction go with one tombstone.
+        // One tombstone deletes both the committed offset and a pending transactional one.
         let (mut tombstones, mut seen) = (Tombstones::default(), BTreeSet::new());
         for (group, topic, partition) in self.offsets.of_deleted_topics(|topic| image.topics.id_of(topic)) {
             if seen.insert((group, topic, partition))

@@ -1,4 +1,4 @@
-//! Offsets that nobody needs any more, and groups that have none left (`cleanupExpiredOffsets`, `cleanupGroupMetadata`).
+//! Expires offsets, and groups that have none left (`cleanupExpiredOffsets`, `cleanupGroupMetadata`).
 //!
 //! | group | an offset expires `offsets.retention.minutes` after |
 //! |---|---|
@@ -8,7 +8,7 @@
 //! | Stable, of consumers | it was committed, if no member is subscribed to the topic |
 //! | anything else | never |
 //!
-//! An offset with an expiry of its own expires then, in any of these groups.
+//! An explicit expiry time on an offset replaces the retention period.
 
 use std::sync::Arc;
 
@@ -22,8 +22,8 @@ use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
 impl Shard {
-    /// Tombstones for expired offsets, and for groups that need none any more. If they do not fit into one batch, the next pass is due
-    /// at once.
+    /// Tombstones for expired offsets, and for empty groups without offsets. If they exceed one batch, the next pass is due
+    /// immediately.
     #[must_use]
     pub fn expire_offsets(&self, context: &Context<'_>) -> Decision {
         let (mut tombstones, mut events) = (Tombstones::default(), Vec::new());
@@ -42,7 +42,7 @@ impl Shard {
         Decision { records: tombstones.records, events, soft, ..Decision::default() }
     }
 
-    /// The event of a group that is forgotten as a whole.
+    /// Expires the offsets of one group. Returns an event if the group itself is deleted.
     fn expire_of(
         &self,
         context: &Context<'_>,
@@ -74,7 +74,7 @@ impl Shard {
 }
 
 impl Group {
-    /// Whether somebody is about to join.
+    /// Whether the group has pending members.
     fn is_expected(&self) -> bool {
         matches!(self, Group::Classic(group) if !group.pending_joins.is_empty())
     }
@@ -97,7 +97,7 @@ fn is_expired(context: &Context<'_>, group: &Group, committed: &CommittedOffset)
     context.wall_ms.saturating_sub(base_ms) >= context.config.offsets_retention_ms
 }
 
-/// From when on an offset's time runs; `None` if none of the group's may expire.
+/// The start of an offset's retention period; `None` if the group's offsets cannot expire.
 fn base_ms(group: &Group, committed: &CommittedOffset) -> Option<i64> {
     let committed_ms = committed.commit_timestamp_ms;
     let group = match group {

@@ -1,8 +1,8 @@
-//! OffsetFetch (key 9) of one group: what it committed, for some partitions or for all (`fetchOffsets`, `fetchAllOffsets`).
+//! OffsetFetch (key 9): the committed offsets of one group, for some or all partitions (`fetchOffsets`, `fetchAllOffsets`).
 //!
-//! A group that does not exist has committed nothing, and on a topic that is asked for by its id counts what was committed
-//! on that one, not on a deleted one of its name. An offset that an open transaction may still change is
-//! UNSTABLE_OFFSET_COMMIT for those who ask for stable ones; the driver has the request wait for what is not committed yet.
+//! An unknown group has no offsets. A request by topic id ignores offsets of a deleted topic with the same name. If the request
+//! requires stable offsets, one that an open transaction may change gives UNSTABLE_OFFSET_COMMIT. The driver delays the response until
+//! the group's records are committed.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;

@@ -12,25 +12,24 @@ use crate::record::GroupRecord;
 /// One committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedOffset {
-    /// Where in the log the commit stands: of two commits, one in a transaction, the later one counts.
+    /// The log offset of the commit record. Between a transactional commit and another one, the later record wins.
     pub record_offset: Offset,
     /// Next offset to consume.
     pub offset: i64,
-    /// Leader epoch of the record before it; −1 if the client did not say.
+    /// The leader epoch of the last consumed record; −1 if the client sent none.
     pub leader_epoch: i32,
-    /// The client's own words.
+    /// The metadata string from the client.
     pub metadata: Box<str>,
     /// When it was committed, by the wall clock.
     pub commit_timestamp_ms: i64,
-    /// When it expires by itself, if the client said so; else −1.
+    /// The expiry time, if the client set a retention time; otherwise −1.
     pub expire_timestamp_ms: i64,
     /// The topic; zero if that was not known.
     pub topic_id: Uuid,
 }
 
 impl CommittedOffset {
-    /// Whether it was committed on another topic than this one, of the same name (`isMismatchedTopicId`). An id that is
-    /// not known speaks against nothing.
+    /// Whether the offset belongs to a different topic with the same name (`isMismatchedTopicId`). False if either id is unknown.
     pub(crate) fn is_of_namesake(&self, topic_id: Uuid) -> bool {
         !self.topic_id.is_zero() && !topic_id.is_zero() && self.topic_id != topic_id
     }
@@ -44,14 +43,14 @@ type ByGroup = BTreeMap<Arc<str>, ByTopic>;
 pub(crate) struct Offsets {
     by_group: ByGroup,
     count: usize,
-    /// By producer id.
+    /// Offsets of open transactions, by producer id.
     pending: BTreeMap<i64, ByGroup>,
     /// Producers with pending offsets, by group.
     open: BTreeMap<Arc<str>, BTreeSet<i64>>,
 }
 
 impl Offsets {
-    /// Group, topic, partition and offset of all that are committed.
+    /// Group, topic, partition and offset of every committed offset.
     pub(crate) fn all(&self) -> impl Iterator<Item = (Arc<str>, Arc<str>, i32, i64)> {
         let topics =
             self.by_group.iter().flat_map(|(group, topics)| topics.iter().map(move |it| (group, it)));
@@ -143,7 +142,7 @@ impl Offsets {
         })
     }
 
-    /// Whether a transaction that is open will change this offset, or not.
+    /// Whether an open transaction has a pending commit for this partition.
     pub(crate) fn is_pending(&self, group: &str, topic: &str, partition: i32) -> bool {
         self.open.get(group).into_iter().flatten().any(|producer| {
             let offset = self.pending.get(producer).and_then(|pending| pending.get(group)?.get(topic));
@@ -156,7 +155,7 @@ impl Offsets {
         self.open.contains_key(group)
     }
 
-    /// Tombstones for all that a group has, pending offsets too.
+    /// Tombstones for all offsets of a group, including pending ones.
     pub(crate) fn tombstones(&self, group: &str) -> Vec<GroupRecord> {
         let pending = self.open.get(group).into_iter().flatten();
         let pending = pending.filter_map(|producer| self.pending.get(producer)?.get(group));
@@ -171,8 +170,7 @@ impl Offsets {
             .collect()
     }
 
-    /// What was committed on topics that are deleted: group, topic and partition. `id_of` gives the id of the topic that has
-    /// a name now.
+    /// The group, topic and partition of each offset of a deleted topic. `id_of` returns the current id for a topic name.
     pub(crate) fn of_deleted_topics(
         &self,
         id_of: impl Fn(&str) -> Option<Uuid>,
@@ -185,7 +183,7 @@ impl Offsets {
             let now = id_of(topic);
             let is_gone = move |partition: i32, committed: &CommittedOffset| match now {
                 None => true,
-                // A tombstone would take what a transaction is about to commit on the new topic.
+                // A tombstone would also delete a pending transactional offset of the recreated topic.
                 Some(id) => committed.is_of_namesake(id) && !self.is_pending(group, topic, partition),
             };
             let gone =

@@ -1,4 +1,4 @@
-//! Sets of characters, and characters by number.
+//! Character classes and numeric escapes.
 
 use std::fmt::Write as _;
 
@@ -17,7 +17,7 @@ const CATEGORIES: [&str; 37] = [
     "Any",
 ];
 
-/// The set behind `\d` and its like, for use between brackets. They are of ASCII in RE2.
+/// The expansion of `\d`, `\s`, `\w` and their negations, for use in brackets. They are ASCII-only in RE2.
 pub(super) fn perl_class(char: char) -> Option<&'static str> {
     Some(match char {
         'd' => "0-9",
@@ -30,7 +30,7 @@ pub(super) fn perl_class(char: char) -> Option<&'static str> {
     })
 }
 
-/// Reads a set, behind its opening bracket.
+/// Reads a character class after its opening bracket.
 pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), Fault> {
     out.push('[');
     if cursor.take("^") {
@@ -77,7 +77,7 @@ fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
         return Ok(false);
     }
     let Some(name) = cursor.take_until(":]") else {
-        // A bracket and a colon that stand for themselves.
+        // Without a closing `:]`, the bracket and the colon are literals.
         literal(out, '[');
         range(cursor, out, ':')?;
         return Ok(true);
@@ -89,7 +89,7 @@ fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
     Ok(true)
 }
 
-/// Reads the rest of what begins with `low`: it may be a range.
+/// Translates the character `low`, or the range that starts with it.
 fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), Fault> {
     literal(out, low);
     let dash = cursor.take("-");
@@ -127,7 +127,7 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
     };
     let not = if negative { "^" } else { "" };
     if name == "Cs" {
-        // No text has such characters: nothing, or all.
+        // Surrogates never occur in a string, so the class matches nothing, or everything if negated.
         write!(out, r"[{}\x{{0}}-\x{{10FFFF}}]", if negative { "" } else { "^" })
             .expect("a string takes all");
     } else if CATEGORIES.contains(&name) {
@@ -143,7 +143,7 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
     Ok(())
 }
 
-/// Reads the character that an escape sequence stands for, behind its backslash.
+/// Decodes an escape sequence after its backslash.
 pub(super) fn escape(cursor: &mut Cursor) -> Result<char, Fault> {
     let char = cursor.next().ok_or(Fault::TrailingBackslash)?;
     let octal = |cursor: &Cursor| cursor.peek().and_then(|char| char.to_digit(8));

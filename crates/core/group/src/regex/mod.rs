@@ -1,10 +1,10 @@
-//! Regular expressions by which members choose topics: RE2's language, in time linear in the text.
+//! Regular expressions for topic subscriptions: RE2 syntax, matched in linear time.
 //!
-//! Kafka takes RE2/J. An expression is read here by that library's rules, with its words for what is wrong, and handed on
-//! in the words of the crate `regex`, which knows neither `\Q…\E` nor octal numbers and knows some things too many.
+//! Kafka uses RE2/J. An expression is parsed with that library's rules and error messages, then translated for the `regex` crate, which
+//! lacks `\Q…\E` and octal escapes and accepts some syntax that RE2/J rejects.
 //!
-//! What an expression can cost is bounded: its nesting by [`MAX_NESTING`], its program by [`MAX_PROGRAM_BYTES`]. The
-//! reference has no such limit.
+//! The nesting of an expression is limited by [`MAX_NESTING`], and its compiled size by [`MAX_PROGRAM_BYTES`]. Kafka has no such
+//! limits.
 
 mod class;
 mod translate;
@@ -13,14 +13,14 @@ use std::fmt;
 
 use regex::{Regex, RegexBuilder};
 
-/// Groups within groups.
+/// The maximum nesting depth of groups.
 pub const MAX_NESTING: u32 = 200;
-/// The compiled program, in bytes: some hundred thousand characters of plain text, or 1,000 repetitions of a long name.
+/// The maximum compiled size: several hundred thousand literal characters, or 1,000 repetitions of a long name.
 pub const MAX_PROGRAM_BYTES: usize = 2 << 20;
-/// What one search may keep in memory to be quick, in bytes.
+/// The maximum size of the DFA cache of one search.
 const MAX_CACHE_BYTES: usize = 1 << 20;
 
-/// What is wrong with an expression, in RE2/J's words.
+/// An error in an expression, displayed with RE2/J's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
     MissingBracket,
@@ -73,7 +73,7 @@ impl Pattern {
         })
     }
 
-    /// Whether all of the name fits.
+    /// Whether the whole topic name matches.
     #[must_use]
     pub fn matches(&self, topic: &str) -> bool {
         self.0.is_match(topic)
@@ -89,7 +89,7 @@ fn build(text: &str) -> Result<Regex, Fault> {
         .build()
         .map_err(|error| match error {
             regex::Error::CompiledTooBig(_) => Fault::TooLarge,
-            // All that is left to the crate: names of scripts, and an operator after a group of flags alone.
+            // Only two errors are left for `regex` to detect: an unknown script name, and a repetition after a flags-only group.
             _ if translated.contains(r"\p{") || translated.contains(r"\P{") => Fault::Range,
             _ => Fault::Repeat,
         })

@@ -1,4 +1,4 @@
-//! From RE2's language to that of the crate `regex`. No group captures: nobody asks what it caught.
+//! Translates RE2 syntax to that of the `regex` crate. All groups become non-capturing, because captures are not used.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -9,7 +9,7 @@ use super::{Fault, MAX_NESTING};
 /// The largest number in `{}`.
 const MAX_REPEAT: u32 = 1_000;
 
-/// The text and the place in it.
+/// The expression and the parser's position in it.
 pub(super) struct Cursor {
     chars: Vec<char>,
     at: usize,
@@ -26,7 +26,7 @@ impl Cursor {
         next
     }
 
-    /// Steps over these characters if they come next.
+    /// Consumes `text` if it comes next.
     pub(super) fn take(&mut self, text: &str) -> bool {
         let count = text.chars().count();
         let comes = self.chars[self.at..].iter().copied().take(count).eq(text.chars());
@@ -36,7 +36,7 @@ impl Cursor {
         comes
     }
 
-    /// Steps over everything up to and with `end`, and gives what was before it; `None` and no step if it does not come.
+    /// Consumes input through `end` and returns the text before it. If `end` is absent, consumes nothing and returns `None`.
     pub(super) fn take_until(&mut self, end: &str) -> Option<String> {
         let start = self.at;
         while self.at < self.chars.len() {
@@ -51,12 +51,12 @@ impl Cursor {
     }
 }
 
-/// What stands directly before the cursor.
+/// The kind of the previous token.
 #[derive(Clone, Copy, PartialEq)]
 enum Before {
     /// Nothing that could be repeated.
     Nothing,
-    /// Something that can.
+    /// An item that can be repeated.
     Item,
     /// A repetition.
     Repeat,
@@ -103,7 +103,7 @@ pub(super) fn translate(text: &str) -> Result<String, Fault> {
                 Some(counts) => repeat(&mut cursor, &mut out, before, &counts)?,
                 None => {
                     literal(&mut out, '{');
-                    // RE2/J takes it for a repetition when another one follows.
+                    // RE2/J treats a literal `{` as a repetition when a repetition follows it.
                     Before::Repeat
                 }
             },
@@ -120,7 +120,7 @@ pub(super) fn translate(text: &str) -> Result<String, Fault> {
     if open > 0 { Err(Fault::MissingParen) } else { Ok(out) }
 }
 
-/// Writes a character that stands for itself.
+/// Writes a literal character.
 pub(super) fn literal(out: &mut String, char: char) {
     if char.is_ascii_alphanumeric() {
         out.push(char);
@@ -129,7 +129,7 @@ pub(super) fn literal(out: &mut String, char: char) {
     }
 }
 
-/// Writes a repetition, with the question mark behind it if there is one.
+/// Writes a repetition, including a non-greedy `?` after it.
 fn repeat(cursor: &mut Cursor, out: &mut String, before: Before, text: &str) -> Result<Before, Fault> {
     match before {
         Before::Nothing => return Err(Fault::Repeat),
@@ -143,7 +143,7 @@ fn repeat(cursor: &mut Cursor, out: &mut String, before: Before, text: &str) -> 
     Ok(Before::Repeat)
 }
 
-/// Reads `2}`, `2,}` or `2,3}`; `None` if it is none of them, and the brace stands for itself.
+/// Reads `2}`, `2,}` or `2,3}`. Otherwise returns `None`, and the brace is a literal.
 fn counts(cursor: &mut Cursor) -> Result<Option<String>, Fault> {
     let start = cursor.at;
     let parsed = (|| {
@@ -170,7 +170,7 @@ fn counts(cursor: &mut Cursor) -> Result<Option<String>, Fault> {
     }))
 }
 
-/// Reads a number without a zero before it.
+/// Reads a number without leading zeros.
 fn number(cursor: &mut Cursor) -> Option<u32> {
     let start = cursor.at;
     let mut value = 0_u32;
@@ -223,7 +223,7 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
                     text.push('-');
                     text.extend(on(false));
                 }
-                // A group of no flags at all is nothing here, and not allowed there.
+                // An empty flags group is a no-op in RE2/J, but an error in the `regex` crate.
                 if end == ':' || !text.is_empty() {
                     write!(out, "(?{text}{end}").expect("a string takes all");
                 }
@@ -260,7 +260,7 @@ fn backslash(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
         }
         Some(char @ ('b' | 'B')) => {
             cursor.next();
-            // Words are of ASCII letters in RE2.
+            // Word boundaries are ASCII-only in RE2.
             write!(out, r"(?-u:\{char})").expect("a string takes all");
             Ok(true)
         }

@@ -11,12 +11,12 @@ use headwater_base::Uuid;
 
 use crate::assignor::TopicPartitions;
 
-/// The name in descriptions of a group.
+/// The assignor name that ShareGroupDescribe reports.
 pub(super) const NAME: &str = "simple";
 
 type Partition = (Uuid, i32);
 
-/// What the assignor knows of a member.
+/// The assignor's input for one member.
 pub(super) struct Candidate<'a> {
     /// Its subscribed topics that have assignable partitions.
     pub(super) topics: BTreeSet<Uuid>,

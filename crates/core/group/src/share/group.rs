@@ -20,7 +20,7 @@ pub(crate) struct ShareGroup {
     pub(super) metadata_hash: i64,
     /// The group epoch for which `targets` were computed.
     pub(super) assignment_epoch: i32,
-    /// When they were computed, by the wall clock; 0 if unknown.
+    /// The wall-clock time at which `targets` were computed; 0 if unknown.
     pub(super) assignment_timestamp_ms: i64,
     pub(crate) members: BTreeMap<Arc<str>, ShareMember>,
     pub(super) targets: BTreeMap<Arc<str>, TopicPartitions>,
@@ -33,7 +33,7 @@ pub(crate) struct ShareMember {
     pub(super) assignment: Assignment,
 }
 
-/// What a member states about itself.
+/// A member's client metadata and subscribed topics.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Subscription {
     pub(super) rack_id: Option<String>,
@@ -42,7 +42,7 @@ pub(super) struct Subscription {
     pub(super) topics: BTreeSet<String>,
 }
 
-/// What a member was last told.
+/// The assignment last sent to a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Assignment {
     pub(super) epoch: i32,
@@ -71,7 +71,7 @@ impl ShareGroup {
         }
     }
 
-    /// Kafka's name of its state.
+    /// Kafka's name for the group's state.
     pub(crate) fn state_name(&self) -> &'static str {
         if self.members.is_empty() { "Empty" } else { "Stable" }
     }

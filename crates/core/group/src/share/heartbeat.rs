@@ -35,16 +35,13 @@ const PENDING_INTERVAL_MS: i32 = 250;
 /// ShareGroupHeartbeat, after [`check_heartbeat`].
 #[derive(Clone, Debug)]
 pub struct ShareGroupHeartbeat {
-    /// The request.
     pub request: ShareGroupHeartbeatRequest,
-    /// Its sender.
     pub caller: Caller,
 }
 
 /// The result of a heartbeat.
 #[derive(Clone, Debug)]
 pub struct HeartbeatOutcome {
-    /// The response.
     pub response: ShareGroupHeartbeatResponse,
     /// Subscribed partitions that have no share state yet.
     pub initialization: Option<Initialization>,
@@ -71,7 +68,7 @@ pub fn check_heartbeat(request: &ShareGroupHeartbeatRequest) -> Result<(), &'sta
 }
 
 impl GroupConfig {
-    /// How long a member of a share group may be silent.
+    /// The session timeout of a share group.
     pub(crate) fn share_session_timeout_ms(&self, image: &Image, group: &str) -> i32 {
         of_group(image, group, "share.session.timeout.ms", &self.share.session_timeout_ms)
     }
@@ -136,7 +133,7 @@ fn admit(
         };
     };
     let Assignment { epoch, previous_epoch, .. } = member.assignment;
-    // With the previous epoch, the response that had the current one was lost.
+    // The previous epoch means that the response with the current one was lost.
     if received == 0 || received == epoch || received == previous_epoch {
         return Ok(member.clone());
     }
@@ -159,18 +156,18 @@ fn names<'a>(subscriptions: impl Iterator<Item = &'a BTreeSet<String>>) -> BTree
     subscriptions.flatten().map(String::as_str).collect()
 }
 
-/// The decision on one heartbeat while it is being made.
+/// A decision in progress for one heartbeat.
 struct Heartbeat<'a> {
     context: &'a Context<'a>,
     group: &'a ShareGroup,
     request: &'a ShareGroupHeartbeatRequest,
     /// The member before the request.
     member: &'a ShareMember,
-    /// Its subscription after the request.
+    /// The member's subscription after the request.
     subscription: &'a Subscription,
     /// The topics of each member after the request.
     subscriptions: BTreeMap<&'a str, &'a BTreeSet<String>>,
-    /// Their union.
+    /// The topics that any member subscribes to after the request.
     subscribed: BTreeSet<&'a str>,
     decision: Decision,
 }
@@ -266,7 +263,7 @@ impl Heartbeat<'_> {
         })
     }
 
-    /// The assignment epoch and the member's target, computed anew if they are out of date and the assignment interval is over.
+    /// The assignment epoch and the member's target, recomputed if they are out of date and the assignment interval is over.
     fn update_target(&mut self, epoch: i32, assignable: &TopicPartitions) -> (i32, TopicPartitions) {
         let Self { context, group, request, .. } = *self;
         let configured = &context.config.share.assignment_interval_ms;
@@ -338,7 +335,7 @@ fn remove(context: &Context<'_>, group: &ShareGroup, member: &Arc<str>, event: G
     Decision { records, soft, events: vec![Event::Group(event)], ..Decision::default() }
 }
 
-/// Removes a member whose session has expired. Any other deadline just ends.
+/// Removes a member whose session has expired. Any other timer is only cancelled.
 pub(crate) fn deadline_passed(
     context: &Context<'_>,
     shard: &Shard,

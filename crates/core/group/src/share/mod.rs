@@ -39,11 +39,11 @@ pub type ShareError = (ErrorCode, String);
 /// The `group.share.*` settings that concern membership.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareConfig {
-    /// `group.share.session.timeout.ms`, and what a group may set it to.
+    /// `group.share.session.timeout.ms`, with the bounds for group overrides.
     pub session_timeout_ms: Bounded,
-    /// `group.share.heartbeat.interval.ms`, and what a group may set it to.
+    /// `group.share.heartbeat.interval.ms`, with the bounds for group overrides.
     pub heartbeat_interval_ms: Bounded,
-    /// `group.share.assignment.interval.ms`, and what a group may set it to.
+    /// `group.share.assignment.interval.ms`, with the bounds for group overrides.
     pub assignment_interval_ms: Bounded,
     /// `group.share.max.size`.
     pub max_size: usize,

@@ -22,7 +22,6 @@ use crate::timers::{Deadline, TimerKey};
 pub struct Initialization {
     /// The group epoch. It fences share partitions that were loaded earlier.
     pub state_epoch: i32,
-    /// The partitions.
     pub partitions: TopicPartitions,
 }
 
@@ -60,7 +59,6 @@ pub struct BeginStateDeletion {
 pub struct StateDeleted {
     /// `group.id`.
     pub group: String,
-    /// The topics.
     pub topics: Vec<Uuid>,
 }
 

@@ -32,7 +32,6 @@ pub struct MemberSpec<'a> {
 /// A subtopology as the assignor sees it.
 #[derive(Clone, Debug)]
 pub struct SubtopologySpec {
-    /// Its id.
     pub id: Arc<str>,
     /// The number of its tasks.
     pub tasks: i32,
@@ -63,7 +62,7 @@ pub fn assign(
     placement.members.into_iter().map(|member| member.tasks).collect()
 }
 
-/// Where tasks were before. Members and processes are indexes into [`Placement`].
+/// The previous placement of tasks. Members and processes are indexes into [`Placement`].
 #[derive(Default)]
 struct History<'a> {
     active: BTreeMap<&'a TaskId, usize>,
@@ -121,7 +120,7 @@ impl Quota {
     }
 }
 
-/// Orders processes by which gets the next task.
+/// The sort key of a process; the lowest gets the next task.
 type Load = (usize, u64);
 
 struct PlacedMember {

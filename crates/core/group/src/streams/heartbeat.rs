@@ -41,16 +41,13 @@ const WAITING_HEARTBEAT_INTERVAL_MS: i32 = 500;
 /// StreamsGroupHeartbeat, after [`super::check_heartbeat`].
 #[derive(Clone, Debug)]
 pub struct StreamsGroupHeartbeat {
-    /// The request.
     pub request: StreamsGroupHeartbeatRequest,
-    /// The client that sent it.
     pub caller: Caller,
 }
 
 /// The result of a heartbeat.
 #[derive(Clone, Debug, Default)]
 pub struct HeartbeatResult {
-    /// The response.
     pub response: StreamsGroupHeartbeatResponse,
     /// Internal topics that the broker is to create with the caller's rights.
     pub missing_topics: Vec<CreatableTopic>,

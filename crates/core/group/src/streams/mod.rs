@@ -6,7 +6,7 @@
 //! | NotReady | source topics or internal topics are missing, or have the wrong number of partitions |
 //! | Assigning | the group epoch is ahead of the target assignment's |
 //! | Reconciling | a member has not reached its target assignment |
-//! | Stable | all members have |
+//! | Stable | all members are reconciled |
 //!
 //! A task is one partition of a subtopology. Epochs and reconciliation work as in consumer groups. Invariants: an active task has
 //! one owner, and a process never has a task twice, in whatever role.
@@ -46,5 +46,5 @@ pub use soft::SoftChange;
 pub(crate) use soft::SoftState;
 pub use task::{Role, TaskId, TaskOffsets, Tasks};
 
-/// The group type and the protocol type, in Kafka's name.
+/// Kafka's name for both the group type and the protocol type.
 pub(crate) const PROTOCOL: &str = "streams";

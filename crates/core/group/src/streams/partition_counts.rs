@@ -18,7 +18,7 @@ use super::heartbeat::StatusCode;
 use super::topology::{Topology, input_topics};
 use crate::consumer::{Refusal, metadata_hash, refuse};
 
-/// How many topics a status names.
+/// The maximum number of topics listed in a status message.
 const TOPICS_IN_STATUS: usize = 3;
 /// A partition count or replication factor that the topology leaves open.
 const UNDEFINED: i32 = 0;
@@ -35,7 +35,7 @@ pub struct ConfiguredTopology {
 }
 
 enum Failure {
-    /// A change of the topics can repair it.
+    /// A problem that creating or changing topics can fix.
     NotReady(StatusCode, String),
     InvalidTopology(String),
 }
@@ -223,7 +223,7 @@ fn select<'a, T>(items: &'a [T], indexes: &[i16]) -> impl Iterator<Item = &'a T>
     indexes.iter().filter_map(|index| items.get(usize::try_from(*index).ok()?))
 }
 
-/// The one value of `counts`; the status names `topics` if they differ.
+/// The common value of `counts`. If they differ, fails with a status that lists `topics`.
 fn same_count(mut counts: impl Iterator<Item = i32>, topics: &BTreeMap<&str, i32>) -> Result<i32, Failure> {
     match counts.next() {
         Some(first) if counts.all(|count| count == first) => Ok(first),

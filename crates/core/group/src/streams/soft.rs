@@ -17,16 +17,16 @@ pub(crate) struct SoftState {
     pub(super) shutdown_requested_by: Option<Arc<str>>,
     /// Counts the changes of which endpoint serves which partitions.
     pub(super) endpoint_epoch: Option<i32>,
-    /// What each member reported last.
+    /// The task offsets that each member last reported.
     pub(super) offsets: BTreeMap<Arc<str>, ReportedOffsets>,
 }
 
 /// The task offsets of a member.
 #[derive(Clone, Debug, Default)]
 pub struct ReportedOffsets {
-    /// Of the state that its process has on disk.
+    /// The offsets of the state that the member's process has on disk.
     pub(super) current: Arc<TaskOffsets>,
-    /// Of the changelogs.
+    /// The end offsets of the changelogs.
     pub(super) end: Arc<TaskOffsets>,
 }
 

@@ -12,7 +12,7 @@ pub struct TaskId {
     pub partition: i32,
 }
 
-/// What a member does with a task.
+/// The role in which a member runs a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
     /// It processes the task's records.
@@ -32,7 +32,7 @@ pub type TaskOffsets = BTreeMap<TaskId, i64>;
 /// The tasks of a member. An active task has the member epoch in which it was assigned, the others have 0.
 pub(super) type TaskEpochs = BTreeMap<(Role, TaskId), i32>;
 
-/// The tasks of one entry of a list.
+/// Expands a subtopology and its partitions into tasks.
 pub(super) fn expand(
     role: Role,
     subtopology: &str,

@@ -1,4 +1,4 @@
-//! Operations and their answers under one type each, as scripts and games of chance choose among them.
+//! Enums of all operations and responses, for scripts and randomized tests.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_group::{
@@ -30,7 +30,7 @@ use headwater_protocol::messages::txn_offset_commit_response::TxnOffsetCommitRes
 
 use crate::world::{Outcome, World};
 
-/// What a client, an administrator or the clock asks.
+/// An operation triggered by a client, an administrator or a timer.
 pub enum Input {
     Join(JoinGroupRequest, Caller, i16),
     Sync(SyncGroupRequest),
@@ -48,7 +48,7 @@ pub enum Input {
     ExpireOffsets,
 }
 
-/// What a client is answered.
+/// A response to a client.
 #[derive(Clone, Debug)]
 pub enum Answer {
     Join(JoinGroupResponse),
@@ -67,7 +67,7 @@ pub enum Answer {
 }
 
 impl World {
-    /// Decides on an input of `client`, appends, applies.
+    /// Runs an operation for `client`, then appends and applies its records.
     pub fn ask(&mut self, client: &str, input: Input) -> Outcome {
         match input {
             Input::Join(request, caller, version) => {

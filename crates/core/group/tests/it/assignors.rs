@@ -1,5 +1,5 @@
-//! The server-side assignors: against Apache Kafka's own classes on random groups (`conformance/scenarios/groups/Assign.java`), and
-//! what has to hold for any group.
+//! The server-side assignors: invariants, and a comparison with Apache Kafka's classes on random groups
+//! (`conformance/scenarios/groups/Assign.java`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -13,7 +13,7 @@ use headwater_group::assignor::{
     ASSIGNORS, Assignor, GroupSpec, MemberSpec, SubscriptionType, TopicPartitions,
 };
 
-/// Chance from a seed (SplitMix64).
+/// A seeded random number generator (SplitMix64).
 pub struct Rng(pub u64);
 
 impl Rng {
@@ -44,7 +44,7 @@ struct Group {
     counts: BTreeMap<Uuid, i32>,
     members: BTreeMap<String, Member>,
     same: bool,
-    /// Ids whose order is the same in the reference's hash sets, so that its results are determined.
+    /// Use ids that Kafka's hash sets iterate in sorted order, so that its results are predictable.
     ordered: bool,
     joined: usize,
 }
@@ -147,7 +147,7 @@ impl Group {
         if entries.is_empty() { "-".into() } else { entries.join(";") }
     }
 
-    /// Everything that somebody wants is owned by exactly one who wants it.
+    /// Checks that every subscribed partition is owned by exactly one of its subscribers.
     fn check(&self, targets: &[Arc<TopicPartitions>]) {
         let mut owned = BTreeSet::new();
         for (member, target) in self.members.values().zip(targets) {
@@ -186,7 +186,7 @@ impl Group {
     }
 }
 
-/// Random groups, each with some rounds of change; every round's target is the next one's beginning.
+/// Random groups that change over several rounds. Each round starts from the previous target assignment.
 fn rounds(seed: u64, count: usize) -> Vec<(Group, Vec<Arc<TopicPartitions>>)> {
     let mut rng = Rng(seed);
     let mut all = Vec::new();
@@ -213,7 +213,7 @@ fn rounds(seed: u64, count: usize) -> Vec<(Group, Vec<Arc<TopicPartitions>>)> {
 }
 
 #[test]
-fn every_wanted_partition_has_one_owner_and_what_is_even_stays() {
+fn every_subscribed_partition_has_one_owner_and_balanced_assignments_are_kept() {
     rounds(1, 300);
 }
 
@@ -262,7 +262,7 @@ fn a_large_group_is_assigned_quickly() {
             let second = begin.elapsed();
             group.check(&targets);
             eprintln!("{assignor:?} {same}: {first:?}, then {second:?}");
-            // A machine that does other things too gives it a part of its time only.
+            // The limit is loose because the machine may be busy.
             assert!(first.as_secs() < 30 && second.as_secs() < 30, "tens of ms when optimized");
         }
     }
@@ -296,7 +296,7 @@ fn reference_assigns_the_same() {
         let theirs: Vec<&str> = theirs.by_ref().take(ours.len()).collect();
         let mut case = String::new();
         group.text(&mut case);
-        // Only the order of the reference's hash sets is chance: it matters where several topics are dealt out in turn.
+        // Kafka's hash set order is arbitrary, and affects the result when several topics are distributed together.
         if group.ordered || !group.same || group.assignor.name == "range" {
             assert_eq!(ours, theirs, "{case}");
             equal += 1;
@@ -312,7 +312,7 @@ fn reference_assigns_the_same() {
     assert!(theirs.next().is_none() && equal > 1_000 && similar > 300, "{equal} equal, {similar} similar");
 }
 
-/// The reference's jars; a failure when they are required and absent.
+/// Apache Kafka's jars. Panics if they are required and absent.
 pub fn jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),

@@ -1,4 +1,4 @@
-//! Random groups. After each step: the law, and what must hold in every group; after peace: everybody has an answer.
+//! Random classic groups. Replay and the invariants are checked after each step. Once faults stop, every request must get a response.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGro
 use crate::asked::{Answer, Input};
 use crate::world::{Outcome, World};
 
-/// What a client believes, and what it waits for.
+/// A client's view of its membership, and whether it has a pending request.
 #[derive(Default)]
 struct Client {
     member: String,
@@ -33,7 +33,7 @@ struct Game {
     committed: BTreeMap<i32, i64>,
     next_offset: i64,
     seed: u64,
-    /// Members of the last generation that begun.
+    /// The members of each generation.
     generations: BTreeMap<i32, BTreeSet<String>>,
 }
 
@@ -215,7 +215,7 @@ fn play(seed: u64) {
         game.world.check_law();
         game.check_offsets();
     }
-    // Peace: whoever waits hears something, in the end that he is unknown.
+    // Stop the faults: every pending request must complete, if only with UNKNOWN_MEMBER_ID.
     game.world.broken = false;
     for (_, outcome) in game.world.pass(700_000) {
         game.take(outcome);
@@ -232,7 +232,7 @@ fn play(seed: u64) {
 }
 
 #[test]
-fn random_groups_come_to_rest() {
+fn random_groups_converge() {
     let seeds = headwater_testkit::seed_count(60);
     for seed in 1..=seeds {
         play(seed);

@@ -1,12 +1,13 @@
-//! What scripts say of groups of the consumer protocol.
+//! Script commands for groups of the consumer protocol.
 //!
-//! `topic t 3` makes a topic with three partitions, or grows it; `drop t` deletes it. `A joins g t,u` — client A joins group
-//! g and wants topics t and u; further words: `regex=`, `instance=`, `rebalance=`, `assignor=`, `as=B` with B's member
-//! id. `A beats` goes on in the epoch that it was told and says nothing else; further words: `epoch=`, `topics=`,
-//! `regex=`, and `owns=t:0,1;u:0` (`owns=-` for nothing, `owns=told` for what it was told last). `A leaves`, `A goes away`.
-//! `set max=2`, `set interval=0`, `set policy=upgrade`: the node's configuration; `gset g key=value`: a group's.
-//! `simple g t-0 5`: somebody commits who is no member.
-//! `cdescribe g`, `list`, `resolve` (what was left to run beside the coordinator).
+//! - `topic t 3` creates or grows a topic to three partitions; `drop t` deletes it.
+//! - `A joins g t,u`: client A joins group g and subscribes to t and u. Options: `regex=`, `instance=`, `rebalance=`, `assignor=`, and
+//!   `as=B` to use B's member id.
+//! - `A beats`: a minimal heartbeat with the last received epoch. Options: `epoch=`, `topics=`, `regex=` and `owns=t:0,1;u:0` (`owns=-`
+//!   for nothing, `owns=told` for the last received assignment). Also `A leaves` and `A goes away` (temporarily).
+//! - `set max=2`, `set interval=0`, `set policy=upgrade`: node settings; `gset g key=value`: a group setting.
+//! - `simple g t-0 5`: a commit by a non-member.
+//! - `cdescribe g`, `list`, and `resolve`, which runs the pending regex jobs.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -35,14 +36,14 @@ use crate::asked::{Answer, Input};
 use crate::scripts::{Player, Words, error, topic_partition};
 use crate::world::World;
 
-/// What a client of the consumer protocol was told last.
+/// The epoch and assignment that a client last received.
 #[derive(Default)]
 pub struct Reached {
     pub epoch: i32,
     pub assigned: Vec<(Uuid, Vec<i32>)>,
 }
 
-/// A topic's id says its name.
+/// A topic id that encodes the topic's name.
 pub fn topic_id(name: &str) -> Uuid {
     Uuid(name.bytes().fold(0, |id, byte| id << 8 | u128::from(byte)))
 }
@@ -94,7 +95,7 @@ impl World {
     }
 }
 
-/// Whether this line speaks of the consumer protocol.
+/// Whether this line is a command for the consumer protocol.
 pub fn is_consumers(words: &[&str]) -> bool {
     matches!(words, ["topic" | "drop" | "cdescribe" | "list" | "resolve" | "set" | "gset" | "simple", ..])
         || matches!(words, [_, "joins" | "beats" | "leaves" | "goes", ..])
@@ -241,7 +242,7 @@ impl Player {
         Input::ConsumerHeartbeat(request, caller)
     }
 
-    /// Keeps what a heartbeat's answer tells.
+    /// Updates the client's state from a heartbeat response.
     pub fn remember(&mut self, client: &str, answer: &Answer) {
         let Answer::ConsumerHeartbeat(answer) = answer else { return };
         if answer.error_code != 0 {

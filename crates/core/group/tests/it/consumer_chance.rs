@@ -1,9 +1,9 @@
-//! Random groups of the consumer protocol: members of both protocols come, go, are slow, lose answers and are put out,
-//! while topics come, grow and go and the node restarts.
+//! Random groups of the consumer protocol: members of both protocols join, leave, stall, lose responses and are evicted, while topics
+//! are created, grown and deleted and the node restarts.
 //!
-//! After each step: the law; nobody has a partition that another has, neither as the coordinator sees it nor as the
-//! clients do; epochs do not go back. Left alone, everybody gets what it shall have, and every partition that somebody
-//! wants has one owner. In silence all end.
+//! Invariants: replay reproduces the state; no partition has two owners, in the coordinator's view or the clients'; epochs never
+//! decrease. Once faults stop, every member reaches its target and every subscribed partition has one owner. Without heartbeats, all
+//! sessions expire.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,12 +27,12 @@ use crate::world::{Outcome, World};
 
 type Partitions = BTreeSet<(Uuid, i32)>;
 
-/// Errors after which a client has nothing any more and joins again.
+/// Errors after which a client drops its partitions and rejoins.
 const LOST: [i16; 5] = [22, 25, 69, 82, 110];
 const REBALANCE_IN_PROGRESS: i16 = 27;
 const MEMBER_ID_REQUIRED: i16 = 79;
 
-/// A client of one of the protocols, with what it believes.
+/// The local state of a client of either protocol.
 #[derive(Clone, Default)]
 struct Client {
     is_classic: bool,
@@ -40,16 +40,16 @@ struct Client {
     instance: Option<String>,
     topics: Vec<String>,
     regex: Option<String>,
-    /// It wants something else since it was last heard of.
+    /// The subscription must be sent again, because it changed or a response was lost.
     wishes: bool,
     epoch: i32,
     joined: bool,
-    /// A classic client: has joined this generation and not asked for its assignment; the members, if it leads.
+    /// For a classic client: whether it still has to send SyncGroup, and the members if it is the leader.
     syncs: bool,
     leads: Vec<String>,
     waits: bool,
     owned: Partitions,
-    /// What it was told to have.
+    /// The last assignment received and not yet adopted.
     told: Option<Partitions>,
 }
 
@@ -95,13 +95,13 @@ impl Game {
 
     fn take(&mut self, outcome: Outcome) {
         for (name, answer) in outcome.answers {
-            // An answer may get lost on its way.
+            // A response may be lost.
             if !self.clients.contains_key(&name) {
                 continue;
             }
             self.client(&name).waits = false;
             if self.next(12) == 0 && self.lives > 0 {
-                // Then it goes by what it has, and says everything again: what it was told before may be true no more.
+                // The client keeps its partitions, drops the possibly stale assignment and sends a full request next.
                 let client = self.client(&name);
                 (client.told, client.wishes) = (None, true);
                 continue;
@@ -166,14 +166,14 @@ impl Game {
                 }
             }
             code if LOST.contains(&code) => client.forget(),
-            // The instance is another's, or there is no room: it tries again.
+            // The instance id is in use or the group is full, so the client retries.
             _ => client.joined = false,
         }
     }
 
     fn consumer(&mut self, name: &str) -> Input {
         let says_all = self.next(3) > 0;
-        // What it is about to take it takes now: it must not say that it has not, and take it afterwards.
+        // Adopt new partitions now: a client must not report them as unowned and adopt them afterwards.
         if self.clients[name].told.as_ref().is_some_and(|told| self.clients[name].owned.is_subset(told)) {
             self.adopt(name);
         }
@@ -209,7 +209,7 @@ impl Game {
         let client = self.client(name).clone();
         let (group_id, group_instance_id) = ("g".to_owned(), client.instance.clone());
         if !client.joined {
-            // It has given up everything before.
+            // A classic client revokes all partitions before it joins.
             self.client(name).owned.clear();
             let mut metadata = vec![0, 0];
             metadata.extend((client.topics.len() as i32).to_be_bytes());
@@ -253,7 +253,7 @@ impl Game {
         })
     }
 
-    /// What a classic leader gives to one of its members: its share of topic `a`.
+    /// The assignment that a classic leader gives a member: its share of topic `a`.
     fn share(&self, at: usize, of: usize) -> Vec<u8> {
         let count = self.world.image.topics.by_name("a").map_or(0, |topic| topic.partition_count());
         let mine: Vec<i32> = (0..count).filter(|index| index % of == at).map(|index| index as i32).collect();
@@ -311,7 +311,7 @@ impl Game {
         self.ask(name, Input::ConsumerHeartbeat(request, Caller::default()));
     }
 
-    /// A consumer takes over what it was told, in two moments: first it gives up, then it begins with what is new.
+    /// Adopts a received assignment in two steps: first the revocations, then the new partitions.
     fn adopt(&mut self, name: &str) {
         let client = self.client(name);
         let Some(told) = client.told.clone() else { return };
@@ -356,7 +356,7 @@ impl Game {
     fn check(&mut self) {
         let group = self.described();
         if group.error_code != 0 {
-            // It is a classic one, or none: what clients of before believe is for them to find out.
+            // The group is classic or deleted, so its epochs start over.
             (self.epoch, self.member_epochs) = (0, BTreeMap::new());
             return;
         }
@@ -379,7 +379,7 @@ impl Game {
             epochs.insert(member.member_id.clone(), member.member_epoch.max(0));
         }
         self.member_epochs = epochs;
-        // What clients believe to have they have, as long as they are members at all.
+        // The coordinator must agree with each current member about the partitions that the member owns.
         for client in self.clients.values().filter(|client| client.joined && !client.is_classic) {
             if group.members.iter().any(|member| member.member_id == client.member) {
                 let existing =
@@ -425,13 +425,13 @@ impl Game {
             self.pass(ms);
         }
         self.check();
-        // It reads the whole log each time.
+        // Check replay only occasionally, because it reads the whole log.
         if self.next(25) == 0 {
             self.world.check_law();
         }
     }
 
-    /// Peace: everybody is heard of every second, no answer is lost, nothing changes.
+    /// Runs without faults or changes, with a heartbeat from every client each second.
     fn come_to_rest(&mut self) {
         self.world.broken = false;
         self.lives = 0;
@@ -506,7 +506,7 @@ fn play(seed: u64) {
 }
 
 #[test]
-fn random_consumer_groups_come_to_rest() {
+fn random_consumer_groups_converge() {
     let seeds = headwater_testkit::seed_count(20);
     for seed in 1..=seeds {
         let played = std::panic::catch_unwind(|| play(seed));

@@ -1,4 +1,4 @@
-//! Regular expressions: what RE2/J takes, refuses and matches (`conformance/scenarios/groups/Expressions.java`).
+//! Compares regular expressions with what RE2/J accepts, rejects and matches (`conformance/scenarios/groups/Expressions.java`).
 
 use std::process::Command;
 
@@ -8,10 +8,10 @@ use crate::assignors::{Rng, jars};
 
 const NAMES: [&str; 9] = ["foo", "foo-1", "bar.baz", "a", "aaa", "FOO", "x_y", "", "a{"];
 
-/// Expressions, and what the reference says of them: matches by name, or what is wrong.
+/// Expressions with RE2/J's results: the matching names, or the error.
 const KNOWN: &str = include_str!("../../testdata/expressions.txt");
 
-/// Of this the random ones are made.
+/// The fragments from which random expressions are built.
 const PARTS: [&str; 66] = [
     "a",
     "foo",
@@ -92,7 +92,7 @@ fn ours(text: &str) -> String {
 }
 
 #[test]
-fn expressions_are_taken_refused_and_matched_as_known() {
+fn expressions_give_the_recorded_matches_and_errors() {
     let mut count = 0;
     for line in KNOWN.lines() {
         let (text, expected) = line.split_once("  =>  ").expect("an arrow");
@@ -141,7 +141,7 @@ fn reference_takes_the_same_expressions() {
     assert_eq!(theirs.lines().count(), texts.len());
     for (text, theirs) in texts.iter().zip(theirs.lines()) {
         let ours = ours(text);
-        // A repetition right behind flags repeats what stands before them there, and is an error here.
+        // In RE2/J a repetition directly after flags applies to the item before them. Here it is an error.
         if ours != theirs && !text.contains("(?i)") {
             different.push(format!("{text}  ours {ours}  theirs {theirs}"));
         }

@@ -1,5 +1,4 @@
-//! The group coordinator driven by scripts and by chance. `UPDATE=1 cargo test -p headwater-group` rewrites the scripts'
-//! answers.
+//! Scripted and randomized tests of the group coordinator. `UPDATE=1 cargo test -p headwater-group` rewrites the expected output.
 #![allow(clippy::unwrap_used)]
 
 mod asked;

@@ -1,4 +1,4 @@
-//! Scripts: commands, and below each what it led to.
+//! Scripts: each command is followed by its expected output.
 //!
 //! `A join g range:x` — client A joins group g; further words: `as=B` with B's member id, `instance=`, `session=`,
 //! `rebalance=`, `v=`. `A sync 1 A=x B=y` (`A=t:0,1` for partitions), `A heartbeat 1`, `A leave`, `A commit 1 t-0=5`,
@@ -8,8 +8,8 @@
 //! `read g t-0` (a fetch that names topics by their ids),
 //! `clock -600000` (the wall clock is set back by ten minutes), `disk broken`, `disk whole`, `restart`.
 //!
-//! Offsets of transactions are in logs that Apache Kafka wrote: `producer 7 sends g t-0=9`, `producer 7 commits`, `producer 7
-//! aborts`; `peek g t-0` is a fetch that takes what is not stable, too.
+//! Transactional offsets can be written directly to the log, as Apache Kafka would: `producer 7 sends g t-0=9`, `producer 7 commits`,
+//! `producer 7 aborts`. `peek g t-0` is a fetch that does not require stable offsets.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -48,7 +48,7 @@ pub struct Player {
     pub members: BTreeMap<String, String>,
     pub groups: BTreeMap<String, String>,
     pub instances: BTreeMap<String, String>,
-    /// Epoch and partitions of members of consumer groups, as they were told.
+    /// The epoch and assignment that each consumer group member last received.
     pub reached: BTreeMap<String, Reached>,
 }
 
@@ -78,7 +78,7 @@ fn subscription(topic: &str) -> Vec<u8> {
     bytes
 }
 
-/// `t:0,1` is an assignment of the consumer protocol; anything else stands for itself.
+/// `t:0,1` is encoded as a consumer assignment; any other text is used as raw bytes.
 fn assignment(text: &str) -> Vec<u8> {
     let Some((topic, partitions)) = text.split_once(':') else { return text.as_bytes().to_vec() };
     let partitions: Vec<i32> =
@@ -113,7 +113,7 @@ fn fetch_request(group: &str, places: &[&str], id_of: impl Fn(&str) -> Uuid) -> 
     }
 }
 
-/// What a producer writes into the log in its transaction.
+/// The log entry for a producer's transactional command.
 fn transactional(producer: ProducerId, words: &[&str]) -> Logged {
     match words {
         ["commits"] => Logged::End(producer, true),
@@ -275,7 +275,7 @@ impl Player {
                 world.wall_ahead_ms += ms.parse::<i64>().expect("milliseconds");
                 String::new()
             }
-            // Time passes and nobody looks at the deadlines: what is due is done late.
+            // Advance the clock without running timers, so that they fire late.
             ["late", ms] => {
                 world.now_ms += ms.parse::<i64>().expect("milliseconds");
                 String::new()
@@ -311,7 +311,7 @@ impl Player {
                 if outcome.refused {
                     return format!("{client} nothing was written, nothing has changed\n");
                 }
-                // Where nobody waits for more members, the first rebalance ends at once.
+                // Without an initial rebalance delay, the first rebalance completes immediately.
                 let at_once = world.pass(0);
                 at_once.iter().fold(self.show(&outcome), |text, (_, outcome)| text + &self.show(outcome))
             }
@@ -354,7 +354,7 @@ impl Player {
         }
     }
 
-    /// Ids by the names that the script gave.
+    /// Replaces member ids with the script's client names.
     fn named(&self, text: &str) -> String {
         let mut text = text.to_owned();
         for (client, id) in &self.members {
@@ -529,7 +529,7 @@ fn offsets() {
 }
 
 #[test]
-fn a_new_topic_begins_without_the_offsets_of_its_namesake() {
+fn a_recreated_topic_starts_without_offsets() {
     check("namesakes");
 }
 

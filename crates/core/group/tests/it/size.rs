@@ -1,5 +1,5 @@
-//! Case T9 at its size: a hundred thousand groups, ten thousand members of one group. No decision takes long: the shard
-//! that makes it answers others too.
+//! Case T9 at full scale: 100,000 groups, and 10,000 members in one group. No decision may take long, because it blocks other requests
+//! to the shard.
 
 use std::time::{Duration, Instant};
 
@@ -21,7 +21,7 @@ const MEMBERS: usize = 10_000;
 /// busy machine gives the test a part of its time only.
 const LONG: Duration = Duration::from_secs(30);
 
-/// A world, and the longest time that one question took.
+/// A test coordinator, and the duration of its slowest operation.
 struct Watched {
     world: World,
     longest: Duration,
@@ -41,7 +41,7 @@ impl Watched {
         outcome
     }
 
-    /// A heartbeat of a member of the consumer protocol; error, epoch and how many partitions it is told.
+    /// Sends a ConsumerGroupHeartbeat. Returns the error, the epoch and the number of assigned partitions.
     fn beat(&mut self, member: &str, epoch: i32) -> (i16, i32, usize) {
         let request = ConsumerGroupHeartbeatRequest {
             group_id: "large".to_owned(),
@@ -86,7 +86,7 @@ fn t9_a_hundred_thousand_groups() {
     assert!(watched.longest < LONG, "{:?} for a commit", watched.longest);
     let groups: usize = watched.world.shard.group_counts().values().sum();
     assert_eq!(groups, GROUPS);
-    // All of them are too old at once: a look takes away as much as one batch may hold, and then more.
+    // All offsets expire at once, and each pass removes one batch of them.
     watched.world.now_ms += 8 * 24 * 3_600 * 1_000;
     let mut looks = 0;
     while watched.world.shard.offset_count() > 0 {
@@ -102,7 +102,7 @@ fn t9_a_hundred_thousand_groups() {
 fn t9_ten_thousand_members_of_a_consumer_group() {
     let mut watched = Watched::new();
     watched.world.config.consumer.max_size = MEMBERS;
-    // Most of them are surplus: what is hashed at each join is the topics.
+    // Far fewer partitions than members, because each join hashes the topic metadata.
     watched.world.set_topic("t", 100);
     for number in 0..MEMBERS {
         let (error, ..) = watched.beat(&format!("member-{number:05}"), 0);
@@ -137,7 +137,7 @@ fn t9_ten_thousand_members_of_a_classic_group() {
         matches!(&refused[0].1, Answer::Join(answer) if answer.error_code == ErrorCode::GroupMaxSizeReached.code()),
         "{refused:?}"
     );
-    // Members came all the time: the delay is extended until the rebalance timeout is used up.
+    // Members kept joining, so the initial delay is extended up to the rebalance timeout.
     let begun = Instant::now();
     let answered: usize = watched.world.pass(60_000).iter().map(|(_, outcome)| outcome.answers.len()).sum();
     assert_eq!(answered, MEMBERS, "all are in the first generation");

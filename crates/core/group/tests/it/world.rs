@@ -10,7 +10,7 @@ use headwater_metadata::Image;
 
 use crate::asked::Answer;
 
-/// What stands in the log.
+/// A log entry.
 #[expect(clippy::large_enum_variant, reason = "nearly every entry is the large one")]
 pub enum Logged {
     /// A record, and the producer in whose transaction it is.
@@ -25,16 +25,16 @@ pub struct World {
     pub shard: Shard,
     pub log: Vec<Logged>,
     pub now_ms: i64,
-    /// How far the wall clock is ahead of the other.
+    /// The offset of the wall clock from the monotonic clock.
     pub wall_ahead_ms: i64,
     pub config: GroupConfig,
     pub image: Image,
     pub jobs: Vec<RegexJob>,
-    /// How many topics were deleted: a namesake gets another id.
+    /// The number of deleted topics, used to give a recreated topic a new id.
     pub dropped: u128,
-    /// Clients that wait, by ticket, and what their answers are called.
+    /// Pending requests by ticket: the client's name, and the converter for its response.
     asked: BTreeMap<u64, (String, ToAnswer)>,
-    /// Too large to be compared before and after each decision.
+    /// Skips comparing the state before and after each decision, which is slow for large states.
     pub large: bool,
     /// The next appends fail.
     pub broken: bool,
@@ -42,10 +42,10 @@ pub struct World {
     random: u128,
 }
 
-/// The wall clock when the world begins.
+/// The wall-clock time at the start of a test.
 const WALL_BASE_MS: i64 = 1_000_000;
 
-/// What one decision gave.
+/// The output of one decision.
 #[derive(Default)]
 pub struct Outcome {
     pub answers: Vec<(String, Answer)>,
@@ -82,7 +82,7 @@ impl World {
         Context { now_ms: self.now_ms, wall_ms, random, config: &self.config, image: &self.image }
     }
 
-    /// Decides on an operation of `client`, appends, applies.
+    /// Runs an operation for `client`, then appends and applies its records.
     pub fn operate<O: Operation<Shard>>(
         &mut self,
         client: &str,
@@ -100,7 +100,7 @@ impl World {
         outcome
     }
 
-    /// Decides, appends, applies.
+    /// Makes a decision, then appends and applies its records.
     pub fn decide(&mut self, decide: impl FnOnce(&Shard, &Context<'_>) -> Decision) -> Outcome {
         self.random += 1;
         let look = |shard: &Shard| if self.large { String::new() } else { format!("{shard:?}") };
@@ -144,13 +144,13 @@ impl World {
         self.shard = shard;
     }
 
-    /// Something comes into the log, by a decision or from elsewhere.
+    /// Appends an entry to the log and applies it.
     pub fn write(&mut self, logged: Logged) {
         replay(&mut self.shard, self.log.len(), &logged);
         self.log.push(logged);
     }
 
-    /// The node starts again: what is not in the log is gone.
+    /// Simulates a restart, which loses all state that is not in the log.
     pub fn restart(&mut self) {
         let mut shard = self.reloaded();
         shard.loaded(&self.context(0));
@@ -159,7 +159,7 @@ impl World {
         self.jobs.clear();
     }
 
-    /// Runs what was left to run beside the coordinator.
+    /// Runs the pending regex jobs.
     pub fn run_jobs(&mut self) -> Vec<Outcome> {
         let mut outcomes = Vec::new();
         for job in std::mem::take(&mut self.jobs) {
@@ -170,7 +170,7 @@ impl World {
         outcomes
     }
 
-    /// Moves the clock; gives what the deadlines on the way led to, with their times.
+    /// Advances the clock, and returns the time and outcome of each timer that fires.
     pub fn pass(&mut self, ms: i64) -> Vec<(i64, Outcome)> {
         let until = self.now_ms + ms;
         let mut outcomes = Vec::new();
@@ -186,12 +186,12 @@ impl World {
         outcomes
     }
 
-    /// The law: replaying the log gives the same.
+    /// Checks that replaying the log reproduces the state.
     pub fn check_law(&self) {
         assert_eq!(self.reloaded().replicated(), self.shard.replicated(), "the log alone tells the same");
     }
 
-    /// A shard that has only the log.
+    /// A shard loaded from the log.
     pub fn reloaded(&self) -> Shard {
         let mut shard = Shard::default();
         self.log.iter().enumerate().for_each(|(offset, logged)| replay(&mut shard, offset, logged));

@@ -23,7 +23,7 @@ use crate::world::World;
 
 const GROUP: &str = "app";
 
-/// What a member has learned from its responses.
+/// A member's state according to the responses that it received.
 #[derive(Clone, Default)]
 struct Client {
     epoch: i32,
