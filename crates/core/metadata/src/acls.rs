@@ -1,4 +1,4 @@
-//! ACLs, by their ids and by the resources that they are about.
+//! ACLs, indexed by id and by resource pattern.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::records::{AccessControlEntryRecord, MetadataRecord, RemoveAccessContr
 
 /// The ACLs of one resource pattern, by id.
 type OfPattern = Arc<Vec<(Uuid, Arc<AclBinding>)>>;
-/// Those of one type of resource and one type of pattern, by the pattern's name.
+/// The ACLs of one resource type and pattern type, by pattern name.
 type ByName = OrdMap<String, OfPattern>;
 
 /// All ACLs.
@@ -32,7 +32,6 @@ impl AclsImage {
         self.by_id.iter().map(|(id, acl)| (*id, &**acl))
     }
 
-    /// True without ACLs: nobody restricted anything.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()
@@ -50,7 +49,7 @@ impl AclsImage {
         self.by_id.contains_key(&id)
     }
 
-    /// Whether there is an ACL that says the same.
+    /// Whether an identical ACL exists.
     #[must_use]
     pub fn contains(&self, acl: &AclBinding) -> bool {
         let ResourcePattern { resource_type, name, pattern_type } = &acl.pattern;
@@ -68,14 +67,14 @@ impl AclsImage {
         acls(by_name.and_then(|by_name| by_name.get(name)))
     }
 
-    /// The prefixed ACLs with whose pattern a name begins, the longest patterns first.
+    /// The prefixed ACLs that match a name, longest prefix first.
     pub fn prefixes_of<'a: 'n, 'n>(
         &'a self,
         resource_type: AclResourceType,
         name: &'n str,
     ) -> impl Iterator<Item = &'a AclBinding> {
         let by_name = self.by_pattern.get(&(resource_type, PatternType::Prefixed));
-        // The patterns up to here are still to be looked at.
+        // The upper bound of the patterns that remain to be searched.
         let mut bound = Some(Bound::Included(name));
         let next = move || {
             loop {
@@ -85,7 +84,7 @@ impl AclsImage {
                     bound = Some(Bound::Excluded(pattern));
                     return Some(found);
                 }
-                // A shorter pattern with which the name begins is one with which this pattern begins too.
+                // Any remaining match is also a prefix of this pattern, so skip to the common prefix.
                 bound = common_start(name, pattern).map(Bound::Included);
             }
         };
@@ -122,7 +121,7 @@ impl AclsImage {
         Ok(())
     }
 
-    /// Gives whether there was an ACL with this id.
+    /// Removes an ACL, and returns whether it existed.
     fn forget(&mut self, id: Uuid) -> bool {
         let Some(acl) = self.by_id.remove(&id) else { return false };
         let place = place(&acl);
@@ -156,7 +155,7 @@ fn place(acl: &AclBinding) -> (AclResourceType, PatternType) {
     (acl.pattern.resource_type, acl.pattern.pattern_type)
 }
 
-/// What two texts have in common at their beginning, if that is anything.
+/// The common prefix of two strings; `None` if it is empty.
 fn common_start<'a>(name: &'a str, other: &str) -> Option<&'a str> {
     let same = name.chars().zip(other.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum();
     name.get(..same).filter(|common| !common.is_empty())

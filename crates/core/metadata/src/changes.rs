@@ -1,4 +1,4 @@
-//! What differs between two images, for whoever keeps state derived from them.
+//! The differences between two images, for components that maintain derived state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::topics::TopicImage;
 /// The changes that one delta made. A thing that was created and deleted within the delta is not listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// Some finalized feature level.
+    /// A finalized feature level changed.
     pub features: bool,
     /// Brokers that were registered, changed or unregistered.
     pub brokers: BTreeSet<NodeId>,
@@ -24,13 +24,13 @@ pub struct Changes {
     pub controllers: BTreeSet<NodeId>,
     /// Topics that are new, with their names.
     pub created_topics: BTreeMap<Uuid, Arc<str>>,
-    /// Topics that are gone, as they last were.
+    /// Deleted topics, in their last state.
     pub deleted_topics: BTreeMap<Uuid, Arc<TopicImage>>,
     /// Partitions that are new or changed, by topic; not those of deleted topics.
     pub partitions: BTreeMap<Uuid, BTreeSet<PartitionIndex>>,
     /// Resources whose configuration changed.
     pub configs: BTreeSet<ConfigResource>,
-    /// The next block of producer ids.
+    /// The next producer id changed.
     pub producer_ids: bool,
     /// Entities whose client quotas changed.
     pub quotas: BTreeSet<QuotaEntity>,
@@ -74,12 +74,12 @@ impl Changes {
         }
     }
 
-    /// What a broker has to do: `base` is the image before, `next` the one after these changes.
+    /// The changes to one broker's replicas. `base` is the image before these changes, and `next` the one after.
     #[must_use]
     pub fn local(&self, broker: NodeId, base: &Image, next: &Image) -> LocalChanges {
         let mut local = LocalChanges::default();
         for topic in self.deleted_topics.values() {
-            // The topic as the base knew it: it may have changed in this delta before it was deleted.
+            // Use the base image's topic: the delta may have changed it before deleting it.
             let Some(topic) = base.topics.by_id(topic.id) else { continue };
             for (index, partition) in topic.partitions() {
                 if partition.replicas.contains(&broker) {
@@ -108,9 +108,9 @@ pub struct LocalPartition {
     pub topic: Arc<str>,
     /// Index of the partition.
     pub index: PartitionIndex,
-    /// As it is now; of a removed one, as it was.
+    /// The current state, or the last state of a removed replica's partition.
     pub partition: Arc<Partition>,
-    /// As it was before; `None` when it is new to the cluster.
+    /// The previous state; `None` if the partition is new to the cluster.
     pub before: Option<Arc<Partition>>,
 }
 
@@ -140,13 +140,13 @@ impl LocalPartition {
 /// The part of [`Changes`] that concerns one broker's replicas (`LocalReplicaChanges`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LocalChanges {
-    /// Replicas it has no more: the topic was deleted or the replica reassigned.
+    /// Replicas that the broker no longer has, because the topic was deleted or the replica reassigned.
     pub removed: Vec<LocalPartition>,
-    /// Partitions that it leads and that changed.
+    /// Changed partitions that the broker leads.
     pub leaders: Vec<LocalPartition>,
-    /// Partitions that it follows (or that have no leader) and that changed.
+    /// Changed partitions that the broker follows, including those without a leader.
     pub followers: Vec<LocalPartition>,
-    /// Replicas whose assigned log directory is new or another, with that directory.
+    /// Replicas with a new or changed log directory, and that directory.
     pub directories: Vec<(Uuid, PartitionIndex, Uuid)>,
 }
 

@@ -15,7 +15,7 @@ use crate::records::{
     UnregisterBrokerRecord,
 };
 
-/// Where a listener is reached.
+/// The address of a listener.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Endpoint {
     /// Host name or address.
@@ -26,12 +26,10 @@ pub struct Endpoint {
     pub security_protocol: i16,
 }
 
-/// The levels of a feature that a node supports, both included.
+/// The inclusive range of a feature's levels that a node supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VersionRange {
-    /// The lowest.
     pub min: i16,
-    /// The highest.
     pub max: i16,
 }
 
@@ -43,7 +41,7 @@ impl VersionRange {
     }
 }
 
-/// Listeners and features of a broker's or a controller's record: each has types of its own for them, with the same fields.
+/// Reads listeners and features from a broker or controller record. The two have distinct types with the same fields.
 macro_rules! registered {
     ($record:ident) => {{
         let listeners = $record.end_points.iter().map(|it| {
@@ -57,7 +55,7 @@ macro_rules! registered {
     }};
 }
 
-/// The way back: listeners and features in the types of a record.
+/// The inverse of `registered!`: converts listeners and features to a record's types.
 macro_rules! recorded {
     ($registration:ident, $endpoint:ident, $feature:ident) => {{
         let end_points = $registration.listeners.iter().map(|(name, endpoint)| $endpoint {
@@ -80,9 +78,9 @@ macro_rules! recorded {
 pub struct BrokerRegistration {
     /// Its `node.id`.
     pub id: NodeId,
-    /// Grows with every new incarnation: the offset of the registration.
+    /// The broker epoch: the offset of the registration, which grows with every incarnation.
     pub epoch: i64,
-    /// Chosen anew by every process.
+    /// A random id, generated at each start of the process.
     pub incarnation_id: Uuid,
     /// Listeners by name. Order is that of the names, not of the registration.
     pub listeners: BTreeMap<String, Endpoint>,
@@ -90,15 +88,15 @@ pub struct BrokerRegistration {
     pub features: BTreeMap<String, VersionRange>,
     /// `broker.rack`.
     pub rack: Option<String>,
-    /// A fenced broker leads nothing and is in no ISR.
+    /// A fenced broker cannot lead or join an ISR.
     pub fenced: bool,
-    /// It is giving its leaderships away before it stops.
+    /// The broker is moving its leaderships before it stops.
     pub in_controlled_shutdown: bool,
     /// A broker of a cluster that was moving away from ZooKeeper.
     pub is_migrating_zk_broker: bool,
     /// Ids of its online log directories, sorted.
     pub directories: Vec<Uuid>,
-    /// Ids of its log directories that take no new replicas; `None` when it never said.
+    /// The ids of log directories that take no new replicas; `None` if the broker never reported them.
     pub cordoned_directories: Option<Vec<Uuid>>,
 }
 
@@ -139,7 +137,7 @@ impl BrokerRegistration {
         }
     }
 
-    /// True when it may lead and be in an ISR.
+    /// Whether the broker may lead and be in an ISR.
     #[must_use]
     pub const fn is_active(&self) -> bool {
         !self.fenced && !self.in_controlled_shutdown
@@ -168,9 +166,9 @@ impl BrokerRegistration {
 pub struct ControllerRegistration {
     /// Its `node.id`.
     pub id: NodeId,
-    /// Chosen anew by every process.
+    /// A random id, generated at each start of the process.
     pub incarnation_id: Uuid,
-    /// It could take part in a migration from ZooKeeper.
+    /// The controller is ready for a migration from ZooKeeper.
     pub zk_migration_ready: bool,
     /// Listeners by name.
     pub listeners: BTreeMap<String, Endpoint>,
@@ -209,7 +207,7 @@ pub struct ClusterImage {
     controllers: OrdMap<NodeId, Arc<ControllerRegistration>>,
 }
 
-/// What a record changes in a registration.
+/// The fields of a registration that a record changes.
 #[derive(Default)]
 struct RegistrationChange<'a> {
     fenced: Option<bool>,
@@ -270,7 +268,7 @@ impl ClusterImage {
         self.controllers.insert(controller.id, Arc::new(controller));
     }
 
-    /// The registration that a record means, after its epoch was compared.
+    /// Looks up the registration that a record refers to, and validates the broker epoch.
     fn broker_mut(
         &mut self,
         record: &'static str,
@@ -374,7 +372,7 @@ impl ClusterImage {
         out.extend(self.controllers.values().map(|controller| controller.to_record().into()));
     }
 
-    /// What turns `base` into `self`.
+    /// Adds the differences from `base` to `changes`.
     pub(crate) fn compare(&self, base: &ClusterImage, changes: &mut Changes) {
         changes.brokers.extend(changed_keys(&base.brokers, &self.brokers));
         changes.controllers.extend(changed_keys(&base.controllers, &self.controllers));

@@ -1,4 +1,4 @@
-//! Dynamic configuration: what was set on topics, brokers, the cluster, groups and client metrics.
+//! The dynamic configuration of topics, brokers, the cluster, groups and client metrics.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use imbl::OrdMap;
 use crate::changes::Changes;
 use crate::records::{ConfigRecord, MetadataRecord};
 
-/// What a configuration belongs to (`ConfigResource.Type`).
+/// The type of a configurable resource (`ConfigResource.Type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ResourceType(pub i8);
 
@@ -28,7 +28,6 @@ impl ResourceType {
 /// A resource that can have configuration.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConfigResource {
-    /// Its type.
     pub kind: ResourceType,
     /// Its name; empty for the cluster-wide defaults of brokers.
     pub name: Arc<str>,
@@ -54,23 +53,23 @@ impl ConfigResource {
     }
 }
 
-/// Keys and values of one resource.
+/// The settings of one resource.
 pub type Configs = BTreeMap<String, String>;
 
-/// All dynamic configuration. A resource without keys is not listed.
+/// All dynamic configuration. A resource without settings is not listed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfigsImage {
     resources: OrdMap<ConfigResource, Arc<Configs>>,
 }
 
 impl ConfigsImage {
-    /// What is set on a resource.
+    /// The dynamic settings of a resource.
     #[must_use]
     pub fn of(&self, resource: &ConfigResource) -> Option<&Arc<Configs>> {
         self.resources.get(resource)
     }
 
-    /// The value of a key on a resource.
+    /// The value of a resource's dynamic setting.
     #[must_use]
     pub fn value(&self, resource: &ConfigResource, key: &str) -> Option<&str> {
         self.resources.get(resource)?.get(key).map(String::as_str)
@@ -133,7 +132,7 @@ impl ConfigsImage {
         }
     }
 
-    /// What turns `base` into `self`.
+    /// Adds the differences from `base` to `changes`.
     pub(crate) fn compare(&self, base: &ConfigsImage, changes: &mut Changes) {
         changes.configs.extend(crate::changes::changed_keys(&base.resources, &self.resources).cloned());
     }

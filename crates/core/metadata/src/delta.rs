@@ -1,11 +1,11 @@
-//! From one image to the next.
+//! Builds the next metadata image from the previous one.
 
 use crate::changes::Changes;
 use crate::error::ReplayError;
 use crate::image::{Image, Provenance};
 use crate::records::MetadataRecord;
 
-/// An image in the making. Records go in one after the other; [`Delta::apply`] gives the image and what changed.
+/// An image under construction. Records are replayed in order; [`Delta::apply`] returns the image and its changes.
 #[derive(Clone, Debug)]
 pub struct Delta {
     base: Image,
@@ -41,7 +41,7 @@ impl Delta {
         &self.base
     }
 
-    /// The image as the records so far made it, except for its provenance.
+    /// The image after the records replayed so far. Its provenance is not updated yet.
     #[must_use]
     pub fn next(&self) -> &Image {
         &self.next

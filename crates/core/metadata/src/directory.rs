@@ -1,8 +1,8 @@
-//! Ids of log directories, some of which are reserved for meanings (`org.apache.kafka.common.DirectoryId`, KIP-858).
+//! Log directory ids, including the reserved ones (`org.apache.kafka.common.DirectoryId`, KIP-858).
 
 use headwater_base::Uuid;
 
-/// The partition comes from a time without directory ids.
+/// The replica predates directory ids.
 pub const MIGRATING: Uuid = Uuid(0);
 /// The controller leaves the choice to the broker, which reports it.
 pub const UNASSIGNED: Uuid = Uuid(1);

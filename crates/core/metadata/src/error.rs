@@ -4,8 +4,8 @@ use std::fmt;
 
 use headwater_base::{NodeId, Uuid};
 
-/// A record that contradicts the image, or that this version does not know. Nobody may go on after one: the log is
-/// damaged, or written by something newer.
+/// A record that contradicts the image or is unknown to this version. Replay must stop: the log is corrupt, or was written by a newer
+/// version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReplayError {
     /// `metadata.version` was set to a level whose records are not known here.
@@ -40,7 +40,7 @@ pub enum ReplayError {
         /// The index.
         partition: i32,
     },
-    /// A field has a value that has no meaning.
+    /// A field has an invalid value.
     Field {
         /// Type of the record.
         record: &'static str,
@@ -69,11 +69,11 @@ pub enum ReplayError {
     },
     /// An access control entry is removed that does not exist.
     NoSuchAcl(Uuid),
-    /// A record belongs to the handling of transactions and cannot be replayed here.
+    /// A metadata transaction record in a place where it is not allowed.
     Transaction {
         /// Type of the record.
         record: &'static str,
-        /// What is wrong with it.
+        /// The reason.
         why: &'static str,
     },
 }

@@ -7,8 +7,7 @@ use crate::error::ReplayError;
 use crate::records::{FeatureLevelRecord, MetadataRecord};
 use crate::version::MetadataVersion;
 
-/// What the cluster has agreed on. The level of `kraft.version` is not here: it lives in the control records of the
-/// quorum.
+/// The finalized feature levels, except `kraft.version`, which is in the quorum's control records.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeaturesImage {
     metadata_version: Option<MetadataVersion>,
@@ -53,7 +52,7 @@ impl FeaturesImage {
                     .ok_or(ReplayError::MetadataVersion(record.feature_level))?;
                 self.metadata_version = Some(version);
             }
-            // Kafka wrote such records before the level moved into the quorum; they say nothing here.
+            // Kafka wrote such records before the level moved to control records. They are ignored.
             "kraft.version" => return Ok(()),
             name if record.feature_level == 0 => {
                 self.levels.remove(name);
@@ -67,7 +66,7 @@ impl FeaturesImage {
     }
 
     pub(crate) fn records(&self, out: &mut Vec<MetadataRecord>) {
-        // The level of the records must come before them.
+        // `metadata.version` comes first, because it determines how the other records are read.
         let version = self.metadata_version.map(|version| (MetadataVersion::FEATURE, version.0));
         let others = self.levels.iter().map(|(name, level)| (name.as_str(), *level));
         for (name, feature_level) in version.into_iter().chain(others) {

@@ -1,4 +1,4 @@
-//! The image as a whole.
+//! The complete metadata image.
 
 use headwater_base::{LeaderEpoch, Offset};
 
@@ -14,7 +14,7 @@ use crate::scram::ScramImage;
 use crate::tokens::TokensImage;
 use crate::topics::TopicsImage;
 
-/// How far in the log an image goes.
+/// The log position that an image reflects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Provenance {
     /// The last offset whose record the image holds; −1 for the empty image.
@@ -31,10 +31,10 @@ impl Default for Provenance {
     }
 }
 
-/// What the records of the log up to [`Provenance::offset`] add up to. Cloning is cheap.
+/// The cluster metadata as of [`Provenance::offset`]. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Image {
-    /// How far it goes.
+    /// The log position that the image reflects.
     pub provenance: Provenance,
     /// Finalized feature levels.
     pub features: FeaturesImage,
@@ -57,7 +57,7 @@ pub struct Image {
 }
 
 impl Image {
-    /// True when two images say the same, however far in the log they go.
+    /// Whether two images are equal apart from their provenance.
     #[must_use]
     pub fn same_content(&self, other: &Image) -> bool {
         let other = Image { provenance: self.provenance, ..other.clone() };
@@ -73,7 +73,7 @@ impl Image {
     /// Replays one record. `provenance` is not touched: the caller knows the offset.
     ///
     /// # Errors
-    /// When the record contradicts the image or is none that an image can hold; nothing has changed then.
+    /// If the record contradicts the image or is a transaction marker. The image is then unchanged.
     pub fn replay(&mut self, record: &MetadataRecord, changes: &mut Changes) -> Result<(), ReplayError> {
         use MetadataRecord as R;
         match record {
@@ -132,7 +132,7 @@ impl Image {
         out
     }
 
-    /// What turns `base` into this image.
+    /// The differences between `base` and this image.
     #[must_use]
     pub fn changes_since(&self, base: &Image) -> Changes {
         let mut changes = Changes {

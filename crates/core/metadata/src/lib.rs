@@ -1,17 +1,16 @@
-//! The metadata image: what the records of `__cluster_metadata` add up to.
+//! The metadata image: the state built from the records of `__cluster_metadata`.
 //!
-//! [`Image`] is immutable to its readers and cheap to clone (persistent maps). A [`Delta`] starts from an image,
-//! replays records and yields the next image together with [`Changes`], the list of what differs, for whoever keeps
-//! state of his own (partitions, metrics, caches). A snapshot arrives as a delta too: [`Delta::for_snapshot`] begins
-//! empty and finds the changes by comparing. [`Loader`] drives deltas over the log and knows metadata transactions.
-//! Controller and broker use the same replay.
+//! [`Image`] is immutable to its readers and cheap to clone (persistent maps). A [`Delta`] starts from an image, replays records and
+//! yields the next image together with its [`Changes`], for components that maintain derived state (partitions, metrics, caches). A
+//! snapshot is loaded as a delta too: [`Delta::for_snapshot`] starts empty and finds the changes by comparison. [`Loader`] builds
+//! deltas from the log and handles metadata transactions. Controllers and brokers use the same replay.
 //!
 //! Invariants: `replay(records(image)) == image`; replaying a log in any grouping into deltas gives the same image; an
 //! unknown record, or one that contradicts the image, is an error and never skipped.
 //!
-//! This crate does not know who decides records (the controller), how they are stored (raft, log), or what a
-//! configuration key means, or what an ACL allows (`headwater-security`). Delegation tokens, SCRAM credentials and quotas are kept as
-//! they were written, so that nothing of another node's log is lost.
+//! Out of scope: generating records (the controller), storing them (raft, log), and interpreting settings or ACLs
+//! (`headwater-security`). Delegation tokens, SCRAM credentials and quotas are kept as written, so that nothing from another node's log
+//! is lost.
 
 pub mod acls;
 pub mod changes;

@@ -2,8 +2,8 @@
 //!
 //! | state | begin | end | abort | other record |
 //! |---|---|---|---|---|
-//! | outside | what came before is published, → inside | error | error | replayed |
-//! | inside | error | → outside | what the transaction replayed is forgotten, → outside | replayed, not yet published |
+//! | outside | earlier records are published, → inside | error | error | replayed |
+//! | inside | error | → outside | the transaction's records are discarded, → outside | replayed, not yet published |
 
 use headwater_base::{LeaderEpoch, Offset};
 
@@ -16,11 +16,11 @@ use crate::records::MetadataRecord;
 /// An image to publish.
 #[derive(Clone, Debug)]
 pub struct Loaded {
-    /// The image before.
+    /// The previous image.
     pub base: Image,
-    /// The image now.
+    /// The new image.
     pub image: Image,
-    /// What differs.
+    /// The differences between the two images.
     pub changes: Changes,
 }
 
@@ -37,7 +37,7 @@ pub struct Batch {
     pub append_time_ms: i64,
 }
 
-/// Collects committed batches into deltas and publishes images between which no transaction is torn.
+/// Collects committed batches into deltas, and publishes images that contain no partial transaction.
 #[derive(Clone, Debug)]
 pub struct Loader {
     image: Image,
@@ -47,7 +47,7 @@ pub struct Loader {
 }
 
 impl Loader {
-    /// Goes on after an image.
+    /// A loader that continues from `image`.
     #[must_use]
     pub fn new(image: Image) -> Self {
         Self { delta: Delta::new(&image), provenance: image.provenance, image, in_transaction: false }
@@ -59,8 +59,8 @@ impl Loader {
         &self.image
     }
 
-    /// Takes one batch. What it returns must be published in order: the states before transactions that begin in the
-    /// midst of the batch. Call [`Loader::publish`] after the last batch at hand.
+    /// Loads one batch. Returns the image before each transaction that begins in it; these must be published in order. Call
+    /// [`Loader::publish`] after the last available batch.
     ///
     /// # Errors
     /// When a record contradicts the image, with its offset. The loader must not be used again.

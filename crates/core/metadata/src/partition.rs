@@ -23,7 +23,7 @@ impl LeaderRecoveryState {
     /// In a PartitionChangeRecord: the state stays.
     pub const NO_CHANGE: i8 = -1;
 
-    /// The number that stands for it in records and requests.
+    /// The code in records and requests.
     #[must_use]
     pub const fn code(self) -> i8 {
         match self {
@@ -32,7 +32,7 @@ impl LeaderRecoveryState {
         }
     }
 
-    /// The state of a number.
+    /// The state with this code.
     #[must_use]
     pub const fn from_code(code: i8) -> Option<Self> {
         match code {
@@ -43,10 +43,10 @@ impl LeaderRecoveryState {
     }
 }
 
-/// One partition: who has it, who leads it. Lists are in the order of the records.
+/// The replicas and leader of one partition. Lists keep the order of the records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    /// Brokers that have, or shall have, a replica; the first is the preferred leader.
+    /// The assigned replicas; the first is the preferred leader.
     pub replicas: Box<[NodeId]>,
     /// The log directory of each replica, in the order of `replicas`.
     pub directories: Box<[Uuid]>,
@@ -58,7 +58,7 @@ pub struct Partition {
     pub adding_replicas: Box<[NodeId]>,
     /// Replicas outside the ISR that have everything committed (KIP-966).
     pub eligible_leader_replicas: Box<[NodeId]>,
-    /// Who led, or was eligible, last.
+    /// The last known leader or eligible leader replicas.
     pub last_known_elr: Box<[NodeId]>,
     /// The leader, or [`NodeId::NONE`].
     pub leader: NodeId,
@@ -78,7 +78,7 @@ pub(crate) fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|node| node.0).collect()
 }
 
-/// Lists of a log older than KIP-858 are empty, or all "migrating".
+/// Before KIP-858, a record's directory list is empty or all `MIGRATING`.
 fn directories_or_migrating(directories: &[Uuid], replicas: usize) -> Box<[Uuid]> {
     if directories.iter().all(|directory| *directory == directory::MIGRATING) {
         vec![directory::MIGRATING; replicas].into_boxed_slice()
@@ -91,7 +91,7 @@ impl Partition {
     /// From the record that creates a partition.
     ///
     /// # Errors
-    /// When directories and replicas differ in number, or the recovery state has no meaning.
+    /// If the numbers of directories and replicas differ, or the recovery state is invalid.
     pub fn from_record(record: &PartitionRecord) -> Result<Self, ReplayError> {
         let directories = directories_or_migrating(&record.directories, record.replicas.len());
         if directories.len() != record.replicas.len() {
@@ -142,8 +142,8 @@ impl Partition {
         }
     }
 
-    /// The partition after a change. The partition epoch always grows, the leader epoch when the record names a leader,
-    /// be it the same.
+    /// The partition after a change. The partition epoch is always bumped, and the leader epoch whenever the record sets a leader, even
+    /// the same one.
     ///
     /// # Errors
     /// As [`Partition::from_record`].

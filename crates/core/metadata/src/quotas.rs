@@ -8,8 +8,7 @@ use imbl::OrdMap;
 use crate::changes::{Changes, changed_keys};
 use crate::records::{ClientQuotaRecord, EntityData, MetadataRecord};
 
-/// Whom quotas belong to: pairs of an entity type (`user`, `client-id`, `ip`) and a name, `None` for the default of the
-/// type; sorted by type.
+/// A quota entity: pairs of an entity type (`user`, `client-id`, `ip`) and a name (`None` for the default), sorted by type.
 pub type QuotaEntity = BTreeMap<String, Option<String>>;
 
 /// A quota's value; compared by its bits, so that images can be compared.

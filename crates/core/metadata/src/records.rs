@@ -1,4 +1,4 @@
-//! The generated records, under one roof.
+//! Re-exports of the generated record types.
 
 pub use headwater_protocol::metadata::MetadataRecord;
 pub use headwater_protocol::metadata::access_control_entry_record::AccessControlEntryRecord;

@@ -11,7 +11,7 @@ use crate::records::{MetadataRecord, RemoveUserScramCredentialRecord, UserScramC
 /// A mechanism (1 SCRAM-SHA-256, 2 SCRAM-SHA-512) and a user's name.
 pub type ScramKey = (i8, String);
 
-/// What is stored instead of a password.
+/// The keys that are stored instead of a password.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ScramCredential {
     /// Salt of the iterated hash.

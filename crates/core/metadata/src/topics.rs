@@ -15,9 +15,8 @@ use crate::records::{
 /// One topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicImage {
-    /// Its name.
     pub name: Arc<str>,
-    /// Its id, never used again after it was deleted.
+    /// The topic id, which is never reused.
     pub id: Uuid,
     partitions: OrdMap<PartitionIndex, Arc<Partition>>,
 }
@@ -49,19 +48,17 @@ pub struct TopicsImage {
 }
 
 impl TopicsImage {
-    /// The topic of an id.
     #[must_use]
     pub fn by_id(&self, id: Uuid) -> Option<&Arc<TopicImage>> {
         self.by_id.get(&id)
     }
 
-    /// The topic of a name.
     #[must_use]
     pub fn by_name(&self, name: &str) -> Option<&Arc<TopicImage>> {
         self.by_id.get(self.by_name.get(name)?)
     }
 
-    /// The id of a name.
+    /// The id of the topic with this name.
     #[must_use]
     pub fn id_of(&self, name: &str) -> Option<Uuid> {
         self.by_name.get(name).copied()
@@ -97,7 +94,7 @@ impl TopicsImage {
         self.by_id.is_empty()
     }
 
-    /// All partitions with a replica on a broker. Looks at every partition: for a start, not for a request.
+    /// All partitions with a replica on a broker. Scans every partition, so it is meant for startup, not for requests.
     pub fn partitions_on(
         &self,
         broker: NodeId,
@@ -207,7 +204,7 @@ impl TopicsImage {
         }
     }
 
-    /// What turns `base` into `self`.
+    /// Adds the differences from `base` to `changes`.
     pub(crate) fn compare(&self, base: &TopicsImage, changes: &mut Changes) {
         for (id, topic) in &base.by_id {
             if !self.by_id.contains_key(id) {

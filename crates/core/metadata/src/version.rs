@@ -80,13 +80,13 @@ impl MetadataVersion {
         self.0 >= 30
     }
 
-    /// Version of Fetch in which replicas ask: they do not ask each other what they support.
+    /// The Fetch version that followers use; brokers do not negotiate it.
     #[must_use]
     pub const fn fetch_version(self) -> i16 {
         if self.0 >= 27 { 18 } else { 17 }
     }
 
-    /// The same for ListOffsets.
+    /// The ListOffsets version that followers use.
     #[must_use]
     pub const fn list_offsets_version(self) -> i16 {
         match self.0 {
@@ -96,8 +96,8 @@ impl MetadataVersion {
         }
     }
 
-    /// Whether going down from `higher` to this level could lose what records say: at some level above this one, up to
-    /// `higher`, a record got a new field or appeared (`MetadataVersion.checkIfMetadataChanged`).
+    /// Whether a downgrade from `higher` to this level could lose metadata, because a later level up to `higher` added a record or a
+    /// field (`MetadataVersion.checkIfMetadataChanged`).
     #[must_use]
     pub fn loses_records_of(self, higher: MetadataVersion) -> bool {
         const CHANGED: [i16; 9] = [7, 8, 11, 13, 14, 15, 17, 23, 30];
@@ -118,8 +118,7 @@ impl MetadataVersion {
         }
     }
 
-    /// Version in which a record is written into a log of this level: the lowest that can say what it says, so that
-    /// older readers understand it.
+    /// The version in which a record is written at this level: the lowest that can represent it, so that older readers understand it.
     #[must_use]
     pub fn record_version(self, record: &MetadataRecord) -> i16 {
         match record {

@@ -15,7 +15,7 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/apache")
 }
 
-/// A record with the bytes that it had.
+/// A record with its original bytes.
 type Written = (MetadataRecord, Vec<u8>);
 
 /// The data batches of a file: offsets, epoch, time; records.
@@ -54,7 +54,7 @@ fn checkpoints() -> Vec<(Offset, LeaderEpoch, PathBuf)> {
         if let Some((end, epoch)) = name.strip_suffix(".checkpoint").and_then(|name| name.split_once('-')) {
             let end: i64 = end.parse().expect("an offset");
             let epoch: i32 = epoch.parse().expect("an epoch");
-            // The name tells the first offset that is not in it.
+            // The file name has the snapshot's exclusive end offset.
             found.push((Offset(end - 1), LeaderEpoch(epoch), path));
         }
     }
@@ -113,7 +113,7 @@ fn nothing_in_the_log_is_unknown() {
 }
 
 #[test]
-fn snapshots_say_what_the_log_says() {
+fn snapshots_match_the_log() {
     let checkpoints = checkpoints();
     assert!(checkpoints.len() >= 2);
     for (last, _, path) in checkpoints {
@@ -122,7 +122,7 @@ fn snapshots_say_what_the_log_says() {
         let from_log = loaded(Some(last));
         assert_eq!(from_log.provenance.offset, last);
         assert!(from_log.same_content(&from_snapshot), "{path:?}");
-        // And ours would hold the same records; only their order is free.
+        // Our snapshot must have the same records, in any order.
         let bytes = |records: &[MetadataRecord]| {
             let mut all: Vec<Vec<u8>> =
                 records.iter().map(|record| sorted(record).to_value().expect("bytes")).collect();

@@ -1,4 +1,4 @@
-//! What holds for every sequence of records.
+//! Properties that hold for every sequence of records.
 
 use headwater_base::{LeaderEpoch, Offset, Uuid};
 use headwater_metadata::loader::Batch;
@@ -122,7 +122,7 @@ fn transactions_are_published_whole_or_not_at_all() {
     let abort = MetadataRecord::from(AbortTransactionRecord { reason: None });
     let mut loader = Loader::new(Image::default());
 
-    // One in the midst of a batch: what came before is published first, by itself.
+    // A transaction begins in the middle of a batch: the earlier records are published separately.
     let records = [topic("a", 1), begin.clone(), topic("b", 2)];
     let published = loader.load(batch(0, 3), &records).expect("valid");
     assert_eq!(published.len(), 1);
@@ -131,21 +131,21 @@ fn transactions_are_published_whole_or_not_at_all() {
     assert!(loader.publish().is_none());
     assert_eq!(names(loader.image()), ["a"]);
 
-    // It ends in another batch.
+    // The transaction ends in another batch.
     loader.load(batch(3, 2), &[topic("c", 3), end.clone()]).expect("valid");
     let loaded = loader.publish().expect("something to publish");
     assert_eq!(names(&loaded.image), ["a", "b", "c"]);
     assert_eq!(loaded.changes.created_topics.len(), 2);
     assert_eq!(loaded.image.provenance.offset, Offset(4));
 
-    // An aborted one leaves nothing, but the offset moves on.
+    // An aborted transaction only advances the offset.
     loader.load(batch(5, 3), &[begin.clone(), topic("d", 4), abort.clone()]).expect("valid");
     let loaded = loader.publish().expect("something to publish");
     assert_eq!(names(&loaded.image), ["a", "b", "c"]);
     assert!(loaded.changes.is_empty());
     assert_eq!(loaded.image.provenance.offset, Offset(7));
 
-    // Two in one batch, and a record after them.
+    // Two transactions in one batch, and a record after them.
     let records = [
         begin.clone(),
         topic("e", 5),

@@ -1,4 +1,4 @@
-//! The image against a log that Apache Kafka wrote, and laws over seeded records.
+//! Tests of the image against a log that Apache Kafka wrote, and property tests with random records.
 
 mod apache;
 mod laws;

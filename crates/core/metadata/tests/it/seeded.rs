@@ -56,7 +56,7 @@ impl Seeded {
     }
 }
 
-/// What exists, so that records can mean it.
+/// The entities created so far, which later records can refer to.
 #[derive(Default)]
 pub struct Existing {
     topics: Vec<(String, Uuid, Vec<i32>)>,
@@ -66,7 +66,7 @@ pub struct Existing {
 }
 
 impl Existing {
-    /// A record that can follow; those that would need something that does not exist become a NoOp.
+    /// A random valid record, or a NoOp if the chosen type needs an entity that does not exist.
     pub fn record(&mut self, random: &mut Seeded) -> MetadataRecord {
         match random.below(10) {
             0 | 1 => self.topic_record(random),
