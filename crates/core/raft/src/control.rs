@@ -20,7 +20,7 @@ use crate::voters::{Endpoint, KRaftVersion, ReplicaKey, VoterNode, VoterSet};
 /// Version of every control record that is written.
 const VERSION: i16 = 0;
 
-/// More than this, uncompressed, is in no batch of the metadata log; Kafka does not compress there at all.
+/// The maximum uncompressed size of a metadata batch. Kafka does not compress this log.
 pub(crate) const MAX_RECORDS_BYTES: usize = 8 * crate::MAX_BATCH_BYTES;
 
 /// A control record of the metadata log or of a checkpoint.
@@ -28,16 +28,16 @@ pub(crate) const MAX_RECORDS_BYTES: usize = 8 * crate::MAX_BATCH_BYTES;
 pub enum ControlRecord {
     /// An epoch begins.
     LeaderChange {
-        /// Its leader.
+        /// The leader of the epoch.
         leader_id: NodeId,
-        /// All who may vote.
+        /// All voters.
         voters: Vec<NodeId>,
-        /// Those who voted for it.
+        /// The voters that voted for the leader.
         granting_voters: Vec<NodeId>,
     },
     /// A checkpoint begins.
     SnapshotHeader {
-        /// Timestamp of the last record that it stands for, in milliseconds.
+        /// The timestamp of the last log record that the snapshot covers, in milliseconds.
         last_contained_log_timestamp_ms: i64,
     },
     /// A checkpoint ends.
@@ -57,9 +57,9 @@ pub enum ControlError {
     Records(RecordsError),
     /// A control record without key or value.
     Missing,
-    /// Its bytes are not that message.
+    /// The value is malformed.
     Decode(String),
-    /// It finalizes a level of `kraft.version` that is not implemented.
+    /// The record finalizes a level of `kraft.version` that is not implemented.
     UnknownKRaftVersion(i16),
 }
 
@@ -169,7 +169,7 @@ fn append<E: fmt::Debug>(
 /// The records of a control batch.
 ///
 /// # Errors
-/// When a record is not whole. Its checksum is not looked at.
+/// If a record is malformed. The batch's checksum is not verified.
 pub fn decode_batch(batch: &BatchView<'_>) -> Result<Vec<ControlRecord>, ControlError> {
     let mut records = Vec::new();
     let mut space = Vec::new();

@@ -13,12 +13,12 @@ use headwater_base::{LeaderEpoch, NodeId, Uuid};
 use crate::json::{self, Json};
 use crate::voters::{KRaftVersion, ReplicaKey};
 
-/// Name of the file inside the metadata log's folder.
+/// The file name within the metadata log's directory.
 pub const FILE_NAME: &str = "quorum-state";
 /// Name under which the next content is written before it takes the place of [`FILE_NAME`].
 pub const TEMPORARY_FILE_NAME: &str = "quorum-state.tmp";
 
-/// What a replica has promised or learnt in an epoch.
+/// A replica's vote and known leader in an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectionState {
     /// The epoch; 0 before the first election.
@@ -45,7 +45,7 @@ impl ElectionState {
     /// The state of a replica that never took part in an election.
     pub const INITIAL: ElectionState = ElectionState::of(LeaderEpoch(0));
 
-    /// An epoch of which nothing else is known.
+    /// An epoch without a vote or a known leader.
     pub(crate) const fn of(epoch: LeaderEpoch) -> Self {
         Self { epoch, leader_id: None, voted: None }
     }
@@ -85,7 +85,7 @@ impl ElectionState {
     /// Reads either data version.
     ///
     /// # Errors
-    /// Says which field is missing or wrong. A replica with a damaged file must not start: its promises are unknown.
+    /// Names the missing or invalid field. A replica with a corrupt file must not start, because its vote is unknown.
     pub fn from_file(text: &str) -> Result<ElectionState, QuorumStateError> {
         let json = Json::parse(text).map_err(QuorumStateError)?;
         let data_version = integer(&json, "data_version", i64::from(i16::MAX))?;

@@ -1,8 +1,8 @@
-//! What a freshly formatted log directory holds (`org.apache.kafka.metadata.storage.Formatter`).
+//! The files of a newly formatted log directory (`org.apache.kafka.metadata.storage.Formatter`).
 //!
-//! Every log directory gets `meta.properties` and [`BOOTSTRAP_FILE_NAME`]. The metadata log's directory of a controller
-//! gets, for kraft.version 1, the checkpoint at offset 0 with the first voters. With static voters (kraft.version 0) the
-//! folder of the metadata log appears at the first start.
+//! Every log directory gets `meta.properties` and [`BOOTSTRAP_FILE_NAME`]. With kraft.version 1, a controller's metadata log also gets
+//! a checkpoint at offset 0 with the initial voters. With static voters (kraft.version 0), the metadata log's directory is created at
+//! the first start.
 
 use headwater_base::{NodeId, Uuid};
 
@@ -10,10 +10,10 @@ use crate::METADATA_DIR;
 use crate::snapshot::{BOOTSTRAP_FILE_NAME, SnapshotId, SnapshotOptions, SnapshotWriter};
 use crate::voters::{KRaftVersion, VoterSet};
 
-/// Name of the file that makes a folder a log directory.
+/// The file that marks a directory as a log directory.
 pub const META_PROPERTIES_FILE_NAME: &str = "meta.properties";
 
-/// What is the same for all directories of a node.
+/// The format parameters shared by all directories of a node.
 #[derive(Clone, Debug)]
 pub struct Format<'a> {
     /// `cluster.id`, a UUID in base64 by custom.
@@ -31,7 +31,7 @@ pub struct Format<'a> {
 /// A file to be written and synced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FormattedFile {
-    /// Relative to the log directory; folders are separated by `/`.
+    /// Relative to the log directory, with `/` as the separator.
     pub path: String,
     /// The whole content.
     pub content: Vec<u8>,
@@ -104,7 +104,7 @@ pub fn meta_properties(cluster_id: &str, node_id: NodeId, directory_id: Uuid) ->
     text
 }
 
-/// A value of a Java properties file.
+/// Escapes a value for a Java properties file.
 fn escaped(value: &str) -> String {
     let mut text = String::new();
     for (i, c) in value.chars().enumerate() {

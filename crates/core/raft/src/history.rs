@@ -1,7 +1,6 @@
 //! The voters and `kraft.version` by offset (`VoterSetHistory`, `KRaftControlRecordStateMachine`).
 //!
-//! A change counts as soon as it is in the log, so it has to go again when the log is truncated. A snapshot carries what held at its
-//! own offset.
+//! A change takes effect as soon as it is appended, so truncation must undo it. A snapshot stores the values at its end offset.
 
 use headwater_base::Offset;
 use headwater_records::BatchView;
@@ -10,18 +9,18 @@ use crate::control::{self, ControlError, ControlRecord};
 use crate::snapshot::SnapshotHeader;
 use crate::voters::{KRaftVersion, VoterSet};
 
-/// Who votes, and by which protocol.
+/// The voter set and `kraft.version`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
     /// The finalized level.
     pub kraft_version: KRaftVersion,
-    /// Those of the configuration at level 0, else those of the log.
+    /// The static voters at level 0, otherwise the voters from the log.
     pub voters: VoterSet,
 }
 
 #[derive(Clone, Debug)]
 pub struct VoterHistory {
-    /// Each holds for logs that end at its offset or later. Ascending, and never empty.
+    /// Each entry applies to logs that end at or after its offset. Ascending, and never empty.
     entries: Vec<(Offset, Membership)>,
 }
 
@@ -40,7 +39,7 @@ impl VoterHistory {
     /// A snapshot that ends at `end_offset` takes the place of the log.
     ///
     /// # Errors
-    /// When its level is not known; nothing has changed then.
+    /// If the snapshot's `kraft.version` is unknown. The history is then unchanged.
     pub fn restart_at(&mut self, end_offset: Offset, header: SnapshotHeader) -> Result<(), ControlError> {
         let kraft_version = version(header.kraft_version.unwrap_or(0))?;
         let voters = header.voters.unwrap_or_else(|| self.entries[0].1.voters.clone());
@@ -48,7 +47,7 @@ impl VoterHistory {
         Ok(())
     }
 
-    /// Takes in the next batch of the log.
+    /// Processes the next batch of the log.
     ///
     /// # Errors
     /// When it is a control batch that cannot be read.
@@ -77,12 +76,12 @@ impl VoterHistory {
         self.entries.push((end_offset, membership));
     }
 
-    /// The log ends here now.
+    /// Drops the changes after a log truncation to `end_offset`.
     pub(crate) fn truncate_to(&mut self, end_offset: Offset) {
         self.entries.truncate(self.index_at(end_offset) + 1);
     }
 
-    /// What holds for a log that ends at `end_offset`.
+    /// The membership in effect for a log that ends at `end_offset`.
     pub(crate) fn at(&self, end_offset: Offset) -> &Membership {
         &self.entries[self.index_at(end_offset)].1
     }
@@ -95,8 +94,8 @@ impl VoterHistory {
         &self.entries[self.entries.len() - 1].1
     }
 
-    /// The end of the batch with the latest change. 0 for voters of the configuration and of the checkpoint at offset 0, which nobody
-    /// fetches.
+    /// The end offset of the batch with the latest change. 0 for static voters and for those of the checkpoint at offset 0, which is
+    /// never replicated.
     pub(crate) fn changed_at(&self) -> Offset {
         self.entries[self.entries.len() - 1].0
     }

@@ -207,7 +207,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_kafka_writes_and_more_space_than_that() {
+    fn parses_kafkas_json_with_extra_whitespace() {
         let json = Json::parse(" { \"a\" : [ 1 , -2,null,true ] , \"b\":{\"c\":\"x\\u0041\\\"\"} } ")
             .expect("valid");
         assert_eq!(

@@ -1,21 +1,21 @@
-//! KRaft as a stepping machine: the quorum that owns the metadata log (KIP-595, 630, 853, 996).
+//! KRaft as a state machine without I/O: the quorum that owns the metadata log (KIP-595, 630, 853, 996).
 //!
-//! Every node has one [`Raft`], whether it votes or observes. [`Raft::step`] takes an [`Event`]; the driver carries out the
-//! [`Action`]s that follow, in their order, and reports back. The machine reaches its log through [`RaftLog`], and speaks Kafka's own
-//! [`messages`]. Beside it live the formats that it needs on disk: `quorum-state` ([`election_state`]), control records ([`control`]),
-//! checkpoint files ([`snapshot`]) and what a freshly formatted directory holds ([`format`]).
+//! Every node has one [`Raft`], whether it is a voter or an observer. [`Raft::step`] takes an [`Event`]; the driver executes the
+//! resulting [`Action`]s in order and reports back. The machine accesses its log through [`RaftLog`], and uses Kafka's [`messages`].
+//! The crate also has the disk formats: `quorum-state` ([`election_state`]), control records ([`control`]), checkpoint files
+//! ([`snapshot`]) and the files of a newly formatted directory ([`format`]).
 //!
 //! # Invariants
-//! - The epoch never goes back. It has one leader at most, and a leader that starts again does not continue it.
-//! - Epoch, vote and leader are on disk before anything leaves that depends on them.
-//! - The high watermark never goes back. A majority of the voters has everything below it on disk, and none of that is truncated.
-//! - Voters count from the moment that their record is in the log. They change one at a time.
+//! - The epoch never decreases. It has at most one leader, and a restarted leader does not resume it.
+//! - Epoch, vote and leader are on disk before any message that depends on them is sent.
+//! - The high watermark never decreases. A majority of the voters has all records below it on disk, and those are never truncated.
+//! - A voter set takes effect as soon as its record is appended. Voters change one at a time.
 //! - A voter never enters the epoch of a quorum that was [recovered](recovery) without it.
 //! - An append that failed leaves no trace in the machine.
 //!
 //! # Not here
-//! Clocks, files, sockets, threads, randomness: they come in with [`Now`] and go out as actions. The machine does not know what a
-//! metadata record means; it carries batches.
+//! Clocks, files, sockets, threads and randomness: inputs arrive in [`Now`], and I/O is requested through actions. The machine
+//! replicates batches without interpreting metadata records.
 
 pub mod control;
 pub mod election_state;
@@ -42,7 +42,7 @@ pub use machine::{
 pub use snapshot::SnapshotId;
 pub use voters::{Endpoint, KRaftVersion, ReplicaKey, VoterNode, VoterSet};
 
-/// The folder of the metadata log inside a log directory.
+/// The metadata log's directory within a log directory.
 pub const METADATA_DIR: &str = "__cluster_metadata-0";
 /// The largest batch that goes into the metadata log (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`), in bytes.
 pub const MAX_BATCH_BYTES: usize = 8 * 1024 * 1024;

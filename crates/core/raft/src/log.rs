@@ -1,38 +1,38 @@
-//! What the machine needs of the metadata log.
+//! The Raft machine's interface to the metadata log.
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_replica::LogEnd;
 
 use crate::snapshot::retention::SnapshotInfo;
 
-/// Why the log was not changed.
+/// A failed append or truncation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogFailure {
-    /// One sentence.
+    /// The error message.
     pub why: String,
-    /// The log is as it was and may take the next change, as when the disk is full.
+    /// The failure is transient, as with a full disk: the log is unchanged and may accept the next write.
     pub is_passing: bool,
 }
 
-/// The log with its snapshots. Syncs and reads are no calls but [`Action`](crate::Action)s: they take long.
+/// The log and its snapshots. Syncs and reads are slow, so they are [`Action`](crate::Action)s instead of methods.
 pub trait RaftLog {
-    /// The first offset that it holds.
+    /// The log start offset.
     fn start_offset(&self) -> Offset;
 
-    /// Its end, with the epoch of the last record: that of the latest snapshot if it is empty, else 0.
+    /// The log end offset and the last record's epoch. An empty log has the epoch of the latest snapshot, or 0 without one.
     fn end(&self) -> LogEnd;
 
-    /// The largest epoch up to `epoch` that it knows, and where that ends. An epoch before the first one ends at the log's start;
-    /// one behind the last one is `None`.
+    /// The largest epoch in the log up to `epoch`, and its end offset. An epoch before the first ends at the log start offset; one
+    /// after the last gives `None`.
     fn end_of_epoch(&self, epoch: LeaderEpoch) -> Option<LogEnd>;
 
-    /// The snapshots from its start on, ascending.
+    /// The snapshots at or after the log start offset, in ascending order.
     fn snapshots(&self) -> &[SnapshotInfo];
 
     /// Appends one batch, which gets the next offsets and `epoch`.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the disk write fails.
     fn append_as_leader(
         &mut self,
         batch: Vec<u8>,
@@ -40,15 +40,15 @@ pub trait RaftLog {
         wall_ms: i64,
     ) -> Result<(), LogFailure>;
 
-    /// Appends one batch as it is.
+    /// Appends one batch, keeping its offsets and epoch.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the disk write fails.
     fn append_as_follower(&mut self, batch: &[u8], wall_ms: i64) -> Result<(), LogFailure>;
 
     /// Drops everything from `offset` on, durably.
     ///
     /// # Errors
-    /// The disk's.
+    /// If the disk operation fails.
     fn truncate_to(&mut self, offset: Offset, wall_ms: i64) -> Result<(), LogFailure>;
 }

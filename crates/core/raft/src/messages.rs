@@ -1,4 +1,4 @@
-//! What the members of a quorum say to each other: Kafka's messages, as one type for requests and one for responses.
+//! The Kafka messages that quorum members exchange, as one enum for requests and one for responses.
 
 use headwater_protocol::messages as m;
 
@@ -62,7 +62,7 @@ messages! {
 }
 
 impl Response {
-    /// Leaves out where the leader listens, if `version` of the API cannot say it (KIP-853).
+    /// Removes the leader's endpoints if `version` of the API has no field for them (KIP-853).
     pub fn fit_to(&mut self, version: i16) {
         match self {
             Self::Vote(response) if version < 1 => response.node_endpoints.clear(),

@@ -1,4 +1,4 @@
-//! Who votes: replica keys, voter sets and the protocol version of the quorum (KIP-853).
+//! Replica keys, voter sets and the protocol version of the quorum (KIP-853).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,7 +23,7 @@ impl ReplicaKey {
         Self { node_id, directory_id }
     }
 
-    /// Whether this key stands for `replica`. One without directory stands for every replica of its node.
+    /// Whether this key matches `replica`. A key without a directory id matches every replica of its node.
     #[must_use]
     pub fn names(self, replica: ReplicaKey) -> bool {
         self.node_id == replica.node_id
@@ -87,10 +87,9 @@ impl Endpoint {
     }
 }
 
-/// One voter with all that the log says of it (`VoterSet.VoterNode`).
+/// A voter's entry in the voter set (`VoterSet.VoterNode`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoterNode {
-    /// Who it is.
     pub key: ReplicaKey,
     /// Controller listeners, the preferred one first.
     pub endpoints: Vec<Endpoint>,
@@ -111,7 +110,7 @@ impl VoterNode {
         (self.min_kraft_version..=self.max_kraft_version).contains(&version.level())
     }
 
-    /// Equal but for the order of the listeners, which Kafka does not keep.
+    /// Equality that ignores the order of listeners, which Kafka does not preserve.
     pub(crate) fn is_same(&self, other: &VoterNode) -> bool {
         let facts = |it: &VoterNode| (it.key, it.min_kraft_version, it.max_kraft_version, it.endpoints.len());
         facts(self) == facts(other)
@@ -148,7 +147,6 @@ impl VoterSet {
         self.voters.len()
     }
 
-    /// True if nobody votes.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.voters.is_empty()
@@ -166,7 +164,7 @@ impl VoterSet {
         self.get(key.node_id).is_some_and(|voter| voter.key.names(key))
     }
 
-    /// The set in which `voter` stands in the place of the voter with its id.
+    /// A copy of the set in which `voter` is added, or replaces the voter with the same id.
     #[must_use]
     pub fn with_updated(&self, voter: VoterNode) -> Self {
         let mut updated = self.clone();
@@ -174,7 +172,7 @@ impl VoterSet {
         updated
     }
 
-    /// True if those who granted are more than half of the set; grants of non-voters do not count.
+    /// Whether `granted` contains more than half of the voters. Non-voters do not count.
     #[must_use]
     pub fn is_majority(&self, granted: &BTreeSet<NodeId>) -> bool {
         let votes = self.ids().filter(|id| granted.contains(id)).count();

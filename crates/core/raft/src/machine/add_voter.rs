@@ -1,7 +1,8 @@
 //! AddRaftVoter: an observer becomes a voter (`AddVoterHandler`).
 //!
-//! It must have caught up and be fetching, and a controller must answer at its address that supports the quorum's protocol. Kafka
-//! asks at the address first. Here nobody makes the leader connect anywhere in the name of a replica that it does not know.
+//! The observer must be caught up and fetching, and a controller that supports the quorum's `kraft.version` must respond at its
+//! address. Kafka contacts the address first. Here that comes last, so that a request for an unknown replica cannot make the leader
+//! connect anywhere.
 
 use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::add_raft_voter_request::AddRaftVoterRequest;

@@ -1,4 +1,4 @@
-//! BeginQuorumEpoch: a leader tells the voters that do not fetch from it who leads, and where.
+//! BeginQuorumEpoch: a leader announces its epoch and endpoints to the voters that are not fetching from it.
 
 use headwater_base::{ErrorCode, METADATA_TOPIC, NodeId};
 use headwater_protocol::messages::begin_quorum_epoch_request::{

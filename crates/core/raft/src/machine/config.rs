@@ -1,11 +1,11 @@
-//! What the machine is told of its node.
+//! The configuration of the Raft machine.
 
 use headwater_base::PlantedBug;
 use headwater_base::config::host_port::HostPort;
 
 use crate::voters::VoterNode;
 
-/// What the node is, from its configuration.
+/// The node's identity and quorum settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// This replica: its key, where its controller listens, which levels of `kraft.version` it supports.
@@ -16,30 +16,29 @@ pub struct Config {
     pub cluster_id: String,
     /// The listener by which controllers are reached: the first of `controller.listener.names`.
     pub listener: String,
-    /// `controller.quorum.bootstrap.servers`: whom to ask for the leader, beside the voters.
+    /// `controller.quorum.bootstrap.servers`: addresses for leader discovery, in addition to the voters.
     pub bootstrap_servers: Vec<HostPort>,
     /// `controller.quorum.auto.join.enable`.
     pub auto_join: bool,
-    /// `controller.quorum.fetch.max.bytes`. The first batch comes whole, also if it is larger.
+    /// `controller.quorum.fetch.max.bytes`. The first batch is returned even if it is larger.
     pub fetch_max_bytes: i32,
     /// `controller.quorum.fetch.snapshot.max.bytes`.
     pub fetch_snapshot_max_bytes: i32,
-    /// How long things may take.
     pub timeouts: Timeouts,
-    /// For the simulation.
+    /// A deliberate bug for the simulation to detect.
     pub planted: PlantedBug,
 }
 
-/// The times of `controller.quorum.*`.
+/// The `controller.quorum.*` timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// Silence of the leader after which a voter asks for pre-votes.
+    /// The time without a response from the leader after which a voter requests pre-votes.
     pub fetch_ms: i64,
-    /// An election may take one to two times as long.
+    /// The election timeout, which is randomized to between one and two times this value.
     pub election_ms: i64,
     /// The longest pause between two elections.
     pub election_backoff_max_ms: i64,
-    /// Wait for a response.
+    /// The request timeout.
     pub request_ms: i64,
     /// Pause before a request is repeated.
     pub retry_backoff_ms: i64,
@@ -71,7 +70,7 @@ impl Config {
 }
 
 impl Timeouts {
-    /// Silence of a majority after which a leader resigns (`LeaderState.CHECK_QUORUM_TIMEOUT_FACTOR`).
+    /// The time without fetches from a majority after which a leader resigns (`LeaderState.CHECK_QUORUM_TIMEOUT_FACTOR`).
     pub(super) fn check_quorum_ms(self) -> i64 {
         self.fetch_ms + self.fetch_ms / 2
     }

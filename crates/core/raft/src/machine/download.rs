@@ -13,7 +13,7 @@ use super::{Action, NEVER, Raft};
 use crate::log::RaftLog;
 use crate::snapshot::{SnapshotHeader, SnapshotId};
 
-/// A snapshot on its way here. It ends with the role: another leader's file of that name has other bytes.
+/// A snapshot download in progress. A role change cancels it, because another leader's file for the same id has different bytes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Download {
     id: SnapshotId,
@@ -57,7 +57,7 @@ impl<L: RaftLog> Raft<L> {
             &told!(response, piece.current_leader),
             if is_gone { 0 } else { piece.error_code },
         )?;
-        // If it is gone the leader has a newer one, which the next Fetch names.
+        // If the snapshot was deleted, the leader has a newer one, which the next Fetch response names.
         let Some(Download { id, position }) = self.fetcher.download.take().filter(|_| !is_gone) else {
             return Ok(());
         };

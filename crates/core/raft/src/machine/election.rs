@@ -1,4 +1,4 @@
-//! Standing for election: first for pre-votes, which change nothing anywhere (KIP-996), then for votes in the next epoch.
+//! Running an election: first pre-votes, which change no persistent state (KIP-996), then votes in the next epoch.
 
 use std::collections::BTreeSet;
 
@@ -12,20 +12,20 @@ use crate::log::RaftLog;
 use crate::messages::the_partition;
 use crate::voters::ReplicaKey;
 
-/// A voter leaves so much time to the one before it, so that they do not split the votes.
+/// The delay between the election attempts of successive voters, which avoids split votes.
 pub(super) const TURN_MS: i64 = 50;
 
-/// How an election stands. Each voter is asked once.
+/// The tally of an election. Each voter gets one request.
 #[derive(Debug)]
 pub(super) struct Ballot {
     granted: BTreeSet<NodeId>,
-    /// Those who have not answered.
+    /// The voters that have not responded.
     open: BTreeSet<NodeId>,
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Voters stand. So does one whose removal is not known to be committed: if only it has that record, the others need its vote
-    /// and do not get it.
+    /// Whether this replica may be a candidate: it is a voter, or its removal is not known to be committed. If only this replica has
+    /// the removal record, the others need its vote but cannot get it, because their logs are shorter.
     pub(super) fn may_stand(&self) -> bool {
         let changed_at = self.history.changed_at();
         let is_leaving = || {
@@ -44,7 +44,7 @@ impl<L: RaftLog> Raft<L> {
         ms + (self.now.random % ms.unsigned_abs()).cast_signed()
     }
 
-    /// There is no leader to wait for. Voters take turns by their ids, and wait longer after each election that they lose.
+    /// Schedules an election when there is no live leader. Voters are staggered by id, and back off after each lost election.
     pub(super) fn stand_soon(&mut self) {
         let timeouts = self.config.timeouts;
         let is_before = |id: &NodeId| *id < self.local_id() && Some(*id) != self.election.leader_id;
@@ -99,7 +99,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// A node refuses a request for another directory than its own, so a new disk does not vote for the old one.
+    /// The directory id for a Vote request. The receiver rejects a mismatch, so that a new disk cannot vote for the old one.
     fn directory_to_ask(&self, voter: ReplicaKey) -> Uuid {
         if self.has(PlantedBug::NewDiskVotes) {
             return Uuid::ZERO;
@@ -107,7 +107,7 @@ impl<L: RaftLog> Raft<L> {
         voter.directory_id
     }
 
-    /// No response counts as a no.
+    /// A missing response counts as a rejection.
     pub(super) fn on_vote_response(&mut self, voter: NodeId, response: Option<VoteResponse>) {
         let mut is_granted = false;
         if let Some(response) = &response {
@@ -120,7 +120,7 @@ impl<L: RaftLog> Raft<L> {
                 }
                 is_granted = partition.vote_granted && partition.leader_epoch == self.election.epoch.0;
                 if !is_granted && self.election.leader_id == Some(voter) && partition.leader_id == voter.0 {
-                    // The leader itself answers, so it can be followed again.
+                    // The leader itself responded, so follow it again.
                     return self.lose_election();
                 }
             }
@@ -149,7 +149,7 @@ impl<L: RaftLog> Raft<L> {
         match self.election.leader_id {
             Some(leader) => {
                 self.follow(leader, Vec::new());
-                // The leader answers the first fetch at once, if it is there.
+                // A short timeout suffices, because a live leader responds to the first fetch immediately.
                 self.stand_within(self.election_timeout_ms() / 2);
             }
             None => {
@@ -161,7 +161,7 @@ impl<L: RaftLog> Raft<L> {
 
     pub(super) fn on_persisted(&mut self) {
         match self.state {
-            // The requests for votes leave only now, however slow the disk was.
+            // Restart the election timer: Vote requests are sent only after the disk write, which may be slow.
             State::Candidate(_) => self.timeout_at_ms = self.now.monotonic_ms + self.election_timeout_ms(),
             State::Leader(_) => self.begin_epoch(),
             _ => {}

@@ -1,4 +1,4 @@
-//! EndQuorumEpoch: a leader resigns and names its successors, the one with the longest log first. So nobody waits for a timeout.
+//! EndQuorumEpoch: a leader resigns and lists its preferred successors, longest log first, so that the election needs no timeout.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ use crate::voters::{Endpoint, ReplicaKey};
 
 #[derive(Debug)]
 pub(super) struct Resigned {
-    /// The other voters, but for those who were not reached.
+    /// The other voters, except those that could not be reached.
     reachable: BTreeSet<NodeId>,
 }
 
@@ -65,11 +65,11 @@ impl<L: RaftLog> Raft<L> {
         }
         let has_majority = self.history.latest().voters.is_majority(&resigned.reachable);
         match &mut self.stop_at_ms {
-            // A successor could not go on without this node.
+            // The others have no majority without this node, so do not wait for a successor.
             Some(stop_at_ms) if !has_majority && self.requests.is_empty() => {
                 *stop_at_ms = self.now.monotonic_ms
             }
-            // Nobody tells an observer of the next leader: it has to ask.
+            // Leave Resigned soon: a removed leader is an observer, gets no BeginQuorumEpoch and must discover its successor.
             None if self.requests.is_empty() => self.stand_within(TURN_MS),
             _ => {}
         }
@@ -105,7 +105,7 @@ impl<L: RaftLog> Raft<L> {
     fn take_turn(&mut self, said: &PartitionData) {
         let State::Follower(follower) = &mut self.state else { return };
         follower.is_leader_alive = false;
-        // A response that is still on its way would bring the leader back to life.
+        // Drop in-flight requests, because a late response would mark the leader as alive again.
         self.requests.clear();
         self.fetcher.pause_until(self.now.monotonic_ms + TURN_MS);
         let candidates = said.preferred_candidates.iter().map(|it| it.candidate_id);

@@ -1,4 +1,4 @@
-//! What goes into the machine, and what comes out.
+//! The inputs (events) and outputs (actions) of the Raft machine.
 
 use std::sync::Arc;
 
@@ -11,22 +11,22 @@ use crate::election_state::ElectionState;
 use crate::messages::{Request, Response};
 use crate::snapshot::{SnapshotHeader, SnapshotId};
 
-/// The moment of a step.
+/// The clock readings and the random number for one step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Now {
-    /// What timeouts are measured by.
+    /// The clock for timeouts.
     pub monotonic_ms: i64,
-    /// Since 1970. It goes into records and reports, and decides nothing.
+    /// Unix time. Used in records and reports, never for decisions.
     pub wall_ms: i64,
-    /// Keeps voters from standing for election all at once.
+    /// Randomizes election timeouts.
     pub random: u64,
 }
 
-/// The driver's number for a request that came in.
+/// The driver's id for an incoming request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(pub u64);
 
-/// The machine's number for a request that goes out.
+/// The machine's id for an outgoing request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub(super) u64);
 
@@ -35,100 +35,95 @@ pub struct RequestId(pub(super) u64);
 pub enum NoResponse {
     /// No new connection could be made: the process is probably gone.
     Refused,
-    /// The time is up, or the connection failed.
+    /// The request timed out, or the connection failed.
     Lost,
 }
 
-/// What happened outside.
+/// An input to the Raft machine.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
     /// The machine's deadline has come.
     Time,
-    /// Another node asks. One action with this ticket follows, now or later.
+    /// A request from another node. Exactly one action with this ticket follows, now or later.
     Request {
-        /// Names it in that action.
+        /// Identifies the request in that action.
         ticket: Ticket,
-        /// The listener that it came through: the response says where the leader is on that one.
+        /// The listener that received the request. The response gives the leader's endpoint on it.
         listener: Arc<str>,
-        /// What is asked.
         request: Request,
     },
     /// The outcome of an [`Action::Send`].
     Response {
-        /// Of which.
+        /// The id from the `Send` action.
         id: RequestId,
-        /// What came of it.
+        /// The response, or the reason why there is none.
         response: Result<Response, NoResponse>,
     },
     /// An [`Action::PersistElectionState`] is done.
     ElectionStatePersisted,
     /// An [`Action::Sync`] is done.
     Synced,
-    /// The last piece of a snapshot is stored, and the log begins and ends at its end.
+    /// The last chunk of a snapshot is stored, and the log is empty and starts at the snapshot's end offset.
     SnapshotInstalled(SnapshotHeader),
     /// The node is going to stop: see [`Raft::is_stopped`](super::Raft::is_stopped).
     Shutdown,
 }
 
-/// What is to be done, in this order.
+/// Work for the driver, which must execute actions in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     /// Replace `quorum-state` durably and report [`Event::ElectionStatePersisted`], before anything else.
     PersistElectionState(ElectionState),
-    /// Bring the log to disk as it is now, and report [`Event::Synced`]. Everything else goes on meanwhile.
+    /// Flush the log up to its current end, and report [`Event::Synced`]. Other events continue meanwhile.
     Sync,
-    /// Send a request, and report one [`Event::Response`] within the timeout for requests. It must not wait behind another one.
+    /// Send a request, and report one [`Event::Response`] within the request timeout. It must not wait for another request.
     Send {
-        /// Names it in that event.
+        /// Identifies the request in that event.
         id: RequestId,
-        /// A controller's listener.
+        /// The address of a controller.
         to: HostPort,
-        /// What to ask.
         request: Request,
     },
-    /// Answer a request.
+    /// Send a response.
     Answer {
-        /// Which.
+        /// The request to respond to.
         ticket: Ticket,
-        /// With what.
         response: Response,
     },
-    /// Answer a Fetch with batches of the log as it is now: one at least.
+    /// Respond to a Fetch with at least one batch of the current log.
     AnswerWithRecords {
-        /// Which.
+        /// The request to respond to.
         ticket: Ticket,
-        /// All but the records.
+        /// The response without its records.
         response: FetchResponse,
-        /// Where they begin.
+        /// The first offset to read.
         from: Offset,
-        /// How many of them.
+        /// The size limit for the records.
         max_bytes: u64,
     },
-    /// Answer a FetchSnapshot with a piece of a snapshot.
+    /// Respond to a FetchSnapshot with a chunk of a snapshot.
     AnswerWithSnapshot {
-        /// Which.
+        /// The request to respond to.
         ticket: Ticket,
-        /// All but the bytes.
+        /// The response without the chunk.
         response: FetchSnapshotResponse,
-        /// Of which snapshot.
+        /// The snapshot to read.
         id: SnapshotId,
-        /// Where in its file.
+        /// The byte range in the snapshot file.
         bytes: std::ops::Range<u64>,
     },
-    /// Write a piece of a snapshot. After the last one let it take the log's place durably, and report
-    /// [`Event::SnapshotInstalled`] before anything else.
+    /// Write a chunk of a snapshot. After the last one, durably replace the log with the snapshot, and report
+    /// [`Event::SnapshotInstalled`] before any other event.
     StoreSnapshot {
-        /// Which.
         id: SnapshotId,
-        /// Where in the file; 0 begins it anew.
+        /// The position in the file; 0 restarts the file.
         position: u64,
-        /// The piece.
         bytes: Vec<u8>,
-        /// Whether the file is whole then.
+        /// Whether this chunk completes the file.
         is_last: bool,
     },
-    /// Something is wrong that an operator should know of. The machine tries again.
+    /// Log a warning for the operator. The machine retries.
     Warn(String),
-    /// This replica cannot go on. The machine must not be stepped again.
+    /// A fatal error. The machine must not be stepped again.
     Fail(String),
 }

@@ -1,7 +1,7 @@
-//! Fetch: what the leader answers to other replicas (`KafkaRaftClient.handleFetchRequest`).
+//! The leader's handling of Fetch requests (`KafkaRaftClient.handleFetchRequest`).
 //!
-//! The offset that a voter asks for is its word that it has everything before on disk. A fetch at the log's end waits until there are
-//! records, the high watermark moves, or its time is up. Records are sent before they are committed or synced here.
+//! A voter's fetch offset acknowledges that it has all earlier records on disk. A fetch at the log end waits until there are records,
+//! the high watermark advances, or it times out. The leader sends records before they are committed or synced locally.
 
 use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset, PlantedBug, Uuid};
 use headwater_protocol::Records;
@@ -18,14 +18,14 @@ use crate::log::RaftLog;
 use crate::messages::only;
 use crate::voters::ReplicaKey;
 
-/// Fetches that may wait at once. One more is answered without waiting.
+/// The maximum number of waiting fetches. Further ones get an immediate response.
 const MOST_PARKED: usize = 10_000;
-/// The longest wait, whatever is asked for.
+/// Caps the request's `MaxWaitMs`.
 const LONGEST_WAIT_MS: i32 = 30_000;
-/// Most bytes of one response, whatever is asked for. The first batch comes whole.
+/// Caps the request's `MaxBytes`. The first batch is returned even if it is larger.
 pub(super) const MOST_BYTES: u64 = 8 << 20;
 
-/// A fetch from a position that the leader's log has.
+/// A waiting fetch whose position is valid in the leader's log.
 #[derive(Debug)]
 pub(super) struct ParkedFetch {
     ticket: Ticket,
@@ -68,7 +68,7 @@ impl<L: RaftLog> Raft<L> {
         self.answer(ticket, self.fetch_response(listener, partition));
     }
 
-    /// Checks a fetch, and notes how far its replica is.
+    /// Validates a fetch, and records the replica's progress.
     fn note_fetch(
         &mut self,
         request: &FetchRequest,
@@ -79,7 +79,7 @@ impl<L: RaftLog> Raft<L> {
             return Err(ErrorCode::InvalidRequest);
         }
         self.check_leader(asked.current_leader_epoch)?;
-        // The id has its place by the version.
+        // The field that holds the replica id depends on the request version.
         let node_id = NodeId(request.replica_id.max(request.replica_state.replica_id));
         if node_id == self.local_id() {
             let why = format!("another node fetches the metadata log under this node's id {node_id}");
@@ -111,9 +111,9 @@ impl<L: RaftLog> Raft<L> {
         *position == FetchPosition::Valid
     }
 
-    /// It is answered at the end of this step if there is news, which may be the high watermark that it has moved itself.
+    /// Parks a fetch. It completes at the end of this step if there are records or a new high watermark, even one that it advanced.
     fn park(&mut self, ticket: Ticket, listener: &str, request: &FetchRequest, asked: &FetchPartition) {
-        // Before version 18 a replica does not say what it knows.
+        // Requests before version 18 do not carry the replica's high watermark.
         let high_watermark = asked.high_watermark.min(self.told_high_watermark());
         let State::Leader(leader) = &mut self.state else { return };
         let wait_ms =
@@ -153,7 +153,7 @@ impl<L: RaftLog> Raft<L> {
         );
     }
 
-    /// A new leader tells none: what it knows may be less than its followers know.
+    /// The high watermark for responses. A new leader sends −1, because its value may be lower than its followers'.
     fn told_high_watermark(&self) -> i64 {
         if self.is_established_leader() { self.high_watermark.0 } else { -1 }
     }

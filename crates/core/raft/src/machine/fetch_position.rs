@@ -1,22 +1,22 @@
-//! Whether a replica can go on from where its log ends (`RaftLog.validateOffsetAndEpoch`, `KafkaRaftLog.endOffsetForEpoch`).
+//! Validates a replica's fetch offset and epoch (`RaftLog.validateOffsetAndEpoch`, `KafkaRaftLog.endOffsetForEpoch`).
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_replica::LogEnd;
 
 use crate::snapshot::SnapshotId;
 
-/// What the leader answers.
+/// The result of validating a fetch position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FetchPosition {
-    /// The records from there on.
+    /// The replica can fetch from this offset.
     Valid,
-    /// Its log parts from the leader's: this is the leader's end of the last epoch that both may have.
+    /// The replica's log diverges. Holds the leader's end offset of the last epoch that both may share.
     Diverging(LogEnd),
-    /// What comes next is in this snapshot.
+    /// The replica must fetch this snapshot first.
     Snapshot(SnapshotId),
 }
 
-/// The leader's log, as far as it matters here.
+/// The parts of the leader's log state that the validation needs.
 pub(super) struct LeaderLog<'a> {
     pub start: Offset,
     pub end: LogEnd,
@@ -31,7 +31,7 @@ impl LeaderLog<'_> {
     pub(super) fn position(&self, asked: LogEnd) -> FetchPosition {
         let (earliest, latest) = (self.snapshots.first().copied(), self.snapshots.last().copied());
         if asked.offset == Offset::ZERO {
-            // A snapshot is shorter than what it stands for. The first checkpoint of all holds nothing.
+            // Prefer a snapshot, which is smaller than the log that it covers. The bootstrap checkpoint has no records.
             return match latest {
                 Some(latest) if latest != SnapshotId::BOOTSTRAP => FetchPosition::Snapshot(latest),
                 _ => FetchPosition::Valid,
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_has_the_same_log_goes_on() {
+    fn a_matching_log_is_valid_and_others_diverge() {
         use FetchPosition::{Diverging, Valid};
         let all = [SnapshotId::BOOTSTRAP];
         for asked in [end(0, 0), end(20, 2), end(7, 2), end(30, 4), end(25, 4)] {
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_log_has_not_any_more_is_in_a_snapshot() {
+    fn a_position_before_the_log_start_gets_a_snapshot() {
         use FetchPosition::{Snapshot, Valid};
         let two = [snapshot(10, 2), snapshot(25, 4)];
         assert_eq!(position(10, &two, end(0, 0)), Snapshot(two[1]), "an empty log");

@@ -1,4 +1,4 @@
-//! FetchSnapshot: the leader gives a snapshot's file in pieces (`KafkaRaftClient.handleFetchSnapshotRequest`).
+//! FetchSnapshot: the leader serves a snapshot file in chunks (`KafkaRaftClient.handleFetchSnapshotRequest`).
 
 use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset};
 use headwater_protocol::Records;
@@ -66,7 +66,7 @@ impl<L: RaftLog> Raft<L> {
             end_offset: Offset(asked.snapshot_id.end_offset),
             epoch: LeaderEpoch(asked.snapshot_id.epoch),
         };
-        // The first checkpoint of all is no part of the log: its voters are written there again.
+        // The bootstrap checkpoint is never served: the first leader copies its voters into the log.
         let found = self.log.snapshots().iter().find(|info| info.id == id && id != SnapshotId::BOOTSTRAP);
         let info = *found.ok_or(ErrorCode::SnapshotNotFound)?;
         let position = u64::try_from(asked.position).ok().filter(|position| *position < info.size_bytes);

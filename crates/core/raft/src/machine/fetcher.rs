@@ -1,12 +1,12 @@
-//! How a replica follows the leader, and finds one. One fetch is under way at most, and the log does not change meanwhile.
+//! How a replica discovers and follows the leader. At most one fetch is in flight, and the log does not change meanwhile.
 //!
 //! | Response | Next |
 //! |---|---|
-//! | records | append, sync, fetch on |
-//! | the logs part before the end of this one | truncate, fetch on |
-//! | what is asked for is only in a snapshot | download it |
-//! | another leader or epoch | fetch from that one |
-//! | an error, or none | pause; after the leader somebody else is asked, and after that the leader again |
+//! | records | append, sync, fetch again |
+//! | a diverging epoch | truncate, fetch again |
+//! | a snapshot id | download the snapshot |
+//! | another leader or epoch | fetch from that leader |
+//! | an error, or no response | back off, then alternate between another server and the leader |
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, Offset, PlantedBug, Uuid};
@@ -23,18 +23,18 @@ use crate::log::{LogFailure, RaftLog};
 use crate::messages::{Response, only};
 use crate::snapshot::SnapshotId;
 
-/// How long the leader may wait for news before it answers (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
+/// The longest time that the leader may hold a fetch (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 const MAX_WAIT_MS: i64 = 500;
-/// The pause grows by `controller.quorum.retry.backoff.ms` after so many failures, up to so many times that.
+/// The number of failures that adds one `controller.quorum.retry.backoff.ms` to the back-off, and also the maximum multiple.
 const PAUSE_STEPS: i64 = 10;
 
 #[derive(Debug, Default)]
 pub(super) struct Fetcher {
-    /// [`NEVER`] while a fetch is under way.
+    /// The time of the next fetch; [`NEVER`] while one is in flight.
     next_at_ms: i64,
-    /// The leader did not answer as one: somebody else may know the next.
+    /// A fetch from the leader failed, so the next goes to another server, which may know a new leader.
     asks_others: bool,
-    /// Whom of those the next question goes to.
+    /// The round-robin index among the other servers.
     turn: usize,
     failures: i64,
     pub download: Option<Download>,
@@ -50,17 +50,17 @@ impl Fetcher {
     }
 }
 
-/// Why a fetch has brought nothing.
+/// The reason why a fetch failed.
 pub(super) enum Miss {
     /// The response has changed the role.
     Outdated,
-    /// Whoever was asked does not lead, or does not run.
+    /// The destination is not the leader, or is not running.
     NoLeader,
     /// No response came.
     Lost,
-    /// An operator should know.
+    /// An error that is logged as a warning and retried.
     Wrong(String),
-    /// This replica must not go on.
+    /// An error after which this replica must stop.
     Fatal(String),
 }
 
@@ -82,14 +82,14 @@ pub(super) fn check_error(error_code: i16) -> Result<(), Miss> {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Whether everything is here that the leader called committed in its last response.
+    /// Whether this replica has reached the high watermark from the leader's last response.
     #[must_use]
     pub fn is_caught_up(&self) -> bool {
         let State::Follower(follower) = &self.state else { return false };
         follower.leader_high_watermark.is_some_and(|leaders| self.high_watermark >= leaders)
     }
 
-    /// Who may know the leader.
+    /// The addresses for leader discovery: the other voters and the bootstrap servers.
     pub(super) fn servers(&self) -> Vec<HostPort> {
         let mut servers: Vec<HostPort> =
             self.other_voters().into_iter().map(|(_, address)| address).collect();
@@ -100,7 +100,7 @@ impl<L: RaftLog> Raft<L> {
                 .endpoints
                 .iter()
                 .any(|own| own.host == server.host && own.port == server.port);
-            // Port 0 stands for this node where it chooses its port itself.
+            // Port 0 means this node, with an ephemeral port.
             if !is_own && server.port != 0 && !servers.contains(server) {
                 servers.push(server.clone());
             }
@@ -147,7 +147,7 @@ impl<L: RaftLog> Raft<L> {
 
     fn fetch_request(&self) -> FetchRequest {
         let (local, end, timeouts) = (self.config.local.key, self.log.end(), self.config.timeouts);
-        // Whoever knows none is answered at once.
+        // Sending a high watermark of −1 makes the leader respond immediately.
         let knows = matches!(&self.state, State::Follower(it) if it.is_leader_alive && it.leader_high_watermark.is_some());
         let partition = FetchPartition {
             partition: 0,
@@ -247,7 +247,7 @@ impl<L: RaftLog> Raft<L> {
         {
             self.append_fetched(bytes)?;
         }
-        // Only now is this log known to be a beginning of the leader's.
+        // Only now is this log known to be a prefix of the leader's.
         if let State::Follower(follower) = &mut self.state
             && partition.high_watermark >= 0
         {
@@ -275,7 +275,7 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// The end of what this log has in common with the leader's.
+    /// The end offset of the prefix that this log shares with the leader's.
     fn common_end(&self, diverging: LogEnd) -> Offset {
         if self.has(PlantedBug::VoterTruncatesToWatermark) {
             return self.high_watermark;

@@ -1,4 +1,4 @@
-//! The leader: it begins its epoch, appends, moves the high watermark, and resigns when a majority is silent (`LeaderState`).
+//! The leader: it begins its epoch, appends, advances the high watermark, and resigns without fetches from a majority (`LeaderState`).
 
 use std::collections::BTreeSet;
 
@@ -18,26 +18,26 @@ pub(super) struct Leader {
     /// Offset of the control batch with which the epoch begins.
     epoch_start: Offset,
     since_ms: i64,
-    /// Since when every proposal has failed for a reason that may pass, such as a full disk.
+    /// The time since which every proposal has failed with a transient error, such as a full disk.
     refusing_since_ms: Option<i64>,
     granted: BTreeSet<NodeId>,
     pub replicas: Replicas,
     pub parked: Vec<ParkedFetch>,
-    /// When silent voters are next told of this epoch.
+    /// When to next send BeginQuorumEpoch to voters that are not fetching.
     pub announce_at_ms: i64,
     pub change: Option<VoterChange>,
-    /// At `kraft.version` 0: the voters as they have described themselves.
+    /// At `kraft.version` 0: the voter details reported through UpdateRaftVoter.
     pub described: VoterSet,
 }
 
-/// Why nothing was appended.
+/// The reason why a proposal was rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProposalError {
     /// This node does not lead, or its epoch is not established.
     NotLeader,
-    /// Not every voter has said that it supports the level of `kraft.version`.
+    /// Not every voter has reported support for the level of `kraft.version`.
     NotSupported,
-    /// The log took no batch.
+    /// The append failed.
     Log(LogFailure),
 }
 
@@ -72,7 +72,7 @@ impl<L: RaftLog> Raft<L> {
         })));
     }
 
-    /// Appends the first batch of the epoch. It has the voters if the log has none yet, or another address for this one.
+    /// Appends the first batch of the epoch. It includes the voters if the log has none yet, or if the leader's own entry is outdated.
     pub(super) fn begin_epoch(&mut self) {
         let State::Leader(leader) = &mut self.state else { return };
         leader.since_ms = self.now.monotonic_ms;
@@ -99,7 +99,7 @@ impl<L: RaftLog> Raft<L> {
     /// Appends a batch of the application at the log's end. Actions follow as after a step.
     ///
     /// # Errors
-    /// Then nothing was appended.
+    /// If this node is not an established leader or the append fails. Nothing was appended.
     pub fn propose(&mut self, now: Now, batch: Vec<u8>) -> Result<(), ProposalError> {
         self.propose_with(now, batch, None)
     }
@@ -149,7 +149,7 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Does what is due.
+    /// Runs the leader's pending work at the end of a step.
     pub(super) fn lead(&mut self) {
         self.advance_high_watermark();
         self.finish_voter_change();
@@ -174,8 +174,8 @@ impl<L: RaftLog> Raft<L> {
             .unwrap_or(NEVER)
     }
 
-    /// What a majority has on disk is committed, once that reaches into this epoch: a record of an earlier one can still be
-    /// overwritten, however many have it. The leader need not be among them.
+    /// Commits the offset that a majority has on disk, once it is in this epoch: until then a record of an earlier epoch can be
+    /// overwritten even if a majority has it. The leader need not be part of the majority.
     fn advance_high_watermark(&mut self) {
         let Some(leader) = self.leader() else { return };
         let on_disk = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
@@ -199,7 +199,7 @@ impl<L: RaftLog> Raft<L> {
         self.durable_end_offset
     }
 
-    /// When a majority has been silent for too long. The others may have a new leader by then.
+    /// The time at which the leader resigns unless a majority fetches. The others may have a new leader by then.
     pub(super) fn check_quorum_at_ms(&self, leader: &Leader) -> i64 {
         if self.has(PlantedBug::NoCheckQuorum) {
             return NEVER;
@@ -212,7 +212,7 @@ impl<L: RaftLog> Raft<L> {
         heard.unwrap_or(NEVER).saturating_add(self.config.timeouts.check_quorum_ms())
     }
 
-    /// Answers all who wait for a leader that is none any more.
+    /// Fails the parked fetches and the pending voter change when leadership ends.
     pub(super) fn end_leadership(&mut self, leader: Leader) {
         leader.parked.into_iter().for_each(|fetch| self.refuse_parked(&fetch));
         if let Some(change) = leader.change {

@@ -1,4 +1,4 @@
-//! The quorum's stepping machine.
+//! The Raft state machine.
 //!
 //! | Role | On | Next |
 //! |---|---|---|
@@ -7,9 +7,9 @@
 //! | Unattached, Follower | timeout, if this replica votes | Prospective |
 //! | Prospective | pre-votes of a majority | Candidate in the next epoch |
 //! | Candidate | votes of a majority | Leader |
-//! | Prospective, Candidate | no majority can be had, or timeout | Follower or Unattached, as the epoch has a leader or not |
+//! | Prospective, Candidate | a majority is impossible, or timeout | Follower if the epoch has a leader, else Unattached |
 //! | Leader | no fetches of a majority, its own removal is committed, shutdown | Resigned |
-//! | Resigned | the voters know it, or timeout | Unattached in the next epoch |
+//! | Resigned | all EndQuorumEpoch requests are done, or timeout | Unattached in the next epoch |
 //!
 //! An observer is Unattached or Follower. A step has three parts: the event changes the state; a change of epoch, vote or leader goes
 //! to disk before all other actions of the step; then whatever is due in the new state begins (`proceed`).
@@ -58,7 +58,7 @@ pub use replicas::{ReplicaState, Replication};
 pub use roles::Role;
 pub use start::StartError;
 
-/// A time that does not come.
+/// A deadline that never expires.
 const NEVER: i64 = i64::MAX;
 
 /// Why a request was sent.
@@ -68,23 +68,23 @@ enum Purpose {
     BeginEpoch,
     EndEpoch(NodeId),
     Fetch(HostPort),
-    /// Which levels of `kraft.version` a new voter supports.
+    /// ApiVersions, to check which levels of `kraft.version` a new voter supports.
     Versions(Ticket),
-    /// This replica wants its own entry among the voters changed.
+    /// A request to change this replica's own entry in the voter set.
     OwnEntry,
 }
 
-/// The machine. One owner steps it.
+/// The Raft state machine of one replica, driven by a single owner.
 #[derive(Debug)]
 pub struct Raft<L> {
     config: Config,
     log: L,
     history: VoterHistory,
     state: State,
-    /// When the role ends unless something happens.
+    /// The time at which the current role times out.
     timeout_at_ms: i64,
     election: ElectionState,
-    /// What is on disk, or on its way there.
+    /// The election state that is on disk or being written.
     persisted: ElectionState,
     /// Where the leader of this epoch listens; empty if that is not known.
     leader_endpoints: Vec<Endpoint>,
@@ -92,10 +92,10 @@ pub struct Raft<L> {
     lost_elections: u32,
     high_watermark: Offset,
     durable_end_offset: Offset,
-    /// The log's end when the sync began that is under way.
+    /// The log end offset at the start of the sync in progress.
     syncing: Option<Offset>,
     fetcher: Fetcher,
-    /// What was sent in this role and is not answered. A new role takes no interest in it.
+    /// In-flight requests. A role change clears them, so that their responses are ignored.
     requests: BTreeMap<RequestId, Purpose>,
     next_request: u64,
     /// Set by a shutdown: until when the others may need this replica's vote.
@@ -107,8 +107,8 @@ pub struct Raft<L> {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// Takes in one event. All that [`Raft::next_action`] gives has to be carried out before the next one, except where an action
-    /// asks for an event itself.
+    /// Handles one event. All actions from [`Raft::next_action`] must be executed before the next event, unless an action itself
+    /// requires an event.
     pub fn step(&mut self, now: Now, event: Event) {
         self.now = now;
         let first_action = self.actions.len();
@@ -136,7 +136,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// The next thing to do.
+    /// The next action for the driver to execute.
     pub fn next_action(&mut self) -> Option<Action> {
         self.actions.pop_front()
     }
@@ -184,7 +184,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Begins what is due. It never changes epoch, vote or leader.
+    /// Starts pending syncs, fetches and leader work. Never changes the epoch, vote or leader.
     fn proceed(&mut self) {
         if self.must_sync() && self.syncing.is_none() {
             self.syncing = Some(self.log.end().offset);
@@ -211,7 +211,7 @@ impl<L: RaftLog> Raft<L> {
         self.actions.push_back(Action::Answer { ticket, response: response.into() });
     }
 
-    /// A request need not name its cluster.
+    /// Validates a request's cluster id, which is optional.
     fn check_cluster(&self, cluster_id: Option<&str>) -> Result<(), ErrorCode> {
         match cluster_id {
             Some(id) if id != self.config.cluster_id => Err(ErrorCode::InconsistentClusterId),
@@ -227,12 +227,11 @@ impl<L: RaftLog> Raft<L> {
         self.config.local.key.node_id
     }
 
-    /// The log.
     pub fn log(&self) -> &L {
         &self.log
     }
 
-    /// The log, for what actions ask for and for its snapshots. Only the machine appends and truncates.
+    /// The log, for executing actions and managing snapshots. Only the machine may append and truncate.
     pub fn log_mut(&mut self) -> &mut L {
         &mut self.log
     }
@@ -249,13 +248,13 @@ impl<L: RaftLog> Raft<L> {
         self.high_watermark
     }
 
-    /// The voters and their protocol at the log's end.
+    /// The voter set and `kraft.version` at the log end.
     #[must_use]
     pub fn membership(&self) -> &Membership {
         self.history.latest()
     }
 
-    /// The same for a snapshot that ends at `end_offset`.
+    /// The voter set and `kraft.version` for a snapshot that ends at `end_offset`.
     #[must_use]
     pub fn membership_at(&self, end_offset: Offset) -> &Membership {
         if self.has(PlantedBug::SnapshotWithLatestVoters) {
@@ -274,7 +273,7 @@ impl<L: RaftLog> Raft<L> {
         self.config.is_controller && self.voters().contains(self.config.local.key)
     }
 
-    /// Whether nobody else does. Then it wins every election, and all of its log will be committed.
+    /// Whether this replica is the only voter. It then wins every election, and all of its log will be committed.
     #[must_use]
     pub fn is_only_voter(&self) -> bool {
         self.is_voter() && self.voters().len() == 1

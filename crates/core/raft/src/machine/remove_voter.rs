@@ -1,6 +1,7 @@
 //! RemoveRaftVoter: a voter becomes an observer (`RemoveVoterHandler`).
 //!
-//! A leader that removes itself leads on, without counting, until the change is committed. The last voter stays.
+//! A leader that removes itself keeps leading, without counting towards the majority, until the change is committed. The last voter
+//! cannot be removed.
 
 use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;

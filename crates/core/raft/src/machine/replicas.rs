@@ -1,4 +1,4 @@
-//! The other replicas, as the leader knows them by their fetches (`LeaderState.ReplicaState`).
+//! The leader's view of the other replicas, based on their fetches (`LeaderState.ReplicaState`).
 
 use std::collections::BTreeMap;
 
@@ -10,32 +10,31 @@ use crate::voters::{ReplicaKey, VoterNode, VoterSet};
 
 /// An observer that has not fetched for so long is forgotten (`OBSERVER_SESSION_TIMEOUT_MS`).
 const SESSION_MS: i64 = 300_000;
-/// Observers that are remembered; more than a cluster has brokers.
+/// The maximum number of tracked observers; more than any cluster has brokers.
 const MOST_OBSERVERS: usize = 10_000;
 
-/// How far a replica is.
+/// The replication progress of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReplicaState {
-    /// Who.
     pub key: ReplicaKey,
-    /// It has everything before; −1 if that is not known.
+    /// The replica's log end offset; −1 if unknown.
     pub log_end_offset: Offset,
-    /// When it last fetched records, by the wall clock; −1 for never.
+    /// The wall-clock time of the last fetch; −1 for never.
     pub last_fetch_ms: i64,
-    /// When it last had everything that the leader had; −1 for never.
+    /// The wall-clock time at which the replica was last caught up; −1 for never.
     pub last_caught_up_ms: i64,
-    /// The end of the leader's log when it last fetched.
+    /// The leader's log end offset at the last fetch.
     leader_end: Offset,
-    /// When it last asked for anything, by the monotonic clock.
+    /// The monotonic time of the replica's last request.
     pub(super) heard_at_ms: i64,
 }
 
-/// How far all replicas are.
+/// The replication progress of all replicas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replication {
-    /// Those who vote, by their ids.
+    /// The voters, sorted by id.
     pub voters: Vec<ReplicaState>,
-    /// The others that fetched lately.
+    /// The observers that have fetched recently.
     pub observers: Vec<ReplicaState>,
 }
 
@@ -52,7 +51,7 @@ impl ReplicaState {
         }
     }
 
-    /// It asks for what comes at `offset`, where the leader's log ends at `leader_end`.
+    /// Records a fetch at `offset` while the leader's log ends at `leader_end`.
     pub(super) fn fetched(&mut self, offset: Offset, leader_end: Offset, wall_ms: i64) {
         if offset >= leader_end {
             self.last_caught_up_ms = self.last_caught_up_ms.max(wall_ms);
@@ -101,7 +100,7 @@ impl Replicas {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// How far the replicas are. Only the leader knows.
+    /// The replication progress of all replicas; `None` unless this node is the leader.
     #[must_use]
     pub fn replication(&self, now: Now) -> Option<Replication> {
         let (replicas, end) = (&self.leader()?.replicas, self.log.end().offset);
@@ -129,7 +128,7 @@ mod tests {
     const KEY: ReplicaKey = ReplicaKey::new(NodeId(7), Uuid(1));
 
     #[test]
-    fn whoever_has_what_the_leader_had_at_the_fetch_before_was_caught_up_then() {
+    fn reaching_the_previous_leader_end_counts_as_caught_up_at_the_previous_fetch() {
         let mut state = ReplicaState::unknown(KEY);
         let mut fetched = |offset, leader_end, now_ms| {
             state.fetched(Offset(offset), Offset(leader_end), now_ms);

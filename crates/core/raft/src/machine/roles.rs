@@ -1,4 +1,4 @@
-//! The roles, and how news of epochs and leaders change them (`QuorumState`).
+//! The Raft roles, and the transitions on learning of a new epoch or leader (`QuorumState`).
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, Uuid};
@@ -12,11 +12,11 @@ use crate::log::RaftLog;
 use crate::recovery;
 use crate::voters::{Endpoint, KRaftVersion, ReplicaKey};
 
-/// A request may raise the epoch by so much at most. One wrong request could use up all epochs otherwise; a replica that really is so
-/// far behind learns the epoch when it asks.
+/// The most that one request may raise the epoch; otherwise a bad request could exhaust all epochs. A replica that really lags this far
+/// learns the epoch from the responses to its own requests.
 const LARGEST_EPOCH_STEP: i32 = 1_000_000;
 
-/// What a replica is at the moment.
+/// The current Raft role of a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
     /// Has no leader to follow.
@@ -24,7 +24,7 @@ pub enum Role {
     Unattached,
     /// Fetches from the leader.
     Follower,
-    /// Asks whether an election would succeed.
+    /// Requests pre-votes.
     Prospective,
     /// Asks for votes in a new epoch.
     Candidate,
@@ -34,7 +34,7 @@ pub enum Role {
     Resigned,
 }
 
-/// A role with what belongs to it.
+/// A role with its state.
 #[derive(Debug)]
 pub(super) enum State {
     Unattached,
@@ -47,9 +47,9 @@ pub(super) enum State {
 
 #[derive(Debug, Default)]
 pub(super) struct Follower {
-    /// The leader has answered a fetch, and nothing has said since that it is gone.
+    /// The leader has responded to a fetch, and there has been no sign of its failure since.
     pub is_leader_alive: bool,
-    /// As the leader said last; it may lie behind the log's end.
+    /// The high watermark that the leader last sent; it may exceed the local log end offset.
     pub leader_high_watermark: Option<Offset>,
     /// The leader knows this voter's directory and levels.
     pub has_updated_leader: bool,
@@ -57,7 +57,7 @@ pub(super) struct Follower {
     pub own_entry_at_ms: i64,
 }
 
-/// What a response says of the leader.
+/// The leader information in a response.
 pub(super) struct Told<'a> {
     pub epoch: i32,
     pub leader_id: i32,
@@ -65,7 +65,6 @@ pub(super) struct Told<'a> {
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// What this replica is.
     #[must_use]
     pub fn role(&self) -> Role {
         match self.state {
@@ -117,7 +116,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Follows the leader of this epoch. Where nobody says where it listens, the voters do.
+    /// Follows the leader of this epoch. Missing endpoints are taken from the voter set.
     pub(super) fn follow(&mut self, leader: NodeId, mut endpoints: Vec<Endpoint>) {
         let of_voter = self.voters().get(leader).into_iter().flat_map(|voter| &voter.endpoints);
         for known in self.leader_endpoints.iter().chain(of_voter) {
@@ -132,7 +131,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// A request of the leader itself says who leads `epoch`, which is this one or a later one.
+    /// Handles a request from the leader of `epoch`, which is the current epoch or a later one.
     pub(super) fn hear_from_leader(&mut self, epoch: i32, leader: NodeId, endpoints: Vec<Endpoint>) {
         if epoch > self.election.epoch.0 {
             self.enter_epoch(LeaderEpoch(epoch));
@@ -142,14 +141,14 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Takes in what a response says. True if that has changed the role: then the rest of the response is outdated.
+    /// Applies the leader information of a response. True if the role changed, which makes the rest of the response obsolete.
     pub(super) fn learn(&mut self, told: &Told<'_>) -> bool {
         if self.may_stand() && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch)) {
             self.is_superseded = true;
             return false;
         }
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
-        // An epoch without leader may come to nothing. An observer that had entered it could fetch from nobody.
+        // An epoch without a leader may never get one, and an observer that entered it could no longer fetch.
         let is_later = told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_stand());
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
@@ -167,7 +166,7 @@ impl<L: RaftLog> Raft<L> {
         is_new
     }
 
-    /// What a response on `listener` says of the leader. Kafka cannot follow one that has no address, so that one is not named.
+    /// The leader information for a response on `listener`. A leader without endpoints is omitted, because Kafka cannot follow it.
     pub(super) fn tell(&self, listener: &str) -> Told<'_> {
         let leader = self.election.leader_id.filter(|_| !self.leader_endpoints.is_empty());
         let endpoint = self.leader_endpoints.iter().find(|endpoint| endpoint.name == listener);
@@ -178,7 +177,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Where the others reach this node. `controller.quorum.voters` knows that better than a listener on all addresses does.
+    /// This node's endpoints. Addresses from `controller.quorum.voters` are preferred, as a listener may be bound to a wildcard.
     pub(super) fn own_endpoints(&self) -> Vec<Endpoint> {
         let is_static = self.membership().kraft_version == KRaftVersion::V0;
         let listed =
@@ -213,7 +212,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// For requests of a candidate or a leader (`validateVoterOnlyRequest`).
+    /// Validates a request from a candidate or a leader (`validateVoterOnlyRequest`).
     pub(super) fn check_sender(&self, node_id: i32, epoch: i32) -> Result<(), ErrorCode> {
         match self.election.epoch.0 {
             ours if epoch < ours => Err(ErrorCode::FencedLeaderEpoch),
@@ -230,7 +229,7 @@ impl<L: RaftLog> Raft<L> {
         if is_meant { Ok(()) } else { Err(ErrorCode::InvalidVoterKey) }
     }
 
-    /// For requests to the leader of `epoch` (`validateLeaderOnlyRequest`).
+    /// Validates a request to the leader of `epoch` (`validateLeaderOnlyRequest`).
     pub(super) fn check_leader(&self, epoch: i32) -> Result<(), ErrorCode> {
         match self.election.epoch.0 {
             ours if epoch < ours => Err(ErrorCode::FencedLeaderEpoch),
@@ -241,7 +240,7 @@ impl<L: RaftLog> Raft<L> {
     }
 }
 
-/// What a response says of the leader: `$said` has its id and epoch, and the response may have its address.
+/// Extracts the leader information: `$said` has the id and epoch, and `$response` may have the address.
 macro_rules! told {
     ($response:expr, $said:expr) => {
         $crate::machine::roles::Told {

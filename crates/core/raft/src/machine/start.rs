@@ -1,4 +1,4 @@
-//! From what is stored to the first role, and the stop.
+//! Startup from the stored state, and shutdown.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
@@ -15,13 +15,13 @@ use crate::voters::ReplicaKey;
 /// Why this replica cannot take part in the quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StartError {
-    /// It knows no voter, and nobody whom it could ask.
+    /// No voters and no bootstrap servers are known.
     NoVoters,
-    /// It does not vote, and there is no other node that does.
+    /// This replica is not a voter, and no other node is.
     NotAVoter {
-        /// Who this replica is.
+        /// This replica.
         local: ReplicaKey,
-        /// Those who vote.
+        /// The known voters.
         voters: Vec<ReplicaKey>,
     },
     /// The node does not support the finalized kraft.version.
@@ -59,7 +59,7 @@ impl fmt::Display for StartError {
 impl std::error::Error for StartError {}
 
 impl<L: RaftLog> Raft<L> {
-    /// A machine for what is stored: the log, its voters and `quorum-state`. It changes nothing before its first step.
+    /// Creates a machine from the stored log, voter history and `quorum-state`. It writes nothing before its first step.
     ///
     /// # Errors
     /// When this replica must not or cannot take part.
@@ -72,7 +72,7 @@ impl<L: RaftLog> Raft<L> {
     ) -> Result<Self, StartError> {
         let persisted = stored.unwrap_or(ElectionState::INITIAL);
         let last_epoch = log.end().epoch;
-        // The log knows a later epoch than the file when the file was lost or came from an older copy.
+        // The log has a later epoch than `quorum-state` if that file was lost or restored from an older copy.
         let election = if last_epoch > persisted.epoch { ElectionState::of(last_epoch) } else { persisted };
         let in_snapshot = log.snapshots().last().map_or(Offset::ZERO, |latest| latest.id.end_offset);
         let mut raft = Raft {
@@ -85,7 +85,7 @@ impl<L: RaftLog> Raft<L> {
             leader_endpoints: Vec::new(),
             lost_elections: 0,
             high_watermark: in_snapshot.min(log.end().offset),
-            // What a killed process wrote may be in memory only.
+            // The writes of a killed process may be only in the page cache.
             durable_end_offset: log.start_offset(),
             syncing: None,
             fetcher: Fetcher::default(),
@@ -123,8 +123,8 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// A leader does not continue its epoch: records of it may have been lost with the power, and offset and epoch must name one
-    /// record only.
+    /// A restarted leader does not resume its epoch: a power loss may have dropped records, and an offset and epoch must identify a
+    /// single record.
     fn resume(&mut self) {
         if self.has(PlantedBug::LeaderContinuesEpoch) && self.election.leader_id == Some(self.local_id()) {
             self.persisted = ElectionState::INITIAL;
@@ -138,7 +138,7 @@ impl<L: RaftLog> Raft<L> {
         self.stand_soon();
     }
 
-    /// A leader hands over, and stays for the election: Kafka's followers refuse each other's pre-votes until their timeouts.
+    /// A leader resigns and stays up to vote, because Kafka's followers reject each other's pre-votes until they time out.
     pub(super) fn on_shutdown(&mut self) {
         let hands_over = matches!(self.state, State::Leader(_)) && !self.is_only_voter();
         let stay_ms = if hands_over { self.config.timeouts.election_ms } else { 0 };

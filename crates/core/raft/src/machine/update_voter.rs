@@ -1,4 +1,4 @@
-//! A controller keeps its own entry among the voters right, and UpdateRaftVoter, by which it does so (`UpdateVoterHandler`).
+//! UpdateRaftVoter, and how a controller keeps its own entry in the voter set up to date (`UpdateVoterHandler`).
 //!
 //! | This replica | asks the leader |
 //! |---|---|
@@ -25,7 +25,7 @@ impl<L: RaftLog> Raft<L> {
             && self.voters().get(self.local_id()).is_some_and(|entry| !entry.is_same(&self.config.local))
     }
 
-    /// It needs no timer: a follower that is caught up is stepped by each response to a fetch.
+    /// Requests a change of this replica's voter entry if needed. It needs no timer, because it runs after every fetch response.
     pub(super) fn mend_own_entry(&mut self) {
         let State::Follower(follower) = &self.state else { return };
         if !self.config.is_controller
@@ -81,7 +81,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// The log shows what has come of a change; only at level 0 the response is all there is.
+    /// The result of a change arrives through the log. Only at `kraft.version` 0 does the response matter.
     pub(super) fn on_own_entry_response(&mut self, update: Option<UpdateRaftVoterResponse>) {
         let State::Follower(follower) = &mut self.state else { return };
         let is_settled =

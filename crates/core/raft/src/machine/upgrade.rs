@@ -7,11 +7,11 @@ use crate::log::RaftLog;
 use crate::voters::KRaftVersion;
 
 impl<L: RaftLog> Raft<L> {
-    /// Raises `kraft.version`, unless it is that high already. The voters are written with all that a static set does not say:
-    /// directories, listeners, levels. So each of them must have told this leader. Actions follow as after a step.
+    /// Raises `kraft.version` if it is lower. The voters record needs directories, listeners and supported levels, which a static set
+    /// lacks, so every voter must have reported them to this leader. Actions follow as after a step.
     ///
     /// # Errors
-    /// Then nothing was appended.
+    /// If this node is not an established leader, a voter's support is unconfirmed, or the append fails. Nothing was appended.
     pub fn upgrade(&mut self, now: Now, kraft_version: KRaftVersion) -> Result<(), ProposalError> {
         let voters = self.leader().ok_or(ProposalError::NotLeader)?.described.clone();
         if kraft_version <= self.membership().kraft_version {

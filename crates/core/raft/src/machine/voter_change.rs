@@ -1,4 +1,4 @@
-//! What adding, removing and updating a voter have in common (KIP-853).
+//! Code shared by adding, removing and updating a voter (KIP-853).
 //!
 //! Sets that differ in one voter cannot have two majorities without a common member. So a change begins only when the one before is
 //! committed, and when the leader has committed a record of its own epoch, which rules out a change that an earlier leader began.
@@ -13,14 +13,14 @@ use crate::history::Membership;
 use crate::log::RaftLog;
 use crate::voters::{KRaftVersion, ReplicaKey, VoterNode, VoterSet};
 
-/// Who waits for a change.
+/// The request that waits for a voter change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Asker {
     Add(Ticket),
     Remove(Ticket),
 }
 
-/// A change that somebody waits for.
+/// A voter change in progress.
 #[derive(Debug)]
 pub(super) struct VoterChange {
     pub asker: Asker,
@@ -30,13 +30,13 @@ pub(super) struct VoterChange {
 
 #[derive(Debug)]
 pub(super) enum Stage {
-    /// The new voter is asked which levels it supports.
+    /// Waiting for the new voter's ApiVersions response.
     Checking { voter: VoterNode, waits_for_commit: bool },
-    /// Its record ends here.
+    /// Waiting for the commit of the voters record, which ends at this offset.
     Appended(Offset),
 }
 
-/// Why there is no change. The messages are Kafka's, since its tools print them.
+/// The error of a rejected voter change. The messages are Kafka's, since its tools print them.
 pub(super) struct Refusal(pub ErrorCode, pub String);
 
 impl From<ErrorCode> for Refusal {
@@ -45,18 +45,18 @@ impl From<ErrorCode> for Refusal {
     }
 }
 
-/// A replica in a message.
+/// Formats a replica for an error message.
 pub(super) fn shown(key: ReplicaKey) -> String {
     format!("ReplicaKey(id={}, directoryId={})", key.node_id, key.directory_id)
 }
 
-/// The voters in a message.
+/// Formats the voters for an error message.
 pub(super) fn all_shown(voters: &VoterSet) -> String {
     format!("[{}]", voters.iter().map(|voter| shown(voter.key)).collect::<Vec<_>>().join(", "))
 }
 
 impl<L: RaftLog> Raft<L> {
-    /// What a request to add or remove is checked for first; `what` is "Add" or "Remove".
+    /// The initial checks of AddRaftVoter and RemoveRaftVoter; `what` is "Add" or "Remove".
     pub(super) fn check_change_request(
         &self,
         what: &str,
@@ -95,7 +95,7 @@ impl<L: RaftLog> Raft<L> {
         Err(Refusal(ErrorCode::RequestTimedOut, format!("Request timed out waiting for {waits_for}")))
     }
 
-    /// `doing` is "adding" or "removing".
+    /// Rejects voter changes at `kraft.version` 0. `doing` is "adding" or "removing", for the message.
     pub(super) fn check_dynamic(&self, doing: &str) -> Result<(), Refusal> {
         if self.membership().kraft_version == KRaftVersion::V0 {
             let why = format!("Cluster doesn't support {doing} voter because the kraft.version feature is 0");
@@ -112,7 +112,7 @@ impl<L: RaftLog> Raft<L> {
         Ok(Stage::Appended(self.log.end().offset))
     }
 
-    /// Lets somebody wait for the end of a stage, or tells why not.
+    /// Keeps the request pending until `stage` completes, or responds with the error.
     pub(super) fn await_stage(&mut self, asker: Asker, stage: Result<Stage, Refusal>) {
         let deadline_ms = self.now.monotonic_ms + self.config.timeouts.request_ms;
         match (stage, &mut self.state) {
@@ -124,7 +124,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// A change whose time is up may still be committed later.
+    /// Responds to a voter change that is committed or has timed out. One that timed out may still be committed later.
     pub(super) fn finish_voter_change(&mut self) {
         let State::Leader(leader) = &mut self.state else { return };
         let is_committed =

@@ -1,8 +1,7 @@
 //! Checkpoint files: the state at an offset, as record batches (KIP-630, `org.apache.kafka.snapshot`).
 //!
-//! A checkpoint begins with a control batch (header, and for kraft.version 1 the version and the voters), goes on with
-//! batches of the application's records at offsets from 0, and ends with a control batch that holds the footer. A file
-//! without its footer is not whole.
+//! A checkpoint has a control batch (the header, and for kraft.version 1 the version and the voters), then batches of application
+//! records at offsets from 0, then a control batch with the footer. A file without a footer is incomplete.
 
 mod reader;
 pub mod retention;
@@ -15,7 +14,7 @@ use headwater_base::{LeaderEpoch, Offset};
 pub use reader::{SnapshotError, SnapshotErrorKind, SnapshotHeader, SnapshotReader};
 pub use writer::{SnapshotOptions, SnapshotWriter};
 
-/// File name of the records that the first controller writes into an empty log; it lies in every log directory.
+/// The file with the records that the first controller writes to an empty log. Every log directory has it.
 pub const BOOTSTRAP_FILE_NAME: &str = "bootstrap.checkpoint";
 
 const SUFFIX: &str = ".checkpoint";
@@ -24,8 +23,8 @@ const DELETED_SUFFIX: &str = ".checkpoint.deleted";
 const OFFSET_WIDTH: usize = 20;
 const EPOCH_WIDTH: usize = 10;
 
-/// Identity of a snapshot: it stands for all records below `end_offset`, the last of which was written in `epoch`.
-/// Ordered as Kafka orders them: by epoch, then by offset.
+/// The id of a snapshot, which covers all records below `end_offset`; the last of them was written in `epoch`. Ordered as in Kafka: by
+/// epoch, then by offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotId {
     /// Exclusive.
@@ -69,17 +68,17 @@ impl Ord for SnapshotId {
     }
 }
 
-/// What the name of a file in the metadata log's folder says.
+/// The kind of a checkpoint file, according to its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotFile {
     /// A finished checkpoint.
     Complete(SnapshotId),
-    /// Writing it was interrupted, or it was on its way out: to be removed at start.
+    /// A file whose writing or deletion was interrupted. It is removed at startup.
     Leftover,
 }
 
 impl SnapshotFile {
-    /// Reads a file name; `None` if it is not one of a checkpoint in this folder.
+    /// Parses a file name in the metadata log's directory; `None` if it is not a checkpoint's.
     #[must_use]
     pub fn parse(file_name: &str) -> Option<SnapshotFile> {
         if !file_name.is_ascii() {

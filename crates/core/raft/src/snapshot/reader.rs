@@ -8,10 +8,10 @@ use headwater_records::{BatchError, BatchView, Batches, RecordsError, Scratch, b
 use crate::control::{self, ControlError, ControlRecord};
 use crate::voters::VoterSet;
 
-/// What the first batch says.
+/// The contents of a checkpoint's first batch.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotHeader {
-    /// Timestamp of the last record that the snapshot stands for, in milliseconds.
+    /// The timestamp of the last log record that the snapshot covers, in milliseconds.
     pub last_contained_log_timestamp_ms: i64,
     /// The finalized kraft.version; absent means 0.
     pub kraft_version: Option<i16>,
@@ -19,21 +19,20 @@ pub struct SnapshotHeader {
     pub voters: Option<VoterSet>,
 }
 
-/// Why a checkpoint cannot be used. All but the position are facts about the bytes.
+/// A corrupt or incomplete checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotError {
-    /// Where the batch begins that is not as it should be, in bytes from the start of the file.
+    /// The byte position of the invalid batch in the file.
     pub position: usize,
-    /// What is wrong with it.
     pub kind: SnapshotErrorKind,
 }
 
-/// What is wrong with a batch of a checkpoint.
+/// The ways in which a batch of a checkpoint can be invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SnapshotErrorKind {
-    /// Not a batch, or its checksum does not fit.
+    /// A malformed batch, or a checksum mismatch.
     Batch(BatchError),
-    /// Its records cannot be read.
+    /// The batch's records cannot be read.
     Records(RecordsError),
     /// A control record cannot be read.
     Control(ControlError),
@@ -41,13 +40,13 @@ pub enum SnapshotErrorKind {
     NoHeader,
     /// The file ends before the footer.
     NoFooter,
-    /// There is something behind the footer.
+    /// There is data after the footer.
     BehindFooter,
-    /// The offsets do not follow each other.
+    /// The offsets are not contiguous.
     Offset {
-        /// Where the batch should begin.
+        /// The expected base offset.
         expected: Offset,
-        /// Where it begins.
+        /// The actual base offset.
         found: Offset,
     },
     /// A record without value.
@@ -102,7 +101,7 @@ pub struct SnapshotReader<'a> {
 }
 
 impl<'a> SnapshotReader<'a> {
-    /// A reader of the whole file, whose header is read.
+    /// Creates a reader over the whole file, and reads the header.
     ///
     /// # Errors
     /// When the header is not there or damaged.
@@ -117,7 +116,6 @@ impl<'a> SnapshotReader<'a> {
         Ok(reader)
     }
 
-    /// What the header says.
     #[must_use]
     pub fn header(&self) -> &SnapshotHeader {
         &self.header
@@ -126,8 +124,7 @@ impl<'a> SnapshotReader<'a> {
     /// The values of the next batch's records; `None` once the footer was read and nothing follows it.
     ///
     /// # Errors
-    /// When the file is damaged or not whole. Records that were given out before may still be wrong as a whole: use
-    /// none of them.
+    /// If the file is corrupt or incomplete. The caller must then discard all records returned earlier.
     pub fn next_batch(&mut self) -> Result<Option<Vec<Vec<u8>>>, SnapshotError> {
         let position = self.batches.position();
         self.read_batch().map_err(|kind| SnapshotError { position, kind })

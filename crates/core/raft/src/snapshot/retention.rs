@@ -1,4 +1,4 @@
-//! Which snapshots and which part of the log may go (`KafkaMetadataLog.maybeClean`).
+//! Retention of snapshots and of the metadata log (`KafkaMetadataLog.maybeClean`).
 
 use headwater_base::Offset;
 
@@ -7,15 +7,14 @@ use super::SnapshotId;
 /// A snapshot on the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotInfo {
-    /// Which one.
     pub id: SnapshotId,
     /// Size of its file in bytes.
     pub size_bytes: u64,
-    /// Time of the last record it stands for, from its header, in milliseconds.
+    /// The timestamp of the last log record that the snapshot covers, in milliseconds.
     pub last_contained_log_timestamp_ms: i64,
 }
 
-/// How much is kept; negative means without limit.
+/// Retention limits; negative means unlimited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// `metadata.max.retention.bytes`.
@@ -24,8 +23,8 @@ pub struct Limits {
     pub max_ms: i64,
 }
 
-/// The offset to which the start of the log moves, which lets the snapshots below go too; `None` if all stays.
-/// The latest snapshot always stays. `snapshots` are in ascending order.
+/// The new log start offset, below which snapshots can be deleted too; `None` if nothing has expired. The latest snapshot is always
+/// kept. `snapshots` must be in ascending order.
 #[must_use]
 pub fn new_log_start(
     snapshots: &[SnapshotInfo],

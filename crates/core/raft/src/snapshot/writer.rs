@@ -10,22 +10,22 @@ use crate::voters::{KRaftVersion, VoterSet};
 /// A batch is closed when it is this long; it can grow beyond by one record.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// What the header says.
+/// The parameters of a new checkpoint.
 #[derive(Clone, Debug)]
 pub struct SnapshotOptions<'a> {
-    /// Which snapshot it is. Its epoch goes into every batch.
+    /// The snapshot id. Its epoch is written into every batch.
     pub id: SnapshotId,
-    /// Timestamp of the last record that the snapshot stands for, in milliseconds; 0 if there is none.
+    /// The timestamp of the last log record that the snapshot covers, in milliseconds; 0 if there is none.
     pub last_contained_log_timestamp_ms: i64,
-    /// Written for version 1 only.
+    /// Written only for `kraft.version` 1.
     pub kraft_version: KRaftVersion,
-    /// Written for version 1 only.
+    /// Written only for `kraft.version` 1.
     pub voters: Option<&'a VoterSet>,
     /// Wall clock, which becomes the timestamp of all batches, in milliseconds.
     pub now_ms: i64,
 }
 
-/// Collects records and gives out the bytes of the file piece by piece.
+/// Encodes records into a checkpoint file, and returns the bytes in chunks.
 #[derive(Clone, Debug)]
 pub struct SnapshotWriter {
     id: SnapshotId,
@@ -36,7 +36,7 @@ pub struct SnapshotWriter {
 }
 
 impl SnapshotWriter {
-    /// A writer whose header is written.
+    /// Creates a writer and encodes the header.
     #[must_use]
     pub fn new(options: &SnapshotOptions<'_>) -> SnapshotWriter {
         let mut writer = SnapshotWriter {
@@ -59,7 +59,7 @@ impl SnapshotWriter {
         writer
     }
 
-    /// Adds one record: its encoded value, as it would stand in the log.
+    /// Adds one record value, encoded as in the log.
     pub fn append(&mut self, value: &[u8]) {
         let mut batch = self.batch.take().unwrap_or_else(|| self.builder(false));
         batch.append(self.now_ms, None, Some(value), &[]);
@@ -71,13 +71,13 @@ impl SnapshotWriter {
         }
     }
 
-    /// The bytes that are ready, to be written behind those given out before.
+    /// Takes the bytes encoded since the last call, to be appended to the file.
     #[must_use]
     pub fn take_bytes(&mut self) -> Vec<u8> {
         std::mem::take(&mut self.out)
     }
 
-    /// Closes the last batch, adds the footer and gives out the remaining bytes.
+    /// Closes the last batch, adds the footer and returns the remaining bytes.
     #[must_use]
     pub fn finish(mut self) -> Vec<u8> {
         if let Some(batch) = self.batch.take() {

@@ -1,4 +1,4 @@
-//! Checkpoints and control batches: the same bytes as Apache Kafka, every record back, every damage seen.
+//! Checkpoints and control batches: byte compatibility with Apache Kafka, round trips, and detection of corruption.
 
 use std::path::Path;
 
@@ -128,7 +128,7 @@ fn d17_every_cut_and_every_flipped_bit_is_seen() {
     for end in 0..file.len() {
         assert!(read(&file[..end]).is_err(), "cut to {end} of {}", file.len());
     }
-    // The leader epoch of a batch lies outside its checksum and does not matter here.
+    // A batch's leader epoch is not covered by its checksum and does not matter here.
     let starts: Vec<usize> = {
         let mut walk = batches(&file);
         std::iter::from_fn(|| {
@@ -146,7 +146,7 @@ fn d17_every_cut_and_every_flipped_bit_is_seen() {
 }
 
 #[test]
-fn what_is_wrong_is_said() {
+fn errors_identify_the_kind_of_corruption() {
     let id = SnapshotId { end_offset: Offset(3), epoch: LeaderEpoch(2) };
     let file = write(&[vec![1]], id, KRaftVersion::V0, 5);
     let sizes: Vec<usize> = batches(&file).map(|batch| batch.expect("whole").bytes().len()).collect();

@@ -1,19 +1,19 @@
-//! What must hold after every step. The first seven are those of Apache Kafka's `RaftEventSimulationTest`.
+//! The invariants checked after every step. The first seven are those of Apache Kafka's `RaftEventSimulationTest`.
 //!
 //! | Name | What holds |
 //! |---|---|
 //! | MonotonicEpoch | the epoch on a disk never goes back |
-//! | SingleLeader | an epoch is led by one node, in one life |
-//! | MonotonicHighWatermark | it never goes back while a node runs |
+//! | SingleLeader | an epoch is led by one incarnation of one node |
+//! | MonotonicHighWatermark | the high watermark never decreases while a node runs |
 //! | MajorityReachedHighWatermark | a majority has on disk what is committed |
 //! | SnapshotAtLogStart | a log begins where its snapshot ends, and that is the end of a committed batch |
 //! | LeaderNeverLoadSnapshot | a leader's log is not replaced |
 //! | ConsistentCommittedData | all agree on each committed batch |
-//! | LeaderCompleteness | whoever leads later, or could, has what is committed |
-//! | CommittedStays | no follower of a later leader truncates it |
+//! | LeaderCompleteness | every later leader, actual or electable, has all committed records |
+//! | CommittedStays | no follower of a later leader truncates committed records |
 //! | OneVote, VoteOnDisk, ElectedByMajority | a replica votes once in an epoch, on disk first, and a leader has the votes of a majority |
 //! | VotersFollowLog, VotersOfSnapshot | the voters are those that the records say, at the log's end and at a snapshot's |
-//! | OneVoterChange | a leader's voters differ in one at most from committed ones that it has established |
+//! | OneVoterChange | an established leader's voter set differs from the committed one by at most one voter |
 //! | DeposedLeaderResigns | a leader does not stay long when a later one has committed |
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,7 +25,7 @@ use headwater_raft::{Raft, RaftLog, ReplicaKey, Role, VoterSet};
 use crate::memory_log::{Entry, MemoryLog};
 use crate::world::Node;
 
-/// What the nodes have claimed so far.
+/// The commits, leaders and votes observed so far.
 #[derive(Default)]
 pub(crate) struct Ledger {
     /// The first invariant that did not hold.
@@ -33,14 +33,14 @@ pub(crate) struct Ledger {
     /// Each batch with the epoch in which it was committed.
     pub committed: Vec<(Entry, LeaderEpoch)>,
     pub old_disks: Vec<(ReplicaKey, MemoryLog)>,
-    /// Node and life.
+    /// The node and incarnation that led each epoch.
     pub leaders: BTreeMap<LeaderEpoch, (usize, u32)>,
     votes: BTreeMap<(i32, ReplicaKey), usize>,
     high_watermarks: BTreeMap<(usize, u32), Offset>,
     deposed_at_ms: BTreeMap<LeaderEpoch, i64>,
 }
 
-/// The voters that the last record of that kind names.
+/// The voter set of the last voters record.
 fn last_voters<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Option<VoterSet> {
     let batches = entries.rev().map(Entry::view).filter(|batch| batch.is_control());
     batches.flat_map(|batch| control::decode_batch(&batch).expect("readable")).find_map(|record| match record

@@ -1,4 +1,4 @@
-//! A log and its snapshots in memory, which knows what a power loss would leave of it.
+//! An in-memory log with snapshots, which tracks the records that would survive a power loss.
 
 use std::rc::Rc;
 
@@ -28,18 +28,18 @@ impl Entry {
 pub(crate) struct MemoryLog {
     pub start: i64,
     pub entries: Vec<Entry>,
-    /// Everything below is on disk.
+    /// The offset below which records are synced.
     pub durable: i64,
-    /// The latest one, if any, and its file.
+    /// The latest snapshot, if any, and its file.
     pub snapshot: Option<SnapshotInfo>,
     pub file: Vec<u8>,
     pub is_full: bool,
-    /// What was truncated since the invariants last looked.
+    /// The batches truncated since the last invariant check.
     pub truncated: Vec<Entry>,
 }
 
 impl MemoryLog {
-    /// As `storage format` leaves it with initial voters.
+    /// A log as `storage format` creates it with initial voters.
     pub(crate) fn formatted(voters: VoterSet) -> Self {
         let mut log = Self::default();
         log.take_snapshot(SnapshotId::BOOTSTRAP, &Membership { kraft_version: KRaftVersion::V1, voters });
@@ -66,7 +66,7 @@ impl MemoryLog {
         SnapshotReader::new(&self.file).expect("a snapshot").header().clone()
     }
 
-    /// What a start reads.
+    /// Rebuilds the voter history, as at startup.
     pub(crate) fn history(&self, static_voters: &VoterSet) -> VoterHistory {
         let mut history = VoterHistory::new(static_voters.clone());
         if let Some(info) = self.snapshot {

@@ -1,4 +1,4 @@
-//! Scripts in `testdata/*.txt`: commands, `----`, and what they lead to. `UPDATE=1` writes what comes out.
+//! Scripts in `testdata/*.txt`: commands, `----`, and the expected output, which `UPDATE=1` rewrites.
 //!
 //! Commands on one line are separated by `;`. Timeouts are Kafka's; a message takes 1 ms and a sync 2 ms.
 

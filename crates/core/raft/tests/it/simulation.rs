@@ -1,5 +1,5 @@
-//! Quorums under faults that a seed chooses: first the invariants must hold, then everything is mended and the replicas must agree.
-//! `HEADWATER_SEEDS` sets how many are played; one that fails is played again and prints what happened.
+//! Quorums under seeded random faults: the invariants must hold, and after the faults are repaired the replicas must converge.
+//! `HEADWATER_SEEDS` sets the number of seeds; a failing seed is rerun with a trace.
 
 use headwater_base::PlantedBug;
 use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
@@ -7,7 +7,7 @@ use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
 use crate::random::Random;
 use crate::world::{Weather, World};
 
-/// A tenth of Kafka's, but for the pause: the less time passes without faults, the more a seed finds.
+/// A tenth of Kafka's timeouts, except the retry back-off: with less time between faults, a seed finds more.
 const TIMEOUTS: Timeouts = Timeouts {
     fetch_ms: 200,
     election_ms: 100,
@@ -30,7 +30,7 @@ fn play(seed: u64, planted: PlantedBug, is_traced: bool) -> World {
         loses_one_message_in: pick(&[0, 0, 20]),
         restarts_at_one_action_in: pick(&[0, 0, 300, 30]),
     };
-    // A disk is replaced only where a majority stays: so not while voters are removed.
+    // Replacing a disk must leave a majority, so it is never combined with removing voters.
     let replaces_disk = version == KRaftVersion::V1 && voters >= 3 && pick(&[0, 0, 1]) == 1;
     for (id, node) in world.nodes.iter_mut().enumerate() {
         node.config.timeouts = TIMEOUTS;
@@ -80,7 +80,7 @@ fn disturb(world: &mut World, replaces_disk: bool) {
         20 if world.random.one_in(4) => world.nodes[victim].log_mut().is_full ^= true,
         _ => {}
     }
-    // Also to a leader that does not know yet that it is none.
+    // Also propose to a deposed leader that has not noticed yet.
     for id in [leader, other] {
         if world.nodes[id].raft.as_ref().is_some_and(|raft| raft.is_established_leader()) {
             world.propose(id);

@@ -1,4 +1,4 @@
-//! What a start makes of what is stored.
+//! Startup from stored state.
 
 use headwater_base::{LeaderEpoch, PlantedBug};
 use headwater_raft::{Config, ElectionState, KRaftVersion, Now, Raft, StartError, VoterNode, VoterSet};

@@ -1,4 +1,4 @@
-//! Several machines with their disks and the network between them, in virtual time. Scripts and seeds play in it.
+//! A simulated cluster of Raft machines with disks and a network, in virtual time, for scripted and randomized tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,11 +34,11 @@ pub(crate) fn voter(id: usize, directory: u128) -> VoterNode {
     }
 }
 
-/// A node; its id is its place in the world.
+/// A simulated node; its id is its index in `World::nodes`.
 pub(crate) struct Node {
     pub config: Config,
     pub raft: Option<Raft<MemoryLog>>,
-    /// While it does not run.
+    /// The log while the node is stopped.
     pub disk: MemoryLog,
     pub election: Option<ElectionState>,
     pub life: u32,
@@ -59,7 +59,7 @@ impl Node {
     }
 }
 
-/// Who waits for a response.
+/// The sender of a pending request.
 #[derive(Clone, Copy)]
 struct Caller {
     node: usize,
@@ -74,7 +74,7 @@ enum Arrival {
     Synced { life: u32, end: i64 },
 }
 
-/// How long things take at most, and how often they go wrong; 0 is never.
+/// Maximum latencies, and fault rates; a rate of 0 means never.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Weather {
     pub network_ms: u64,
@@ -88,11 +88,11 @@ pub(crate) struct World {
     pub random: Random,
     pub nodes: Vec<Node>,
     pub static_voters: VoterSet,
-    /// From whom nothing gets to whom.
+    /// The blocked network links, as (sender, receiver).
     pub cuts: BTreeSet<(usize, usize)>,
     pub weather: Weather,
     pub ledger: Ledger,
-    /// What has happened, for those who want to read it.
+    /// The event trace, if enabled.
     pub trace: Option<Vec<String>>,
     arrivals: BTreeMap<(i64, u64), (usize, Box<Arrival>)>,
     listener: Arc<str>,
@@ -178,7 +178,7 @@ impl World {
         }
     }
 
-    /// The process ends. With the power goes a part of what was not synced.
+    /// Kills the process. A power loss also drops some of the unsynced records.
     pub(crate) fn kill(&mut self, id: usize, loses_power: bool) {
         let node = &mut self.nodes[id];
         let Some(mut raft) = node.raft.take() else { return };
@@ -331,7 +331,7 @@ impl World {
         if let Err(error) = call(raft, now) {
             self.say(id, || format!("refuses: {error:?}"));
         }
-        // What the step has committed is committed, also if the node ends before it tells anybody.
+        // Record the step's commits first: they count even if the node crashes before it sends anything.
         self.ledger.check_commits(&self.nodes, id);
         while let Some(action) = self.nodes[id].raft.as_mut().and_then(Raft::next_action) {
             if self.happens(self.weather.restarts_at_one_action_in) {
