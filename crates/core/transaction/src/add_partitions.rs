@@ -1,4 +1,4 @@
-//! AddPartitionsToTxn and AddOffsetsToTxn: what a transaction writes to is in the log before anything is written there.
+//! AddPartitionsToTxn and AddOffsetsToTxn: a partition is recorded in the transaction log before the transaction writes to it.
 
 use headwater_base::TopicPartition;
 use headwater_base::error_code::ErrorCode;
@@ -17,7 +17,7 @@ impl Shard {
         request: AddPartitions,
     ) -> Decision {
         let known = match self.get(&request.transactional_id) {
-            // The producer may have got its next epoch already.
+            // Checked before the epoch, because the producer may already have its next one.
             Some(known) if known.state.is_prepared() => {
                 return Decision::answer(ticket, ErrorCode::ConcurrentTransactions);
             }

@@ -20,14 +20,14 @@ impl Shard {
             Some(known) => {
                 answered(self.write(context, known.completed(context), EventKind::Completed), ticket, ())
             }
-            // Told twice.
+            // A duplicate notification.
             None => Decision::answer(ticket, ()),
         }
     }
 }
 
 impl Transaction {
-    /// The state behind the prepared one.
+    /// The completed state that follows the prepared one.
     pub(crate) fn completed(&self, context: &Context<'_>) -> Transaction {
         let state = match self.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,

@@ -1,4 +1,4 @@
-//! What decisions are configured by.
+//! The settings of the transaction coordinator.
 
 use headwater_base::PlantedBug;
 

@@ -1,6 +1,6 @@
 //! EndTxn (`endTransaction`, `endTransactionWithTV1`).
 //!
-//! The first protocol refuses any other epoch than the current one with PRODUCER_FENCED:
+//! Transaction protocol V1 rejects any epoch but the current one with PRODUCER_FENCED:
 //!
 //! | State | Commit | Abort |
 //! | --- | --- | --- |
@@ -9,11 +9,11 @@
 //! | `CompleteAbort` | INVALID_TXN_STATE | done already |
 //! | `Empty` | INVALID_TXN_STATE | INVALID_TXN_STATE |
 //!
-//! A request that may have been sent before the ongoing transaction began gets CONCURRENT_TRANSACTIONS: it may be meant for the one before.
-//! The reference carries it out.
+//! A request that may have been sent before the ongoing transaction began gets CONCURRENT_TRANSACTIONS, because it may be meant for the
+//! previous one. Kafka executes it.
 //!
-//! In the second one the end of a transaction raises the epoch, so a repeated request comes with the one before. An abort in the
-//! current epoch is taken in every state: a client that had an error may not know whether it has begun a transaction.
+//! In V2, ending a transaction bumps the epoch, so a retry carries the previous epoch. An abort in the current epoch is accepted in
+//! every state: after an error, a client may not know whether it has begun a transaction.
 //!
 //! | State | Commit again | Commit | Abort again | Abort |
 //! | --- | --- | --- | --- | --- |
@@ -22,10 +22,10 @@
 //! | `CompleteAbort` | INVALID_TXN_STATE | INVALID_TXN_STATE | done already | next epoch |
 //! | `Empty` | PRODUCER_FENCED | INVALID_TXN_STATE | PRODUCER_FENCED | next epoch |
 //!
-//! A transaction that ended in the first protocol has not raised the epoch, so a request with the epoch before is from a fenced producer.
-//! The reference takes it for a repetition, and gives that producer the epoch of its successor.
+//! A transaction that ended under V1 has not bumped the epoch, so a request with the previous epoch is from a fenced producer. Kafka
+//! treats it as a retry, and gives that producer the epoch of its successor.
 //!
-//! In both protocols a prepared transaction answers CONCURRENT_TRANSACTIONS until its markers are written.
+//! In both protocols, requests for a prepared transaction get CONCURRENT_TRANSACTIONS until its markers are written.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{PlantedBug, ProducerId};
@@ -38,11 +38,11 @@ use crate::transaction::{
     EPOCH_PER_TRANSACTION, LAST_EPOCH, ProducerIdAndEpoch, Transaction, TransactionState,
 };
 
-/// What a request to end a transaction leads to.
+/// The outcome of a valid EndTxn request.
 enum End {
-    /// It was done before; the producer goes on as this one.
+    /// A retry of a completed request. Holds the producer id and epoch for the response.
     Already(ProducerIdAndEpoch),
-    /// It is prepared.
+    /// The transaction moves to a prepared state.
     Now,
 }
 
@@ -66,7 +66,7 @@ impl Shard {
         };
         match next {
             Ok(next) => {
-                // Where it goes on: the markers that are still to be written do not matter to it.
+                // Return the id and epoch for the next transaction, without waiting for the markers.
                 let producer =
                     if raises_epoch { next.completed(context).producer } else { ProducerIdAndEpoch::NONE };
                 answered(self.write(context, next, EventKind::Ended), ticket, Ok(producer))
@@ -86,14 +86,14 @@ impl Shard {
         let known = self.get(&request.transactional_id).filter(is_open);
         match known.map(|known| known.fenced(context, Some(request.new_producer_id))) {
             Some(Ok(next)) => answered(self.write(context, next, EventKind::TimedOut), ticket, ()),
-            // It has ended meanwhile.
+            // The transaction has ended in the meantime.
             Some(Err(_)) | None => Decision::answer(ticket, ()),
         }
     }
 }
 
 impl Transaction {
-    /// What EndTxn does in this state, by the rules of the client's version.
+    /// Validates EndTxn against the current state, by the rules of the client's protocol version.
     fn how_to_end(&self, context: &Context<'_>, request: &EndTransaction) -> Result<End, ErrorCode> {
         if context.config.planted == PlantedBug::DecidesAnew && self.producer.id == request.producer.id {
             return Ok(End::Now);
@@ -104,7 +104,7 @@ impl Transaction {
         self.end(request, context.wall_ms)
     }
 
-    /// The first protocol.
+    /// EndTxn in transaction protocol V1.
     fn end(&self, request: &EndTransaction, wall_ms: i64) -> Result<End, ErrorCode> {
         use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
         if self.producer.id != request.producer.id {
@@ -113,7 +113,7 @@ impl Transaction {
         if self.producer.epoch != request.producer.epoch {
             return Err(ErrorCode::ProducerFenced);
         }
-        // A begin in the future is by another coordinator's clock, and says nothing.
+        // A start time in the future is from another coordinator's clock, and is ignored.
         let may_be_late = request.sent_after_ms < self.start_ms && self.start_ms <= wall_ms;
         match (self.state, request.committed) {
             (Ongoing, _) if may_be_late => Err(ErrorCode::ConcurrentTransactions),
@@ -124,14 +124,14 @@ impl Transaction {
         }
     }
 
-    /// The second protocol.
+    /// EndTxn in transaction protocol V2 (KIP-890).
     fn end_in_epoch(&self, request: &EndTransaction) -> Result<End, ErrorCode> {
         use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
         if self.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
         let (asked, epoch) = (request.producer, self.producer.epoch.0);
-        // The answer would have named a new producer id.
+        // A retry after epoch exhaustion, where the lost response carried a new producer id.
         let repeated_across_ids =
             asked.id == self.previous_producer_id && asked.epoch.0 == LAST_EPOCH && epoch == 0;
         if asked.id != self.producer.id && !repeated_across_ids {
@@ -171,7 +171,7 @@ impl Transaction {
         };
         let has_begun = self.state == TransactionState::Ongoing;
         Ok(Transaction {
-            // An epoch that should never have been reached is no reason to stay in it for ever.
+            // Saturate, so that a transaction can end even at the maximum epoch, which should be unreachable.
             producer: ProducerIdAndEpoch::new(self.producer.id, self.producer.epoch.0.saturating_add(1)),
             last_epoch: self.producer.epoch,
             next_producer_id,

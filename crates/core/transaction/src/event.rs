@@ -1,35 +1,34 @@
-//! What happened, for the log and for metrics.
+//! Transaction events, for logging and metrics.
 
 use std::sync::Arc;
 
 use crate::transaction::ProducerIdAndEpoch;
 
-/// Something that happened to a transactional id.
+/// A state change of a transactional id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
     /// `transactional.id`.
     pub id: Arc<str>,
-    /// Its producer from then on.
+    /// The producer id and epoch after the event.
     pub producer: ProducerIdAndEpoch,
-    /// What happened.
     pub kind: EventKind,
 }
 
-/// What happened.
+/// The kinds of transaction events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
-    /// A producer may write.
+    /// InitProducerId succeeded.
     Initialized,
-    /// A new producer came while a transaction was open: it aborts.
+    /// A new producer fenced the old one, whose open transaction is aborted.
     Fenced,
-    /// Partitions belong to the transaction.
+    /// Partitions were added to the transaction.
     PartitionsAdded,
     /// The producer ended its transaction.
     Ended,
-    /// The transaction took too long: it aborts.
+    /// The transaction timed out and is aborted.
     TimedOut,
     /// All markers are written.
     Completed,
-    /// Nobody used the id for long: it is forgotten.
+    /// The transactional id expired and is removed.
     Expired,
 }

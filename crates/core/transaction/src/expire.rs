@@ -1,4 +1,4 @@
-//! What happens as time passes: transactions that take too long abort, and ids that nobody uses are forgotten.
+//! Aborts transactions that time out, and removes expired transactional ids.
 
 use std::sync::Arc;
 
@@ -11,14 +11,14 @@ use crate::state::{Shard, markers};
 use crate::timers::TimerKey;
 use crate::transaction::{Transaction, TransactionState};
 
-/// The most ids that are forgotten at once.
+/// The maximum number of ids removed in one pass.
 const MAX_EXPIRED: usize = 1_000;
 
-/// When a transaction that waits for a new producer id is looked at again.
+/// The retry delay for a timed-out transaction that waits for a new producer id.
 const RETRY_MS: i64 = 1_000;
 
 impl Shard {
-    /// Decides what follows from the earliest deadline.
+    /// Handles the earliest deadline.
     pub(crate) fn expire_first(&self, context: &Context<'_>) -> Decision {
         let Some((_, key)) = self.timers.first() else { return Decision::default() };
         match key {
@@ -60,7 +60,7 @@ impl Shard {
                 && it.updated_ms <= context.wall_ms.saturating_sub(context.config.id_expiration_ms)
         };
         let expired: Vec<&Transaction> = self.iter().filter(is_idle).take(MAX_EXPIRED).collect();
-        // If there are more, they go at once.
+        // If more ids may have expired, run the next pass immediately.
         let pause_ms =
             if expired.len() == MAX_EXPIRED { 0 } else { context.config.id_expiration_interval_ms };
         let event = |it: &&Transaction| Event {

@@ -3,12 +3,12 @@
 //! | The id is | What happens |
 //! | --- | --- |
 //! | not known | a new producer id, epoch 0 |
-//! | `Empty`, `Complete…` | the next epoch; behind the last one a new producer id |
-//! | `Ongoing` | the transaction aborts in the next epoch, and the client asks again: CONCURRENT_TRANSACTIONS |
-//! | `Prepare…` | the client asks again: CONCURRENT_TRANSACTIONS |
+//! | `Empty`, `Complete…` | the next epoch, or a new producer id after the last epoch |
+//! | `Ongoing` | the transaction aborts in the next epoch, and the client retries: CONCURRENT_TRANSACTIONS |
+//! | `Prepare…` | the client retries: CONCURRENT_TRANSACTIONS |
 //!
-//! A client that goes on after an error says which producer it is, and is fenced if another one has begun meanwhile. If it only
-//! repeats a request whose answer it has not seen, it gets the same epoch again.
+//! A client that recovers from an error sends its producer id and epoch, and is fenced if another producer has started since. A retry
+//! after a lost response gets the same epoch again.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{PlantedBug, ProducerEpoch, ProducerId};
@@ -86,22 +86,22 @@ impl Shard {
 }
 
 impl Transaction {
-    /// Whether a producer that goes on may be the one that is known, or the one whose epochs were used up when it got the
-    /// new id and did not see the answer.
+    /// Whether the request's producer id is the current one, or the previous one of a producer that exhausted its epochs and missed the
+    /// response with the new id.
     fn may_be(&self, expected: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == ProducerEpoch::NONE
             || expected.id == self.producer.id
             || (expected.id == self.previous_producer_id && expected.is_exhausted())
     }
 
-    /// The producer in the next epoch, and the epoch before if it is the same one (`prepareIncrementProducerEpoch`).
+    /// Bumps the epoch. Also returns the previous epoch if the same producer continues (`prepareIncrementProducerEpoch`).
     fn next_epoch(
         &self,
         expected: Option<ProducerIdAndEpoch>,
     ) -> Outcome<(ProducerIdAndEpoch, ProducerEpoch)> {
         let epoch = self.producer.epoch;
         if self.producer.is_exhausted() {
-            // What the reference's exception becomes on the wire.
+            // The error code that Kafka's exception maps to.
             return Err(ErrorCode::UnknownServerError.into());
         }
         let next = ProducerIdAndEpoch::new(self.producer.id, epoch.0 + 1);
@@ -113,7 +113,7 @@ impl Transaction {
         }
     }
 
-    /// The open transaction aborts, and its producer may not go on: nobody is told the epoch that it gets.
+    /// Aborts the open transaction and fences its producer, by bumping to an epoch that no client receives.
     pub(crate) fn fenced(
         &self,
         context: &Context<'_>,

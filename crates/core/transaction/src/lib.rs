@@ -1,7 +1,7 @@
-//! The transaction coordinator as a replicated machine: who writes under a transactional id, and how far its transaction is.
+//! The transaction coordinator as a replicated state machine: the producer and the transaction state of each transactional id.
 //!
-//! One [`Shard`] holds what one partition of `__transaction_state` adds up to, as a
-//! [`Machine`](headwater_coordinator::Machine). A transaction goes through these states:
+//! A [`Shard`] is the state of one partition of `__transaction_state`, as a [`Machine`](headwater_coordinator::Machine). A transaction
+//! goes through these states:
 //!
 //! ```text
 //!            AddPartitionsToTxn         EndTxn                    markers are written
@@ -11,22 +11,22 @@
 //!                           a new producer
 //! ```
 //!
-//! The decision is in the log before the first marker leaves: [`Effect::WriteMarkers`] starts when the record of the prepared
-//! state is committed, and a coordinator that has loaded its partition starts it again for all that were prepared.
+//! The outcome is in the log before the first marker is sent: [`Effect::WriteMarkers`] starts when the record of the prepared state is
+//! committed, and a coordinator that loads the partition restarts it for every prepared transaction.
 //!
-//! A client speaks one of two protocols, and its requests' versions say which. In the first one (`transaction.version` 0 and 1)
-//! an epoch lasts for as long as the producer lives. In the second one (KIP-890) each end of a transaction raises it, so that
-//! a late request of the transaction before is refused. Epochs end at 32,766; then the producer gets a new id.
+//! A client's request versions select one of two protocols. In V1 (`transaction.version` 0 and 1) an epoch lasts for the producer's
+//! lifetime. In V2 (KIP-890) the end of each transaction bumps it, so that a late request of the previous transaction is rejected.
+//! After epoch 32,766 the producer gets a new id.
 //!
-//! Invariants: one producer at a time may write under a transactional id; epochs of a producer id do not go back; a prepared
-//! transaction never changes its outcome; replaying the log gives the same transactions, but for what is soft.
+//! Invariants: one producer at a time may write under a transactional id; the epoch of a producer id never decreases; a prepared
+//! transaction never changes its outcome; replaying the log reproduces the transactions, except for soft (in-memory) state.
 //!
-//! What it does not know: logs, connections, clocks, where partitions are led, and where new producer ids come from. An
-//! operation that needs one and has none is answered with [`Refusal::NeedsProducerId`].
+//! Out of scope: log storage, connections, clocks, partition leaders and producer id allocation. An operation that needs a new producer
+//! id and was given none returns [`Refusal::NeedsProducerId`].
 //!
 //! Semantics come from `TransactionCoordinator`, `TransactionMetadata` and `TransactionStateManager` of Apache Kafka 4.3.1. Kafka
-//! changes its state when a record is committed and refuses requests in between with CONCURRENT_TRANSACTIONS. Here the
-//! state changes with the append and answers wait for the commit, so those requests are answered a little later instead.
+//! changes its state when a record is committed, and rejects requests until then with CONCURRENT_TRANSACTIONS. Here the state changes
+//! on append and responses wait for the commit, so those requests are delayed slightly instead.
 
 mod add_partitions;
 mod complete;

@@ -13,32 +13,32 @@ use crate::transaction::{Transaction, TransactionState};
 /// The most memory that a compiled pattern may take, in bytes.
 const MAX_PATTERN_BYTES: usize = 1 << 20;
 
-/// Which transactions are asked for; each filter that says nothing lets all through.
+/// The filters of a ListTransactions request. An unset filter matches all transactions.
 #[derive(Clone, Debug, Default)]
 pub struct ListTransactions {
-    /// Of these producers.
+    /// The producer ids to match.
     pub producer_ids: BTreeSet<ProducerId>,
-    /// In these states. An empty list after [`ListTransactions::filters_states`] lets none through.
+    /// The states to match. If [`ListTransactions::filters_states`] is set, an empty list matches nothing.
     pub states: Vec<TransactionState>,
-    /// Whether states were asked for, known ones or not.
+    /// Whether the request listed any states, even unknown ones.
     pub filters_states: bool,
-    /// That began longer ago than this, in milliseconds; negative for all.
+    /// Matches transactions older than this many milliseconds; a negative value matches all.
     pub duration_ms: i64,
-    /// Whose whole ids match.
+    /// A pattern that the whole transactional id must match.
     pub pattern: Option<Regex>,
 }
 
 impl ListTransactions {
-    /// Reads a pattern of transactional ids; an empty one is none.
+    /// Compiles a pattern for transactional ids; `None` if it is empty.
     ///
     /// # Errors
-    /// INVALID_REGULAR_EXPRESSION, also for what only Java's expressions have: back references and looking around.
+    /// INVALID_REGULAR_EXPRESSION, also for backreferences and lookaround, which only Java supports.
     pub fn pattern(text: &str) -> Result<Option<Regex>, ErrorCode> {
         if text.is_empty() {
             return Ok(None);
         }
         let whole = format!("^(?:{text})$");
-        // Alone too: a bracket too many must not close ours.
+        // Compile the bare pattern too, so that an unbalanced parenthesis cannot close the wrapping group.
         let pattern = Regex::new(text)
             .and_then(|_| RegexBuilder::new(&whole).size_limit(MAX_PATTERN_BYTES).build())
             .map_err(|_| ErrorCode::InvalidRegularExpression)?;
@@ -54,16 +54,14 @@ impl ListTransactions {
     }
 }
 
-/// A transaction in a list.
+/// An entry of a ListTransactions response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedTransaction {
     /// `transactional.id`.
     pub id: String,
-    /// Its producer.
     pub producer_id: ProducerId,
-    /// How far it is.
     pub state: TransactionState,
-    /// When it began, by the wall clock; −1 before the first one.
+    /// The wall-clock start time; −1 before the producer's first transaction.
     pub start_ms: i64,
 }
 

@@ -1,4 +1,4 @@
-//! The shard as the driver of coordinators knows it.
+//! The shard's implementation of `Machine`, which the coordinator driver calls.
 
 use std::sync::Arc;
 
@@ -48,14 +48,14 @@ impl Machine for Shard {
         }
     }
 
-    /// Open transactions go on for what is left of their time, and the markers of prepared ones are written again.
+    /// Restarts the timers of open transactions with their remaining time, and resends the markers of prepared ones.
     fn loaded(&mut self, context: &Context<'_>) {
         for Transaction { id, state, start_ms, timeout_ms, .. } in self.transactions.values() {
             if context.config.planted == PlantedBug::PreparedForgotten && state.is_prepared() {
                 continue;
             }
             if *state == TransactionState::Ongoing {
-                // A clock that was set back gives it all of its time again.
+                // If the clock was set back, the transaction gets at most its full timeout.
                 let timeout_ms = i64::from(*timeout_ms).max(0);
                 let left_ms =
                     start_ms.saturating_add(timeout_ms).saturating_sub(context.wall_ms).clamp(0, timeout_ms);

@@ -1,4 +1,4 @@
-//! Operations: what the coordinator can be asked, each with its answer.
+//! The operations of the transaction coordinator, with their response types.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,18 +14,18 @@ use crate::state::Shard;
 use crate::timers::TimerKey;
 use crate::transaction::ProducerIdAndEpoch;
 
-/// What a decision depends on beside state and operation.
+/// The inputs of a decision other than the state and the operation.
 pub type Context<'a> = headwater_coordinator::Context<'a, TransactionConfig>;
 
-/// What was decided.
+/// The outcome of a transaction operation.
 pub type Decision = headwater_coordinator::Decision<Shard>;
 
 /// Why an operation was not carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// The client is told so.
+    /// An error to return to the client.
     Error(ErrorCode),
-    /// It needs a new producer id: it has to be asked again with one.
+    /// The caller must retry the operation with a new producer id.
     NeedsProducerId,
 }
 
@@ -35,7 +35,7 @@ impl From<ErrorCode> for Refusal {
     }
 }
 
-/// What an operation gives.
+/// The result of an operation.
 pub type Outcome<T> = Result<T, Refusal>;
 
 /// InitProducerId with a transactional id: a producer begins to write under it, and the one before is fenced.
@@ -45,22 +45,21 @@ pub struct InitProducerId {
     pub transactional_id: String,
     /// `transaction.timeout.ms`.
     pub timeout_ms: i32,
-    /// The producer that goes on after an error, if it is one.
+    /// The current id and epoch of a producer that recovers from an error.
     pub expected: Option<ProducerIdAndEpoch>,
-    /// A producer id that nobody has.
+    /// An unused producer id, supplied after [`Refusal::NeedsProducerId`].
     pub new_producer_id: Option<ProducerId>,
 }
 
-/// AddPartitionsToTxn: these partitions belong to the transaction, which begins if there is none.
+/// AddPartitionsToTxn: adds partitions to the transaction, and begins one if none is open.
 #[derive(Clone, Debug)]
 pub struct AddPartitions {
     /// `transactional.id`.
     pub transactional_id: String,
-    /// Who asks.
+    /// The producer id and epoch in the request.
     pub producer: ProducerIdAndEpoch,
-    /// The partitions.
     pub partitions: BTreeSet<TopicPartition>,
-    /// The level of `transaction.version` that the client speaks.
+    /// The level of `transaction.version` that the client uses.
     pub client_version: i16,
 }
 
@@ -69,9 +68,8 @@ pub struct AddPartitions {
 pub struct VerifyPartitions {
     /// `transactional.id`.
     pub transactional_id: String,
-    /// Who asks.
+    /// The producer id and epoch in the request.
     pub producer: ProducerIdAndEpoch,
-    /// The partitions.
     pub partitions: BTreeSet<TopicPartition>,
 }
 
@@ -80,26 +78,26 @@ pub struct VerifyPartitions {
 pub struct EndTransaction {
     /// `transactional.id`.
     pub transactional_id: String,
-    /// Who asks.
+    /// The producer id and epoch in the request.
     pub producer: ProducerIdAndEpoch,
-    /// Whether it commits.
+    /// True to commit, false to abort.
     pub committed: bool,
-    /// The level of `transaction.version` that the client speaks.
+    /// The level of `transaction.version` that the client uses.
     pub client_version: i16,
-    /// A producer id that nobody has.
+    /// An unused producer id, supplied after [`Refusal::NeedsProducerId`].
     pub new_producer_id: Option<ProducerId>,
     /// The request was sent after this time of the wall clock.
     pub sent_after_ms: i64,
 }
 
-/// A transaction whose time is up aborts, with a new producer id.
+/// Aborts a timed-out transaction whose producer has exhausted its epochs.
 #[derive(Clone, Debug)]
 pub struct AbortTimedOut {
     /// `transactional.id`.
     pub transactional_id: String,
-    /// Whose transaction it is.
+    /// The producer of the transaction.
     pub producer: ProducerIdAndEpoch,
-    /// A producer id that nobody has.
+    /// An unused producer id.
     pub new_producer_id: ProducerId,
 }
 
@@ -112,7 +110,7 @@ pub struct MarkersWritten {
     pub producer: ProducerIdAndEpoch,
 }
 
-/// Writes a record that changes nothing. The answer waits for its commit, which proves that the coordinator was not deposed.
+/// Writes a no-op record. The response waits for its commit, which proves that this node is still the coordinator.
 #[derive(Clone, Debug)]
 pub struct ConfirmLeadership {
     /// Selects the coordinator.
@@ -129,9 +127,9 @@ pub struct DescribeTransaction {
 /// Work outside of the coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// Markers go to partitions.
+    /// Send transaction markers to the partitions.
     WriteMarkers(WriteMarkers),
-    /// A transaction whose time is up needs a new producer id: [`AbortTimedOut`].
+    /// Allocate a producer id for a timed-out transaction, then run [`AbortTimedOut`].
     AbortWithNewProducerId(Arc<str>, ProducerIdAndEpoch),
 }
 
@@ -142,18 +140,17 @@ pub struct WriteMarkers {
     pub transactional_id: Arc<str>,
     /// The producer of the markers.
     pub producer: ProducerIdAndEpoch,
-    /// Whether it commits.
+    /// True for commit markers, false for abort markers.
     pub committed: bool,
-    /// The partitions.
     pub partitions: BTreeSet<TopicPartition>,
-    /// The level of `transaction.version` that the client speaks.
+    /// The level of `transaction.version` that the client uses.
     pub transaction_version: i16,
 }
 
-/// A change to what is not in the log.
+/// A change to state that is not stored in the log.
 #[derive(Clone, Debug)]
 pub enum Soft {
-    /// What a record of `transaction.version` 0, or any, does not carry of a transaction.
+    /// Fields that records omit: the last epoch always, and the previous producer id at `transaction.version` 0.
     Unwritten {
         /// The transactional id.
         id: Arc<str>,
@@ -162,7 +159,7 @@ pub enum Soft {
         /// See [`crate::Transaction::previous_producer_id`].
         previous_producer_id: ProducerId,
     },
-    /// A deadline is set, in monotonic milliseconds, or taken away.
+    /// Sets a deadline in monotonic milliseconds, or cancels it.
     Timer(TimerKey, Option<i64>),
 }
 

@@ -15,12 +15,12 @@ use crate::transaction::{ProducerIdAndEpoch, Transaction, TransactionState};
 #[derive(Clone, Debug, PartialEq)]
 pub struct TransactionRecord {
     pub(crate) id: String,
-    /// With the version in which it is written; `None` when the id is forgotten.
+    /// The value and its version; `None` for a tombstone.
     pub(crate) value: Option<(TransactionLogValue, i16)>,
 }
 
 impl TransactionRecord {
-    /// The record of a transaction, as the finalized level of `transaction.version` has it.
+    /// The record of a transaction, in the format of the finalized `transaction.version`.
     pub(crate) fn of(transaction: &Transaction, server_version: i16) -> Self {
         let mut value = TransactionLogValue {
             producer_id: transaction.producer.id.0,
@@ -58,7 +58,7 @@ impl TransactionRecord {
         Ok((key.encode()?, value.transpose()?))
     }
 
-    /// Reads a record. Kinds and versions that are not known are passed over: an upgrade that was given up may have left them.
+    /// Decodes a record. Unknown types and versions are skipped, because an aborted upgrade may have left them.
     pub(crate) fn decode(key: &[u8], value: Option<&[u8]>) -> Result<Option<Self>, FrameError> {
         let key = match RecordKey::decode(key) {
             Ok(key) => key,
@@ -76,7 +76,7 @@ impl TransactionRecord {
         Ok(Some(Self { id, value: Some((value, version)) }))
     }
 
-    /// The transaction that the record stands for. One in a state that is never written counts as forgotten.
+    /// The transaction in this record. A state that is never written to the log is treated as a tombstone.
     pub(crate) fn transaction(&self) -> Option<Transaction> {
         let (value, _) = self.value.as_ref()?;
         let topics = value.transaction_partitions.iter().flatten();

@@ -1,4 +1,4 @@
-//! What one partition of `__transaction_state` adds up to.
+//! The state built from one partition of `__transaction_state`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -74,7 +74,7 @@ pub(crate) fn server_version(context: &Context<'_>) -> i16 {
     context.image.features.level("transaction.version")
 }
 
-/// A decision with its answer.
+/// Adds the response to a decision.
 pub(crate) fn answered<A: Send + 'static>(decision: Decision, ticket: Ticket<A>, answer: A) -> Decision {
     Decision { replies: vec![ticket.reply(answer)], ..decision }
 }

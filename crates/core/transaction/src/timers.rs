@@ -1,16 +1,16 @@
-//! Deadlines, in monotonic milliseconds: a wall clock that jumps ends no transaction.
+//! Deadlines, in monotonic milliseconds so that a wall-clock jump cannot abort a transaction.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// What a deadline is for.
+/// Identifies a timer.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TimerKey {
-    /// The open transaction of an id has taken too long.
+    /// The timeout of an open transaction.
     Transaction(Arc<str>),
     /// The markers of a transaction that another coordinator prepared have to be written.
     Markers(Arc<str>),
-    /// Ids may have expired.
+    /// The periodic check for expired transactional ids.
     ExpiredIds,
 }
 

@@ -5,18 +5,16 @@ use std::sync::Arc;
 
 use headwater_base::{ProducerEpoch, ProducerId, TopicPartition};
 
-/// The level of `transaction.version` from which on the end of a transaction raises the epoch.
+/// The first level of `transaction.version` at which ending a transaction bumps the epoch.
 pub const EPOCH_PER_TRANSACTION: i16 = 2;
 
-/// The last epoch that a client ever sees. The one behind it is for the coordinator to fence that one.
+/// The highest epoch that a client gets. The next one is reserved for fencing that client.
 pub(crate) const LAST_EPOCH: i16 = i16::MAX - 1;
 
-/// Who writes: a producer id, and which of its producers.
+/// Identifies one incarnation of a producer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProducerIdAndEpoch {
-    /// The producer id.
     pub id: ProducerId,
-    /// Its epoch.
     pub epoch: ProducerEpoch,
 }
 
@@ -35,17 +33,17 @@ impl ProducerIdAndEpoch {
     }
 }
 
-/// How far a transaction is. The numbers are those in the log.
+/// The state of a transaction, with its code in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum TransactionState {
-    /// The producer is initialized and has begun none.
+    /// The producer is initialized and has not begun a transaction.
     Empty = 0,
-    /// Partitions belong to it.
+    /// A transaction is open.
     Ongoing = 1,
-    /// It is decided that it commits.
+    /// The commit is decided, and markers are being written.
     PrepareCommit = 2,
-    /// It is decided that it aborts.
+    /// The abort is decided, and markers are being written.
     PrepareAbort = 3,
     /// All partitions have their marker.
     CompleteCommit = 4,
@@ -75,7 +73,7 @@ impl TransactionState {
         Self::ALL.into_iter().find(|state| state.name() == name)
     }
 
-    /// Kafka's name.
+    /// Kafka's name for the state.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -101,28 +99,27 @@ pub struct Transaction {
     pub id: Arc<str>,
     /// The producer that may write.
     pub producer: ProducerIdAndEpoch,
-    /// The producer id before the last change of state; the same one unless that change gave a new one.
+    /// The producer id before the last state change. It differs from the current one only if that change assigned a new id.
     pub previous_producer_id: ProducerId,
-    /// The producer id that the end of this transaction will give, as the epochs of the old one are used up.
+    /// The producer id to use after this transaction, if the current id's epochs are exhausted.
     pub next_producer_id: ProducerId,
-    /// The epoch before, if it is the same producer that went on. Soft: the log does not have it.
+    /// The previous epoch, if the same producer continued after the bump. Not stored in the log.
     pub last_epoch: ProducerEpoch,
     /// How long a transaction may take, in milliseconds.
     pub timeout_ms: i32,
-    /// How far it is.
     pub state: TransactionState,
-    /// What it has written to.
+    /// The partitions added to the transaction.
     pub partitions: BTreeSet<TopicPartition>,
-    /// When it began, by the wall clock; −1 before the first one.
+    /// The wall-clock start time; −1 before the producer's first transaction.
     pub start_ms: i64,
-    /// When this was written, by the wall clock.
+    /// The wall-clock time of the last update.
     pub updated_ms: i64,
-    /// The level of `transaction.version` that the client speaks.
+    /// The level of `transaction.version` that the client uses.
     pub client_version: i16,
 }
 
 impl Transaction {
-    /// An id that was not known, before its first producer has an epoch.
+    /// A new transactional id, whose first producer has no epoch yet.
     pub(crate) fn new(id: &str, producer_id: ProducerId) -> Self {
         Self {
             id: Arc::from(id),
@@ -139,7 +136,7 @@ impl Transaction {
         }
     }
 
-    /// What each change of state has in common.
+    /// A copy in a new state, with the fields that every transition updates.
     pub(crate) fn to(&self, state: TransactionState, wall_ms: i64) -> Self {
         Self { state, previous_producer_id: self.producer.id, updated_ms: wall_ms, ..self.clone() }
     }

@@ -1,4 +1,4 @@
-//! Producers by chance: whatever they do, one at a time may write, and no outcome changes.
+//! Randomized producers: only one at a time may write, and no transaction changes its outcome.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ fn play(seed: u64, version: i16) -> usize {
     let (mut random, mut world) = (Random(seed), World::new(version));
     let mut clients: [Option<ProducerIdAndEpoch>; 2] = [None, None];
     let mut markers: Vec<WriteMarkers> = Vec::new();
-    // What was decided about each producer and epoch that wrote.
+    // The transaction outcome for each producer id and epoch that wrote.
     let mut outcomes: BTreeMap<(i64, i16), bool> = BTreeMap::new();
     let mut newest = ProducerIdAndEpoch::NONE;
     let mut committed = 0;

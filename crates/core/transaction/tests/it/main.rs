@@ -1,5 +1,5 @@
-//! The transaction coordinator driven by scripts, by a table of all cases, and by chance. `UPDATE=1 cargo test -p
-//! headwater-transaction` rewrites what the scripts and the table expect.
+//! Scripted, table-driven and randomized tests of the transaction coordinator. `UPDATE=1 cargo test -p headwater-transaction` rewrites
+//! the expected output.
 #![allow(clippy::unwrap_used)]
 
 mod chance;

@@ -1,8 +1,10 @@
-//! Scripts: commands, and below each what it led to.
+//! Scripts: each command is followed by its expected output.
 //!
-//! `A init`, `A init 1000/3` (the producer that goes on), `timeout=`; `A add t-0 t-1`, `A verify t-0`, `A commit`, `A abort`, each as the
-//! producer that A was last told to be, or with `as=1000/3`; `v=2` for a client of the second protocol; `A written` (the markers are). `wait 3000`,
-//! `version 2`, `restart`, `disk broken`, `disk whole`, `describe A`, `list`, `list states=Ongoing`, `epoch A 32766` (brings it there).
+//! - `A init`, or `A init 1000/3` with an existing producer id and epoch. Option: `timeout=`.
+//! - `A add t-0 t-1`, `A verify t-0`, `A commit` and `A abort` use the id and epoch that A last received, or `as=1000/3`. `v=2` selects
+//!   transaction protocol V2.
+//! - `A written` reports that the markers are written. `epoch A 32766` advances A to that epoch.
+//! - `wait 3000`, `version 2`, `restart`, `disk broken`, `disk whole`, `describe A`, `list`, `list states=Ongoing`.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +21,7 @@ use crate::world::{
 
 struct Player {
     world: World,
-    /// What each client was last told to be.
+    /// The producer id and epoch that each client last received.
     told: BTreeMap<String, ProducerIdAndEpoch>,
 }
 
@@ -175,7 +177,7 @@ impl Player {
         listed.iter().map(|it| format!("{} {} {}", it.id, it.producer_id, it.state.name())).collect()
     }
 
-    /// New producers until this epoch.
+    /// Repeats InitProducerId until the producer reaches `epoch`.
     fn bring(&mut self, id: &str, epoch: i16) -> Vec<String> {
         while self.world.shard.get(id).is_none_or(|it| it.producer.epoch.0 < epoch) {
             self.client(id, "init", &[]);

@@ -1,4 +1,4 @@
-//! Every request in every state, as the current producer, the one before, the next one and a stranger.
+//! Every request in every state, with the current, previous and next epoch, and with an unrelated producer id.
 
 use std::fmt::Write as _;
 
@@ -43,12 +43,12 @@ fn add(world: &mut World, asking: ProducerIdAndEpoch, version: i16) -> String {
     show_code(world.ask(request))
 }
 
-/// A world in which the id is in this state; `None` if it is not known.
+/// A coordinator whose transactional id is in `state`, or unknown for `None`.
 fn reach(state: Option<TransactionState>, version: i16) -> World {
     use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
     let mut world = World::new(version);
     let Some(state) = state else { return world };
-    // The second producer, so that there is one before it.
+    // Initialize twice, so that there is a previous epoch.
     init(&mut world, None);
     init(&mut world, None);
     if state == Empty {

@@ -12,7 +12,7 @@ use headwater_transaction::{
     TransactionRecord,
 };
 
-/// The wall clock when the world begins.
+/// The wall-clock time at the start of a test.
 const WALL_BASE_MS: i64 = 1_000_000;
 
 #[derive(Clone)]
@@ -24,7 +24,7 @@ pub struct World {
     image: Image,
     /// The next id that is given to a producer.
     pub next_producer_id: i64,
-    /// What was started since it was last asked.
+    /// The effects emitted since the test last took them.
     pub effects: Vec<Effect>,
     pub events: Vec<Event>,
     /// The next appends fail.
@@ -62,7 +62,7 @@ impl World {
         Context { now_ms: self.now_ms, wall_ms, random: 0, config: &self.config, image: &self.image }
     }
 
-    /// Decides, appends, applies; `None` when the append failed.
+    /// Runs an operation, then appends and applies its records; `None` if the append failed.
     pub fn ask<O: Operation<Shard>>(&mut self, operation: O) -> Option<O::Answer> {
         let decision = operation.decide(&self.shard, &self.context(), Ticket::new(7));
         let mut replies = self.take(decision)?.into_iter();
@@ -103,7 +103,7 @@ impl World {
         Some(decision.replies)
     }
 
-    /// Lets time pass, and looks at each deadline when it is due.
+    /// Advances the clock, and fires each timer when it is due.
     pub fn wait(&mut self, ms: i64) {
         let until = self.now_ms + ms;
         while let Some(due) = self.shard.next_deadline_ms().filter(|due| *due <= until) {
