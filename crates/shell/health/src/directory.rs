@@ -1,4 +1,4 @@
-//! When a log directory needs attention.
+//! Health checks of a log directory.
 
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 
@@ -9,7 +9,7 @@ pub struct Directory {
     pub path: String,
     pub online: bool,
     pub log_bytes: u64,
-    /// Of the volume; 0 if it is not known.
+    /// The size of the volume; 0 if unknown.
     pub total_bytes: u64,
     pub available_bytes: u64,
 }
@@ -29,7 +29,7 @@ impl From<&DescribeLogDirsResult> for Directory {
 }
 
 impl Directory {
-    /// What is wrong with it. Only the node's metrics say whether it `refuses_records`.
+    /// The directory's problem, if any. `refuses_records` is available only from the node's metrics.
     pub fn finding(&self, refuses_records: bool) -> Option<(Severity, String)> {
         let path = &self.path;
         let free = self.available_bytes as f64 / (self.total_bytes as f64).max(1.0);

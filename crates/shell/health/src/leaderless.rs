@@ -57,7 +57,7 @@ impl LeaderlessCause {
         }
     }
 
-    /// Short lines for a person.
+    /// A human-readable explanation, in short lines.
     pub fn explanation(self, brokers: &[i32]) -> Vec<String> {
         let (any, all) = (listed(brokers, "or"), listed(brokers, "and"));
         match self {

@@ -16,10 +16,10 @@ pub use leaderless::LeaderlessCause;
 pub use samples::Samples;
 pub use view::{Member, Placed, View, address};
 
-/// How bad something is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
-    /// Worth a look.
+    /// Needs attention, but the node is still healthy.
     Warning,
     /// The node is not healthy.
     Problem,

@@ -12,7 +12,7 @@ pub struct Samples {
 }
 
 impl Samples {
-    /// Reads Prometheus' text as this program writes it; lines of another form are passed over.
+    /// Parses the Prometheus text format as Headwater writes it; other lines are skipped.
     pub fn parse(text: &str) -> Self {
         let mut samples = Self::default();
         for line in text.lines().filter(|line| !line.starts_with('#')) {
@@ -28,7 +28,7 @@ impl Samples {
         self.by_name.get(name).map_or(&[], Vec::as_slice)
     }
 
-    /// The sample that has these labels, and others perhaps.
+    /// The value of the first sample that has at least these labels.
     pub fn get(&self, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
         let has = |known: &BTreeMap<String, String>| {
             labels.iter().all(|(label, value)| known.get(*label).is_some_and(|known| known == value))
@@ -46,7 +46,7 @@ impl Samples {
         self.of(name).first()?.0.get(label).map(String::as_str)
     }
 
-    /// All samples together.
+    /// The sum of a metric's samples.
     pub fn sum(&self, name: &str) -> f64 {
         self.of(name).iter().map(|(_, value)| value).sum()
     }

@@ -21,9 +21,9 @@ pub struct Member {
     pub rack: Option<String>,
     pub is_up: bool,
     pub is_voter: bool,
-    /// The directory of its metadata log; zero for static voters.
+    /// The directory id of the node's metadata log; zero for static voters.
     pub directory: Uuid,
-    /// Committed records of the metadata log that it lacks, if the leader has heard of it.
+    /// The number of committed metadata records that the node lacks, if the quorum leader knows its offset.
     pub lag: Option<i64>,
 }
 
@@ -31,7 +31,7 @@ pub struct Member {
 #[derive(Clone, Debug)]
 pub struct Placed {
     pub name: TopicPartition,
-    /// −1 if there is none.
+    /// The leader's id, or −1.
     pub leader: i32,
     pub replicas: Vec<i32>,
     pub isr: Vec<i32>,
@@ -47,7 +47,7 @@ pub struct View {
 }
 
 impl View {
-    /// Asks for all of it.
+    /// Requests the metadata, the brokers and the quorum state.
     pub async fn of(admin: &Admin) -> Result<Self> {
         let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
         let mut view = Self::of_brokers(admin, &admin.call(&Target::Any, &request).await?).await?;
@@ -56,10 +56,10 @@ impl View {
         Ok(view)
     }
 
-    /// What a broker knows without a controller.
+    /// The part of the view that a broker can provide without a controller.
     pub async fn of_brokers(admin: &Admin, metadata: &MetadataResponse) -> Result<Self> {
         let cluster = match admin.describe_cluster(true).await {
-            // Before Kafka 4.0 fenced brokers are not told.
+            // Before Kafka 4.0, DescribeCluster cannot list fenced brokers.
             Err(error) if error.kind() == ErrorKind::UnsupportedVersion => {
                 admin.describe_cluster(false).await?
             }
@@ -92,7 +92,7 @@ impl View {
         Ok(view)
     }
 
-    /// Adds what the quorum's leader says.
+    /// Adds the quorum state from a DescribeQuorum response.
     pub fn add_quorum(&mut self, quorum: &PartitionData, response: &DescribeQuorumResponse) {
         self.leader = Some(quorum.leader_id);
         let now_ms = quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
@@ -117,7 +117,7 @@ impl View {
         }
     }
 
-    /// Does to a broker what a controller would, except that nobody takes over its partitions.
+    /// Marks a broker as down and removes it from all ISRs, without electing new leaders.
     pub fn mark_down(&mut self, id: i32) {
         if let Some(member) = self.members.get_mut(&id) {
             member.is_up = false;
@@ -130,7 +130,7 @@ impl View {
         }
     }
 
-    /// The ids of the nodes for which something holds.
+    /// The ids of the nodes that match a predicate.
     pub fn those(&self, holds: impl Fn(&Member) -> bool) -> Vec<i32> {
         self.members.iter().filter(|(_, member)| holds(member)).map(|(id, _)| *id).collect()
     }
@@ -139,7 +139,7 @@ impl View {
         self.those(|member| member.is_voter)
     }
 
-    /// The brokers that serve.
+    /// The brokers that are up.
     pub fn brokers(&self) -> Vec<i32> {
         self.those(|member| member.is_up && member.broker.is_some())
     }
@@ -189,7 +189,7 @@ impl View {
     }
 }
 
-/// An address as responses have it.
+/// Converts the host and port fields of a response.
 pub fn address(host: &str, port: i32) -> HostPort {
     HostPort { host: host.to_owned(), port: u16::try_from(port).unwrap_or(0) }
 }

@@ -30,7 +30,7 @@ pub fn some_of(names: &[&str]) -> String {
     }
 }
 
-/// A whole number with its thousands apart.
+/// Formats an integer with thousands separators.
 pub fn number(value: f64) -> String {
     let digits = format!("{value:.0}");
     let mut out = String::new();
@@ -47,7 +47,7 @@ pub fn number(value: f64) -> String {
     out
 }
 
-/// Bytes in the unit that suits them.
+/// Formats a size in a suitable binary unit.
 pub fn size(bytes: f64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
     let (mut value, mut unit) = (bytes, 0);
@@ -62,7 +62,7 @@ pub fn size(bytes: f64) -> String {
     }
 }
 
-/// Seconds in the two units that suit them.
+/// Formats a duration in its two largest units.
 pub fn duration(seconds: f64) -> String {
     let seconds = seconds as u64;
     let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
