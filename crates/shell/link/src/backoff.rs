@@ -1,6 +1,6 @@
-//! Waiting longer after each failure (`ExponentialBackoff`, KIP-580).
+//! Exponential back-off (`ExponentialBackoff`, KIP-580).
 
-/// How long to wait before the n-th further attempt, and how long to bear failures in all.
+/// The delay before each retry, and how long failures may last before a rebootstrap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Backoff {
     first_ms: u64,
@@ -8,32 +8,32 @@ pub struct Backoff {
     patience_ms: u64,
 }
 
-/// `metadata.recovery.rebootstrap.trigger.ms`, where nothing else is said.
+/// The default of `metadata.recovery.rebootstrap.trigger.ms`.
 const PATIENCE_MS: u64 = 300_000;
 
-/// The share of the time by which chance moves it, up or down, in hundredths.
+/// The maximum jitter in either direction, as a percentage of the delay.
 const JITTER_PERCENT: u64 = 20;
 
 impl Backoff {
-    /// Begins with `first_ms` and doubles up to `most_ms`; a first time above the most holds always.
+    /// Starts at `first_ms` and doubles up to `most_ms`, which also caps the first delay.
     #[must_use]
     pub fn new(first_ms: u64, most_ms: u64) -> Backoff {
         Backoff { first_ms: first_ms.min(most_ms), most_ms, patience_ms: PATIENCE_MS }
     }
 
-    /// The same, with another patience.
+    /// Sets how long failures may last before a rebootstrap.
     #[must_use]
     pub fn with_patience(self, patience_ms: u64) -> Backoff {
         Backoff { patience_ms, ..self }
     }
 
-    /// After so many milliseconds of failures the place to ask is looked for anew.
+    /// The client bootstraps again after this many milliseconds of failures.
     #[must_use]
     pub fn patience_ms(&self) -> u64 {
         self.patience_ms
     }
 
-    /// Milliseconds after `failures` failures in a row (at least one); `random` is any number.
+    /// The delay in milliseconds after `failures` consecutive failures (at least one). `random` determines the jitter.
     #[must_use]
     pub fn after(&self, failures: u32, random: u64) -> u64 {
         let doublings = failures.saturating_sub(1).min(62);
@@ -50,7 +50,7 @@ mod tests {
     use super::Backoff;
 
     #[test]
-    fn times_double_up_to_the_most() {
+    fn delay_doubles_up_to_the_maximum() {
         let backoff = Backoff::new(100, 1_000);
         for (failures, low, high) in
             [(1, 80, 120), (2, 160, 240), (4, 640, 960), (5, 800, 1_000), (9_999, 800, 1_000)]

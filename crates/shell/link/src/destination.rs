@@ -1,4 +1,4 @@
-//! An address that is connected to again when a connection has ended.
+//! Reconnects to an address after its connection has closed.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use headwater_runtime::{Runtime, Tick};
 
 use crate::{Backoff, Link, LinkConfig, LinkError};
 
-/// It has one link at most.
+/// An address with at most one link.
 pub struct Destination {
     address: HostPort,
     link: Option<Link>,
@@ -20,7 +20,7 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// An address that nobody has connected to.
+    /// A destination that is not connected yet.
     #[must_use]
     pub fn new(address: HostPort) -> Self {
         Self { address, link: None, failures: 0, retry_at: Tick(0), last_error: None }
@@ -38,7 +38,7 @@ impl Destination {
         self.link.as_ref()
     }
 
-    /// Why the last link has ended, while there is no other.
+    /// The error that closed the last link, until a new link replaces it.
     #[must_use]
     pub fn last_error(&self) -> Option<&LinkError> {
         self.last_error.as_ref().filter(|_| self.link.is_none())
@@ -47,7 +47,7 @@ impl Destination {
     /// The link that is open or being opened. One that has ended is replaced after `backoff`.
     ///
     /// # Errors
-    /// From when on a connection may be tried again.
+    /// The earliest time of the next connection attempt.
     pub fn link(
         &mut self,
         runtime: &Runtime,

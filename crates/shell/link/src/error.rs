@@ -1,25 +1,25 @@
-//! Why a request was not answered.
+//! Errors of connections and requests.
 
 use std::fmt;
 
 use headwater_base::ErrorCode;
 
-/// What kind of failure it was.
+/// The category of a link error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LinkErrorKind {
-    /// The other end refused to tell its versions, or the login.
+    /// The peer rejected ApiVersions, or authentication failed.
     Refused(ErrorCode),
-    /// Both ends could not agree on encryption: who the other one is cannot be trusted, or only one of them speaks TLS.
+    /// The TLS handshake failed: a certificate is not trusted, or only one side uses TLS.
     Handshake,
-    /// No connection could be made, or it ended before the answer came.
+    /// Connecting failed, or the connection closed before the response arrived.
     Disconnected,
-    /// The answer did not come in time.
+    /// The response did not arrive in time.
     Timeout,
-    /// The other end does not offer the API, or no version of it that can carry what was asked.
+    /// The peer supports no version of the API that can express the request.
     UnsupportedVersion,
-    /// What came is not what Kafka's protocol says. The connection was closed.
+    /// The peer violated the Kafka protocol. The connection was closed.
     Protocol,
-    /// As many requests as are allowed wait for their answers.
+    /// The limit of in-flight requests is reached.
     TooManyInFlight,
     /// The runtime has ended.
     Closed,
@@ -28,15 +28,15 @@ pub enum LinkErrorKind {
 /// A failure of a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkError {
-    /// What kind it was.
+    /// The category of the error.
     pub kind: LinkErrorKind,
-    /// One sentence.
+    /// A one-sentence description.
     pub message: String,
     /// Whether bytes of the request may have reached the other end.
     pub may_have_left: bool,
 }
 
-/// What links give.
+/// The result of a link operation.
 pub type Result<T> = std::result::Result<T, LinkError>;
 
 impl LinkError {
@@ -51,7 +51,7 @@ impl LinkError {
         matches!(self.kind, LinkErrorKind::Disconnected | LinkErrorKind::Protocol | LinkErrorKind::Timeout)
     }
 
-    /// The other side of a channel has ended.
+    /// The error for a connection whose task has ended.
     #[must_use]
     pub fn closed() -> Self {
         Self::new(LinkErrorKind::Closed, "the connection's task has ended")

@@ -4,12 +4,12 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 
 /// Bytes of the length in front of a frame.
 const PREFIX: usize = 4;
-/// What is asked of a socket at once when the size of the frame is not known.
+/// The read size while the frame's size is unknown.
 const SMALL_READ: usize = 16 << 10;
-/// What is asked of a socket at once at most: memory grows with the bytes that come, not with what a length says.
+/// The maximum read size, so that memory grows with the bytes received, not with the declared length.
 const LARGE_READ: usize = 1 << 20;
 
-/// A stream that is being cut. Bytes are appended to [`Frames::buffer`]; frames come out of [`Frames::next_frame`].
+/// A frame decoder. Append bytes to [`Frames::buffer`] and take frames from [`Frames::next_frame`].
 #[derive(Debug)]
 pub struct Frames {
     buffer: Vec<u8>,
@@ -23,7 +23,7 @@ impl Frames {
         Frames { buffer: Vec::new(), limit }
     }
 
-    /// Where bytes are to be appended, and how many at most.
+    /// The buffer to append to, and the maximum number of bytes to append.
     pub fn buffer(&mut self) -> (&mut Vec<u8>, usize) {
         let wanted = match self.length() {
             Some(length) => (PREFIX + length).saturating_sub(self.buffer.len()),
@@ -38,7 +38,7 @@ impl Frames {
         Some(u32::from_be_bytes(*prefix) as usize)
     }
 
-    /// Whether what came is an alert of TLS, not a frame: type 21 and version 3.x. No answer of Kafka's is so long.
+    /// Whether the input starts with a TLS alert (type 21, version 3.x). Read as a length, that exceeds any Kafka response.
     #[must_use]
     pub fn is_alert(&self) -> bool {
         self.buffer.starts_with(&[21, 3])
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_come_out_whole_however_the_bytes_come() {
+    fn frames_are_reassembled_for_any_read_size() {
         let mut stream = Vec::new();
         for size in [0_usize, 1, 5, 70_000, 3] {
             stream.extend((size as u32).to_be_bytes());

@@ -4,17 +4,16 @@
 //! Link::send ─encode→ outbox ─task→ Transport ─→ broker ─→ Transport ─Frames→ ConnectionMachine ─→ the request's receiver
 //! ```
 //!
-//! A [`Link`] is one connection to one address. Requests are typed by [`headwater_protocol::Request`] and answered in their
-//! order. [`LinkConfig`] says whether versions are asked for or known beforehand, and how many requests may wait for their
-//! answers, and by what a link encrypts and logs in ([`Security`]). A [`Destination`] opens a new link when the last one has
-//! ended, after a back-off.
+//! A [`Link`] is one connection to one address. Requests are typed by [`headwater_protocol::Request`], and responses arrive in request
+//! order. [`LinkConfig`] sets whether API versions are negotiated, the limit of in-flight requests, and encryption and authentication
+//! ([`Security`]). A [`Destination`] replaces a closed link after a back-off.
 //!
 //! Invariants
-//! - Every request is answered, with the answer or with an error that says whether the request may have left.
-//! - Memory grows with the bytes that come, not with the lengths that are announced; every queue has a bound.
-//! - [`machine`] and [`frames`] decide without sockets, clocks and tasks.
+//! - Every request completes, with a response or with an error that says whether the request may have been sent.
+//! - Memory grows with the bytes received, not with declared lengths; every queue is bounded.
+//! - [`machine`] and [`frames`] use no sockets, clocks or tasks.
 //!
-//! What it does not know: which broker leads what, what requests mean, and who asks.
+//! What it does not know: partition leaders, the meaning of requests, and its callers.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

@@ -1,9 +1,8 @@
-//! One connection: the task that drives its machine, and the handle by which requests are made.
+//! One connection: the task that drives its state machine, and the handle that sends requests.
 //!
-//! The task owns the socket. Requests are encoded where they are made, put into the outbox and written in that order;
-//! answers are handed to whoever waits. Who stops waiting leaves his request in flight; its answer is dropped. When a
-//! request waits too long the connection is closed, as in the reference: a broker answers in order, so all behind it
-//! would wait too.
+//! The task owns the socket. Callers encode requests into the outbox; the task writes them in order and delivers the responses. If a
+//! caller stops waiting, its request stays in flight and the response is dropped. A request timeout closes the connection, as in Kafka:
+//! a broker responds in order, so all later requests would be blocked too.
 
 mod task;
 
@@ -24,33 +23,33 @@ use crate::outbox::{Chunk, SharedBytes, put};
 use crate::security::Security;
 use crate::versions::Versions;
 
-/// The name of the event that tells of a new connection.
+/// The name of the tracing event for a new connection.
 pub const CONNECTED: &str = "connected";
-/// The name of the event that tells why there is none.
+/// The name of the tracing event for a failed connection attempt.
 pub const NOT_CONNECTED: &str = "not connected";
 
-/// What holds for all links of one kind.
+/// Settings shared by all links of one kind.
 #[derive(Clone, Debug)]
 pub struct LinkConfig {
     /// `client.id`.
     pub client_id: String,
-    /// Whether the other end is asked which versions it offers. Replicas are not: they follow `metadata.version`.
+    /// Whether to send ApiVersions. Links between replicas do not: they follow `metadata.version`.
     pub asks_versions: bool,
-    /// How many requests may wait for their answer; one for a quorum.
+    /// The limit of in-flight requests; 1 for quorum connections.
     pub max_in_flight: usize,
-    /// How long the answer to ApiVersions may take.
+    /// The timeout of the ApiVersions request.
     pub request_timeout_ms: u64,
-    /// How long a connection may take until it is open, longer after each failure.
+    /// The connection setup timeout, which grows after each failure.
     pub setup_timeout: Backoff,
     /// After so many milliseconds without a request the connection is closed.
     pub max_idle_ms: Option<u64>,
-    /// The largest answer that is taken, in bytes.
+    /// The maximum response size in bytes.
     pub max_response_bytes: usize,
-    /// How connections are encrypted, and who logs in.
+    /// Encryption and authentication.
     pub security: Security,
 }
 
-/// An answer as it came.
+/// An undecoded response.
 pub struct Answer {
     /// The frame, with the four bytes of its length.
     pub frame: Vec<u8>,
@@ -61,10 +60,10 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// The message.
+    /// Decodes the response.
     ///
     /// # Errors
-    /// Bytes that are no such message.
+    /// If the response is malformed.
     pub fn decode<R: Request>(&self) -> Result<R::Response> {
         let mut reader = Reader::new(&self.frame[self.body..]);
         R::Response::decode_message(&mut reader, self.version).map_err(|error| {
@@ -83,7 +82,7 @@ enum LinkState {
 struct Inner {
     machine: RefCell<ConnectionMachine>,
     outbox: RefCell<VecDeque<Chunk>>,
-    /// What leaves behind a login that is under way.
+    /// Requests held back until authentication completes.
     held: RefCell<VecDeque<Chunk>>,
     waiting: RefCell<BTreeMap<u64, oneshot::Sender<Result<Answer>>>>,
     next_token: Cell<u64>,
@@ -91,16 +90,16 @@ struct Inner {
     state: watch::Sender<LinkState>,
     versions: RefCell<Option<Rc<Versions>>>,
     closing: Cell<bool>,
-    /// Whoever has opened it tells of a failure.
+    /// Connection failures are not logged as warnings; the caller reports them.
     is_quiet: Cell<bool>,
     name: String,
 }
 
-/// A handle to a connection; clones share it. The connection is closed when all are gone and nothing waits.
+/// A handle to a connection; clones share it. The connection closes once all handles are dropped and no request is pending.
 #[derive(Clone)]
 pub struct Link {
     inner: Rc<Inner>,
-    /// Tells the task that the last handle is gone.
+    /// Notifies the task when the last handle is dropped.
     _guard: Rc<Guard>,
 }
 
@@ -114,7 +113,7 @@ impl Drop for Guard {
 }
 
 impl Link {
-    /// Begins to connect, after so many `failures` in a row.
+    /// Starts connecting. `failures` is the number of consecutive failed attempts so far.
     pub fn open(runtime: &Runtime, config: &Rc<LinkConfig>, address: HostPort, failures: u32) -> Link {
         let machine = ConnectionMachine::new(&config.client_id).with_max_in_flight(config.max_in_flight);
         let inner = Rc::new(Inner {
@@ -136,14 +135,14 @@ impl Link {
         Link { inner, _guard: guard }
     }
 
-    /// The same for somebody who tries often: a connection that cannot be made leaves no warning in the log.
+    /// Like [`Link::open`], but logs no warning if connecting fails. For callers that retry often.
     pub fn open_quietly(runtime: &Runtime, config: &Rc<LinkConfig>, address: HostPort) -> Link {
         let link = Link::open(runtime, config, address, 0);
         link.inner.is_quiet.set(true);
         link
     }
 
-    /// Why it is closed, if it is.
+    /// The error that closed the connection, if it is closed.
     #[must_use]
     pub fn closed(&self) -> Option<LinkError> {
         match self.inner.state.get() {
@@ -152,28 +151,28 @@ impl Link {
         }
     }
 
-    /// Whether requests can be sent in versions that are known.
+    /// Whether connection setup is complete, so that requests can be sent.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         matches!(self.inner.state.get(), LinkState::Ready)
     }
 
-    /// What the other end offers, once it is known; nothing where it is not asked.
+    /// The peer's API versions, once known; empty if the link does not negotiate them.
     #[must_use]
     pub fn versions(&self) -> Option<Rc<Versions>> {
         self.inner.versions.borrow().clone()
     }
 
-    /// Requests that wait for their answer.
+    /// The number of in-flight requests.
     #[must_use]
     pub fn in_flight(&self) -> usize {
         self.inner.machine.borrow().in_flight()
     }
 
-    /// Waits until requests can be sent, and gives what the other end offers.
+    /// Waits until requests can be sent, and returns the peer's API versions.
     ///
     /// # Errors
-    /// Why there is no connection.
+    /// The error that closed the connection.
     pub async fn ready(&self) -> Result<Rc<Versions>> {
         let mut state = self.inner.state.subscribe();
         loop {
@@ -188,12 +187,11 @@ impl Link {
         }
     }
 
-    /// Sends a request and gives what waits for its answer. `shared` are the bytes that the request's
-    /// [`headwater_protocol::Records::External`] left out, by token.
+    /// Sends a request and returns the receiver of its response. `shared` holds the bytes of the request's
+    /// [`headwater_protocol::Records::External`] fields, indexed by token.
     ///
     /// # Errors
-    /// When the connection is closed, as many requests as are allowed are in flight, or the version cannot carry what the
-    /// request says.
+    /// If the connection is closed, the in-flight limit is reached, or the version cannot express the request.
     pub fn send<R: Request>(
         &self,
         version: i16,
@@ -219,7 +217,7 @@ impl Link {
         Ok(receiver)
     }
 
-    /// Sends a request that has no answer; what it gives waits until the system has taken all of its bytes.
+    /// Sends a request that has no response. The receiver completes once all bytes are written to the socket.
     ///
     /// # Errors
     /// As for [`Link::send`].
@@ -254,17 +252,17 @@ impl Link {
 }
 
 impl Inner {
-    /// Where requests go.
+    /// The queue for new requests.
     fn queue(&self) -> &RefCell<VecDeque<Chunk>> {
         if self.machine.borrow().is_logging_in() { &self.held } else { &self.outbox }
     }
 
-    /// Sends a request of the connection itself.
+    /// Queues an ApiVersions or SASL request.
     fn put_own(&self, outgoing: Outgoing) {
         put(&mut self.outbox.borrow_mut(), outgoing, &[]);
     }
 
-    /// Requests may be made, and those that were held back leave.
+    /// Marks the link as ready and releases the requests that were held back.
     fn opened(&self, versions: Versions) {
         self.outbox.borrow_mut().append(&mut self.held.borrow_mut());
         if matches!(self.state.get(), LinkState::Connecting) {
@@ -273,12 +271,12 @@ impl Inner {
         }
     }
 
-    /// Ends everything that waits.
+    /// Fails all pending requests.
     fn close(&self, error: &LinkError) {
         self.state.send(LinkState::Closed(error.clone()));
         let mut unsent = std::mem::take(&mut *self.outbox.borrow_mut());
         unsent.append(&mut self.held.borrow_mut());
-        // Whatever was handed to this connection may have left.
+        // Any request queued on this connection may have been sent.
         let error = &LinkError { may_have_left: true, ..error.clone() };
         unsent.into_iter().for_each(|chunk| chunk.end(Err(error.clone())));
         let waiting = std::mem::take(&mut *self.waiting.borrow_mut());

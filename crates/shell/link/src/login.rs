@@ -1,10 +1,10 @@
-//! The requests of a login (`org.apache.kafka.common.security.authenticator.SaslClientAuthenticator`).
+//! The client side of SASL authentication (`org.apache.kafka.common.security.authenticator.SaslClientAuthenticator`).
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
 //! | handshake | the mechanism is enabled | exchange, with the mechanism's first message |
-//! | exchange | the server's message | exchange, until the mechanism has no more to say |
-//! | any | the server refuses, or is not believed | the connection ends |
+//! | exchange | the server's message | exchange, until the mechanism completes |
+//! | any | the server rejects the client, or fails verification | the connection closes |
 
 use headwater_base::ErrorCode;
 use headwater_login::{Credentials, Exchange};
@@ -15,7 +15,7 @@ use headwater_protocol::messages::sasl_handshake_response::SaslHandshakeResponse
 
 use crate::error::{LinkError, LinkErrorKind, Result};
 
-/// A login that is under way.
+/// A SASL authentication in progress.
 #[derive(Debug)]
 pub(crate) struct Login {
     mechanism: &'static str,
@@ -23,22 +23,22 @@ pub(crate) struct Login {
     first: Vec<u8>,
 }
 
-/// What follows an answer.
+/// The next step after a SaslAuthenticate response.
 pub(crate) enum Step {
     Ask(SaslAuthenticateRequest),
-    /// The login is complete, and has to be repeated within so many milliseconds.
+    /// Authentication is complete. Holds the session lifetime in milliseconds, if it is limited.
     Complete(Option<u64>),
 }
 
 impl Login {
-    /// Begins one. `random` is fresh each time.
+    /// Starts authentication. `random` must be fresh for each call.
     pub(crate) fn begin(credentials: &Credentials, random: [u8; 16]) -> (Self, SaslHandshakeRequest) {
         let (exchange, first) = Exchange::begin(credentials, random);
         let mechanism = credentials.mechanism().name();
         (Self { mechanism, exchange, first }, SaslHandshakeRequest { mechanism: mechanism.to_owned() })
     }
 
-    /// The server has said whether it knows the mechanism.
+    /// Handles the SaslHandshake response.
     pub(crate) fn handshaken(&mut self, answer: &SaslHandshakeResponse) -> Result<SaslAuthenticateRequest> {
         let (mechanism, enabled) = (self.mechanism, format!("[{}]", answer.mechanisms.join(", ")));
         let (code, message) = match ErrorCode::from_code(answer.error_code) {
@@ -68,7 +68,7 @@ impl Login {
         Err(LinkError::new(LinkErrorKind::Refused(code), message))
     }
 
-    /// The server has answered a message of the mechanism.
+    /// Handles a SaslAuthenticate response.
     pub(crate) fn answered(&mut self, answer: SaslAuthenticateResponse) -> Result<Step> {
         let refused = |code, message| Err(LinkError::new(LinkErrorKind::Refused(code), message));
         match ErrorCode::from_code(answer.error_code) {

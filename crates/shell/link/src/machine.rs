@@ -1,16 +1,15 @@
-//! One connection's side of the protocol: versions are negotiated, requests numbered, answers matched.
+//! The protocol state of a connection: negotiates versions, assigns correlation ids and matches responses to requests.
 //!
 //! | state | event | next |
 //! | --- | --- | --- |
-//! | negotiating | ApiVersions answered | ready, or logging in |
+//! | negotiating | ApiVersions response | ready, or authenticating |
 //! | negotiating | UNSUPPORTED_VERSION | negotiating, with the highest version that the broker offers, or 0 |
-//! | logging in | the login is complete | ready |
-//! | ready | the session is about to end | logging in; requests that are made meanwhile are held back |
+//! | authenticating | authentication completes | ready |
+//! | ready | the session is about to expire | authenticating; new requests are held back |
 //! | (versions are known) | – | ready from the start |
-//! | any | a deadline passes, an answer that is none, a login that fails | the shell closes it, all that is in flight fails |
+//! | any | a timeout, an invalid response, failed authentication | the task closes the connection; in-flight requests fail |
 //!
-//! A broker answers the requests of one connection in their order, so the oldest request in flight is the one that the
-//! next frame answers.
+//! A broker responds in request order, so the next frame is the response to the oldest in-flight request.
 
 use std::collections::VecDeque;
 
@@ -42,32 +41,32 @@ impl<R: Request> DynRequest for R {
     }
 }
 
-/// How many requests may wait for their answer on one connection at most.
+/// The maximum number of in-flight requests on one connection.
 pub const MAX_IN_FLIGHT: usize = 1024;
-/// A request, ready for the socket. The gaps' tokens name bytes that the sender has.
+/// An encoded request. Each gap's token identifies a buffer that the sender holds.
 #[derive(Debug)]
 pub struct Outgoing {
-    /// The frame without what is left out.
+    /// The frame, without the external buffers.
     pub bytes: Vec<u8>,
-    /// Where bytes are left out.
+    /// The positions at which external buffers are inserted.
     pub gaps: Vec<Gap>,
 }
 
-/// What the machine makes of a frame.
+/// The result of handling a received frame.
 #[derive(Debug)]
 pub enum Incoming {
-    /// The answer to the request with this token: its version, and where its body begins in the frame.
+    /// The response to a caller's request.
     Answer {
         /// The token that the request was given.
         token: u64,
-        /// The version of both.
+        /// The API version of the request and the response.
         version: i16,
         /// Where the body begins.
         body: usize,
     },
-    /// Versions are negotiated, and a login that is asked for is complete: requests may be made.
+    /// Version negotiation and any authentication are complete: requests can be sent.
     Ready,
-    /// To be sent: versions are asked for again, or the login goes on.
+    /// A request to send: an ApiVersions retry or the next SASL request.
     Ask(Outgoing),
 }
 
@@ -80,26 +79,26 @@ struct InFlight {
     token: u64,
 }
 
-/// The machine of one connection.
+/// The state machine of one connection.
 #[derive(Debug)]
 pub struct ConnectionMachine {
     client_id: String,
     next_correlation_id: i32,
     in_flight: VecDeque<InFlight>,
     versions: Option<Versions>,
-    /// How often versions may still be asked for.
+    /// The remaining ApiVersions attempts.
     asks_left: u32,
     max_in_flight: usize,
-    /// Who logs in behind the negotiation, and the random bytes of that login.
+    /// The credentials and random bytes for the authentication that follows version negotiation.
     credentials: Option<(Credentials, [u8; 16])>,
-    /// The login that is under way.
+    /// The authentication in progress.
     login: Option<Login>,
-    /// Requests that are made meanwhile.
+    /// Requests held back during authentication.
     held: VecDeque<InFlight>,
     session_lifetime_ms: Option<u64>,
 }
 
-/// The tokens of the machine's own requests.
+/// The tokens reserved for ApiVersions and SASL requests.
 const NEGOTIATION: u64 = u64::MAX;
 const LOGIN: u64 = u64::MAX - 1;
 
@@ -121,18 +120,18 @@ impl ConnectionMachine {
         }
     }
 
-    /// Has a login follow the negotiation. `random` is fresh each time.
+    /// Makes authentication follow version negotiation. `random` must be fresh for each call.
     pub fn log_in_first(&mut self, credentials: Credentials, random: [u8; 16]) {
         self.credentials = Some((credentials, random));
     }
 
-    /// The same, with fewer requests that may wait for their answer.
+    /// Lowers the limit of in-flight requests.
     #[must_use]
     pub fn with_max_in_flight(self, max_in_flight: usize) -> ConnectionMachine {
         ConnectionMachine { max_in_flight: max_in_flight.min(MAX_IN_FLIGHT), ..self }
     }
 
-    /// The question for versions, to be sent before all other requests where versions are not known.
+    /// Returns the ApiVersions request, which must be sent first unless the versions are already known.
     ///
     /// # Errors
     /// When a client id is too long for the protocol.
@@ -156,10 +155,10 @@ impl ConnectionMachine {
         self.encode(NEGOTIATION, version, &request, Some(deadline_ms))
     }
 
-    /// The first request of a login that is repeated; where versions are not asked for, also that of the first one.
+    /// Returns the SaslHandshake request that starts re-authentication, or the first authentication if versions are not negotiated.
     ///
     /// # Errors
-    /// When the broker knows no logins.
+    /// If the broker does not support SaslHandshake version 1 or later.
     pub fn log_in(
         &mut self,
         credentials: &Credentials,
@@ -173,7 +172,7 @@ impl ConnectionMachine {
         self.encode(LOGIN, version, &request, Some(deadline_ms))
     }
 
-    /// The version of a request of the machine itself.
+    /// Selects the version of a SASL request.
     fn own_version(&self, key: ApiKey, lowest: i16) -> Result<i16> {
         match &self.versions {
             Some(versions) => versions.pick(key, lowest, i16::MAX),
@@ -181,34 +180,34 @@ impl ConnectionMachine {
         }
     }
 
-    /// Whether a login is under way. Requests that are made meanwhile leave behind it.
+    /// Whether authentication is in progress. New requests are sent after it completes.
     #[must_use]
     pub fn is_logging_in(&self) -> bool {
         self.login.is_some()
     }
 
-    /// Within how many milliseconds the last login has to be repeated, if it has to be.
+    /// The SASL session lifetime in milliseconds, if re-authentication is required.
     #[must_use]
     pub fn session_lifetime_ms(&self) -> Option<u64> {
         self.session_lifetime_ms
     }
 
-    /// What the broker offers, once it is known.
+    /// The broker's API versions, once known.
     #[must_use]
     pub fn versions(&self) -> Option<&Versions> {
         self.versions.as_ref()
     }
 
-    /// How many requests wait for their answer.
+    /// The number of requests that await a response.
     #[must_use]
     pub fn in_flight(&self) -> usize {
         self.in_flight.len() + self.held.len()
     }
 
-    /// A request in a version that was picked. Without a deadline there is no answer (`acks=0`).
+    /// Encodes a request in the given version. Without a deadline, no response is expected (`acks=0`).
     ///
     /// # Errors
-    /// When the version cannot carry what the request says, or too many requests are in flight.
+    /// If the version cannot express the request, or too many requests are in flight.
     pub fn request<R: Request>(
         &mut self,
         token: u64,
@@ -226,7 +225,7 @@ impl ConnectionMachine {
         request: &dyn DynRequest,
         deadline_ms: Option<u64>,
     ) -> Result<Outgoing> {
-        // The one request of a login takes nobody's place.
+        // A pending SASL request does not count towards the limit.
         if self.in_flight() >= self.max_in_flight + usize::from(self.is_logging_in()) {
             return Err(LinkError::new(LinkErrorKind::TooManyInFlight, "too many requests are in flight"));
         }
@@ -260,10 +259,10 @@ impl ConnectionMachine {
         Ok(Outgoing { bytes, gaps })
     }
 
-    /// Takes a frame, with the four bytes of its length.
+    /// Handles a received frame, including its four-byte length prefix.
     ///
     /// # Errors
-    /// When it answers nothing that was asked, or cannot be read: the connection is of no use any more.
+    /// If the frame is malformed or matches no request. The connection is then unusable.
     pub fn received(&mut self, frame: &[u8]) -> Result<Incoming> {
         let body = frame.get(4..).unwrap_or_default();
         let request = self
@@ -294,7 +293,7 @@ impl ConnectionMachine {
             header::read_response_header(&mut reader, ApiKey::ApiVersions, version)?;
             ApiVersionsResponse::decode(&mut reader, version)
         };
-        // A broker that does not know the version answers in version 0.
+        // A broker that does not support the version responds with version 0.
         let response = decode(request.version)
             .or_else(|error| decode(0).map_err(|_| error))
             .map_err(|error| LinkError::new(LinkErrorKind::Protocol, format!("ApiVersions: {error}")))?;
@@ -320,7 +319,7 @@ impl ConnectionMachine {
         }
     }
 
-    /// Takes an answer to the login.
+    /// Handles a SaslHandshake or SaslAuthenticate response.
     fn logged_in(&mut self, request: &InFlight, reader: &mut Reader<'_>) -> Result<Incoming> {
         let unreadable = |error| {
             let message = format!("{} response: {error}", request.key.row().name);
@@ -358,13 +357,13 @@ impl ConnectionMachine {
         self.in_flight.iter().chain(&self.held)
     }
 
-    /// The moment at which the first request in flight will have waited too long.
+    /// The earliest deadline of the in-flight requests.
     #[must_use]
     pub fn next_deadline_ms(&self) -> Option<u64> {
         self.unanswered().map(|request| request.deadline_ms).min()
     }
 
-    /// The name of a request that has waited too long at `now_ms`.
+    /// The API name of a request that has timed out at `now_ms`.
     #[must_use]
     pub fn expired(&self, now_ms: u64) -> Option<&'static str> {
         self.unanswered().find(|it| it.deadline_ms <= now_ms).map(|it| it.key.row().name)
@@ -437,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_that_refuses_for_ever_is_given_up() {
+    fn api_versions_retries_are_limited() {
         let mut machine = ConnectionMachine::new("c");
         machine.start(10).expect("starts");
         for round in 0.. {
@@ -468,7 +467,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_matched_in_order() {
+    fn responses_are_matched_in_order() {
         let mut machine = ready(&[(ApiKey::Metadata, 0, 12)]);
         for token in [70, 71] {
             machine.request(token, 12, &MetadataRequest::default(), Some(500 + token)).expect("encodes");
@@ -481,14 +480,14 @@ mod tests {
             panic!("the first answer")
         };
         assert_eq!(body, 9);
-        // The second one has another number than was given.
+        // The second response has a wrong correlation id.
         let wrong = frame(ApiKey::Metadata, 12, 5, &empty, 12);
         assert_eq!(machine.received(&wrong).expect_err("wrong number").kind, LinkErrorKind::Protocol);
         assert_eq!(machine.received(&answer).expect_err("nothing asked").kind, LinkErrorKind::Protocol);
     }
 
     #[test]
-    fn any_bytes_are_an_answer_or_an_error() {
+    fn random_frames_do_not_panic() {
         let mut random = headwater_runtime::Random::new(5);
         for _ in 0..2_000 {
             let mut machine = ready(&[(ApiKey::Metadata, 0, 12)]);

@@ -1,4 +1,4 @@
-//! What waits to be written to a connection.
+//! The write queue of a connection.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -8,14 +8,14 @@ use headwater_runtime::sync::oneshot;
 use crate::error::Result;
 use crate::machine::Outgoing;
 
-/// Bytes that are part of a request and that the sender keeps until they are answered.
+/// Bytes of a request that the sender keeps until the response arrives.
 pub type SharedBytes = Rc<Vec<u8>>;
 
-/// A part of it.
+/// An entry of the write queue.
 pub(crate) enum Chunk {
     Owned(Vec<u8>, usize),
     Shared(SharedBytes, usize),
-    /// No bytes: somebody waits until the system has taken all that lies before it.
+    /// An empty marker that notifies its receiver once all preceding bytes are written to the socket.
     Mark(oneshot::Sender<Result<()>>),
 }
 
@@ -35,16 +35,16 @@ impl Chunk {
         }
     }
 
-    /// It has left, or never will: tells who waits for that.
+    /// Reports the outcome of the write, if the chunk is a marker.
     pub(crate) fn end(self, outcome: Result<()>) {
         if let Chunk::Mark(sender) = self {
-            // Whoever asked may have lost interest.
+            // The receiver may have been dropped.
             let _ = sender.send(outcome);
         }
     }
 }
 
-/// Queues a request. `shared` are the bytes that it left out.
+/// Queues a request. `shared` holds its external buffers.
 pub(crate) fn put(queue: &mut VecDeque<Chunk>, outgoing: Outgoing, shared: &[SharedBytes]) {
     let mut bytes = outgoing.bytes;
     let mut taken = 0;

@@ -1,4 +1,4 @@
-//! What is asked of a connection before requests are made on it.
+//! Encryption and authentication settings of a connection.
 
 use std::fmt;
 use std::io;
@@ -14,19 +14,19 @@ use crate::transport::Encrypted;
 
 /// Encrypts connections that this process opens.
 pub trait Encryption: fmt::Debug {
-    /// Begins to encrypt a socket to the host that was asked for by this name.
+    /// Starts TLS on a socket. `host` is the expected server name.
     ///
     /// # Errors
-    /// A name that no certificate can have.
+    /// If `host` is not a valid server name.
     fn connect(&self, host: &str, stream: Stream) -> io::Result<Box<dyn Encrypted>>;
 }
 
-/// Credentials that somebody may have to be asked for, within a time of its own.
+/// Credentials that may have to be fetched. The future applies its own timeout.
 pub type PendingCredentials = Pin<Box<dyn Future<Output = Result<Credentials>>>>;
 
-/// Gives what a login shows. A password stays the same; a token is another one from time to time.
+/// Provides SASL credentials: a fixed password, or a token that is refreshed periodically.
 pub trait CredentialSource: fmt::Debug + Send + Sync {
-    /// Those for a login that begins now.
+    /// The credentials for an authentication that starts now.
     fn credentials(self: Arc<Self>, runtime: &Runtime) -> PendingCredentials;
 }
 
@@ -36,11 +36,11 @@ impl CredentialSource for Credentials {
     }
 }
 
-/// The kinds of `security.protocol`: `SSL` has an encryption, `SASL_PLAINTEXT` a login, `SASL_SSL` both.
+/// `security.protocol`: `SSL` sets `encryption`, `SASL_PLAINTEXT` sets `login`, and `SASL_SSL` sets both.
 #[derive(Clone, Debug, Default)]
 pub struct Security {
-    /// What encrypts the connection.
+    /// The TLS connector.
     pub encryption: Option<Rc<dyn Encryption>>,
-    /// Who logs in.
+    /// The source of SASL credentials.
     pub login: Option<Arc<dyn CredentialSource>>,
 }

@@ -1,4 +1,4 @@
-//! Links on the simulated ground, against a server that a test scripts.
+//! Tests links against a scripted server on the simulated runtime backend.
 
 mod logins;
 
@@ -32,10 +32,10 @@ fn config() -> LinkConfig {
     }
 }
 
-/// What the server has read: API, version and correlation id of each request.
+/// The API, version and correlation id of each request that the server received.
 type Seen = Rc<RefCell<Vec<(ApiKey, i16, i32)>>>;
 
-/// Answers ApiVersions, and `answered` heartbeats of each connection, each with its correlation id as the error code.
+/// Responds to ApiVersions and to the first `answered` heartbeats of each connection, with the correlation id as the error code.
 fn server(sim: &Sim, answered: usize) -> (Node, Seen) {
     let (node, seen) = (sim.add_node("server", 1), Seen::default());
     let (address, all) = (sim.address(node, PORT), Rc::clone(&seen));
@@ -110,7 +110,7 @@ fn code(answer: &Answer) -> i16 {
 }
 
 #[test]
-fn versions_are_asked_for_and_answers_come_in_order() {
+fn versions_are_negotiated_and_responses_arrive_in_order() {
     with_server(usize::MAX, |runtime, address, seen| async move {
         let link = Link::open(&runtime, &Rc::new(config()), address, 0);
         let version = link.ready().await.unwrap().pick(ApiKey::Heartbeat, 0, i16::MAX).unwrap();
@@ -124,7 +124,7 @@ fn versions_are_asked_for_and_answers_come_in_order() {
 }
 
 #[test]
-fn a_link_whose_versions_are_known_asks_for_none() {
+fn a_link_with_known_versions_skips_api_versions() {
     with_server(usize::MAX, |runtime, address, seen| async move {
         let config = LinkConfig { asks_versions: false, ..config() };
         let link = Link::open(&runtime, &Rc::new(config), address, 0);
@@ -148,7 +148,7 @@ fn a_quorum_has_one_request_in_flight() {
 }
 
 #[test]
-fn an_answer_that_is_late_ends_the_link_and_the_next_one_waits() {
+fn a_timeout_closes_the_link_and_reconnecting_backs_off() {
     with_server(1, |runtime, address, _| async move {
         let (config, backoff) = (Rc::new(config()), Backoff::new(200, 200));
         let mut destination = Destination::new(address);

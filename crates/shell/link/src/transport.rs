@@ -1,8 +1,7 @@
-//! How the bytes of a connection travel.
+//! Plaintext and TLS transports.
 //!
-//! Every read and write of a connection, opened or accepted, goes through here, so that an encrypted transport is one more
-//! kind and nothing else changes. A kind that must see the bytes sends no file in the kernel: it reads the range and encrypts
-//! it.
+//! All reads and writes of outgoing and accepted connections use this type, so no other code depends on encryption. An encrypted
+//! transport cannot use `sendfile`: it reads the file range and encrypts it.
 
 use std::cell::RefCell;
 use std::future::poll_fn;
@@ -11,33 +10,32 @@ use std::task::{Context, Poll};
 
 use headwater_runtime::{DiskFile, Incoming, Stream};
 
-/// The most of a file that is read at a time in order to be encrypted.
+/// The maximum number of file bytes read at once for encryption.
 const FILE_CHUNK_BYTES: usize = 48 * 1024;
 
-/// The most that one record of TLS has.
+/// The maximum payload of a TLS record.
 const RECORD_BYTES: usize = 16 * 1024;
 
 thread_local! {
-    /// What is read of files on this core, on its way to be encrypted.
+    /// This core's buffer for file data that is to be encrypted.
     static FILE_CHUNK: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
 /// A socket whose bytes are encrypted.
 pub trait Encrypted {
-    /// Reads what is there; 0 once the peer has closed the connection. `WouldBlock` when nothing is there.
+    /// Reads the available bytes; 0 once the peer has closed the connection. `WouldBlock` if none are available.
     fn try_read(&mut self, buffer: &mut [u8]) -> io::Result<usize>;
-    /// Writes a prefix. `WouldBlock` when it does not fit; then the next call begins with the same bytes, which may be
-    /// encrypted by then.
+    /// Writes a prefix of `bytes`. After `WouldBlock`, the next call must start with the same bytes, which may already be encrypted.
     fn try_write(&mut self, bytes: &[u8]) -> io::Result<usize>;
-    /// Goes on with a write that did not fit. Gives how many bytes it was of, and 0 when there is none.
+    /// Resumes a blocked write. Returns its length in bytes, or 0 if there is none.
     fn try_finish(&mut self) -> io::Result<usize>;
-    /// Waits until a read would not wait.
+    /// Polls for read readiness.
     fn poll_readable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>>;
-    /// Waits until a write would not wait.
+    /// Polls for write readiness.
     fn poll_writable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>>;
-    /// Whether both sides have agreed on keys.
+    /// Whether the TLS handshake is complete.
     fn is_open(&self) -> bool;
-    /// The name in the peer's certificate, if it has shown one.
+    /// The subject name of the peer's certificate, if it presented one.
     ///
     /// # Errors
     /// `InvalidData` when the name cannot be read.
@@ -45,17 +43,17 @@ pub trait Encrypted {
 }
 
 pub enum Transport {
-    /// As they are (`PLAINTEXT`).
+    /// Unencrypted (`PLAINTEXT`).
     Plain(Stream),
-    /// Encrypted (`SSL`). It stays on its core.
+    /// Encrypted (`SSL`). The connection cannot move to another core.
     Encrypted(RefCell<Box<dyn Encrypted>>),
 }
 
 impl Transport {
-    /// Reads what is there.
+    /// Reads the available bytes.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing is there.
+    /// `WouldBlock` if no bytes are available.
     #[inline]
     pub fn try_read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         match self {
@@ -64,10 +62,10 @@ impl Transport {
         }
     }
 
-    /// Appends what is there to `buffer`, at most `limit` bytes.
+    /// Appends at most `limit` available bytes to `buffer`.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing is there.
+    /// `WouldBlock` if no bytes are available.
     #[inline]
     pub fn try_read_vec(&self, buffer: &mut Vec<u8>, limit: usize) -> io::Result<usize> {
         match self {
@@ -85,7 +83,7 @@ impl Transport {
     /// Writes a prefix of the concatenated parts. `more` says that more follows at once.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing fits.
+    /// `WouldBlock` if the send buffer is full.
     #[inline]
     pub fn try_write_vectored(&self, parts: &[IoSlice<'_>], more: bool) -> io::Result<usize> {
         match self {
@@ -100,7 +98,7 @@ impl Transport {
     /// Waits for bytes and appends them to `buffer`, at most `limit`; 0 once the peer has closed the connection.
     ///
     /// # Errors
-    /// The socket's, and those of a handshake.
+    /// Socket and TLS handshake errors.
     pub async fn read_vec(&self, buffer: &mut Vec<u8>, limit: usize) -> io::Result<usize> {
         loop {
             match self.try_read_vec(buffer, limit) {
@@ -115,7 +113,7 @@ impl Transport {
     /// Writes all bytes.
     ///
     /// # Errors
-    /// The socket's, and `WriteZero` for more than TLS keeps while keys are agreed on.
+    /// Socket errors, and `WriteZero` if the bytes overflow the TLS buffer during the handshake.
     pub async fn write_all(&self, mut bytes: &[u8]) -> io::Result<()> {
         while !bytes.is_empty() {
             match self.try_write_vectored(&[IoSlice::new(bytes)], false) {
@@ -133,7 +131,7 @@ impl Transport {
     /// Sends a prefix of `len` bytes of the file from `offset` on; the bytes of a plain transport stay in the kernel.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing fits.
+    /// `WouldBlock` if the send buffer is full.
     #[inline]
     pub fn try_send_file(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
         match self {
@@ -154,7 +152,7 @@ impl Transport {
         }
     }
 
-    /// Waits until a read would not wait. One waker is kept.
+    /// Polls for read readiness. Only one waker is kept.
     #[inline]
     pub fn poll_readable(&self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self {
@@ -163,7 +161,7 @@ impl Transport {
         }
     }
 
-    /// Waits until a write would not wait. One waker is kept.
+    /// Polls for write readiness. Only one waker is kept.
     #[inline]
     pub fn poll_writable(&self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self {
@@ -172,7 +170,7 @@ impl Transport {
         }
     }
 
-    /// Whether nothing has to be agreed on before bytes can travel.
+    /// Whether the TLS handshake, if any, is complete.
     #[must_use]
     pub fn is_open(&self) -> bool {
         match self {
@@ -181,7 +179,7 @@ impl Transport {
         }
     }
 
-    /// The name that the peer has proved, as in [`Encrypted::peer_name`].
+    /// The peer's authenticated name, as in [`Encrypted::peer_name`].
     ///
     /// # Errors
     /// `InvalidData` when the name cannot be read.
@@ -201,7 +199,7 @@ impl Transport {
     /// Takes the connection off its core, so that another may serve it.
     ///
     /// # Errors
-    /// The socket's, and `Unsupported` for a connection that cannot move.
+    /// Socket errors, and `Unsupported` for an encrypted connection.
     pub fn release(self) -> io::Result<Incoming> {
         match self {
             Self::Plain(stream) => stream.release(),

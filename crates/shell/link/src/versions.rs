@@ -1,4 +1,4 @@
-//! What the other end of a connection offers.
+//! The API versions that a peer supports.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +7,19 @@ use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 
 use crate::error::{LinkError, LinkErrorKind, Result};
 
-/// How large an array of ApiVersions is believed.
+/// The maximum number of ApiVersions entries that are used.
 const MAX_API_ROWS: usize = 1 << 12;
 
-/// The answer to ApiVersions.
+/// The result of version negotiation.
 #[derive(Clone, Debug, Default)]
 pub struct Versions {
     ranges: BTreeMap<i16, (i16, i16)>,
-    /// The response as it came: also features.
+    /// The original response, which also lists features.
     pub response: ApiVersionsResponse,
 }
 
 impl Versions {
-    /// The ranges of an answer.
+    /// Indexes the version ranges of a response.
     #[must_use]
     pub fn new(response: ApiVersionsResponse) -> Versions {
         let rows = response.api_keys.iter().take(MAX_API_ROWS);
@@ -27,13 +27,13 @@ impl Versions {
         Versions { ranges, response }
     }
 
-    /// The range that the broker offers.
+    /// The broker's version range for an API.
     #[must_use]
     pub fn offered(&self, key: ApiKey) -> Option<(i16, i16)> {
         self.ranges.get(&key.code()).copied()
     }
 
-    /// All ranges, by the codes of APIs.
+    /// All version ranges, by API key.
     pub fn ranges(&self) -> impl Iterator<Item = (i16, (i16, i16))> + '_ {
         self.ranges.iter().map(|(key, range)| (*key, *range))
     }
@@ -41,7 +41,7 @@ impl Versions {
     /// The highest version that both sides know, within `lowest..=highest`.
     ///
     /// # Errors
-    /// When there is none.
+    /// If there is no common version.
     pub fn pick(&self, key: ApiKey, lowest: i16, highest: i16) -> Result<i16> {
         let row = key.row();
         let Some((offered_min, offered_max)) = self.offered(key) else {

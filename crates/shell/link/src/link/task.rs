@@ -26,16 +26,16 @@ pub(super) struct Task {
     config: Rc<LinkConfig>,
     frames: Frames,
     last_used: Tick,
-    /// When the login is repeated.
+    /// The time of the next re-authentication.
     log_in_at: Tick,
-    /// Whether a request has been answered, beside those of the connection itself.
+    /// Whether a response has arrived after connection setup.
     was_served: bool,
 }
 
-/// The part of a session after which the login is repeated, in hundredths; chance adds up to ten more.
+/// Re-authentication starts at this percentage of the session lifetime, plus up to ten points of jitter.
 const SESSION_PERCENT: u64 = 85;
 
-/// How many parts are given to the system at once.
+/// The maximum number of buffers in one vectored write.
 const MAX_PARTS: usize = 64;
 
 impl Task {
@@ -70,8 +70,8 @@ impl Task {
             }
             Err(error) if self.inner.is_quiet.get() => error,
             Err(error) => {
-                // Otherwise nothing tells why a consumer is given nothing. How often it is said follows from
-                // `reconnect.backoff.max.ms`.
+                // Without this warning, nothing explains why a consumer receives no records. `reconnect.backoff.max.ms` limits its
+                // rate.
                 tracing::warn!(name: NOT_CONNECTED, "no connection to {}: {error}", self.inner.name);
                 error
             }
@@ -80,7 +80,7 @@ impl Task {
         self.inner.close(&error);
     }
 
-    /// Credentials come first: the other end does not wait long for a login.
+    /// Obtains the credentials before connecting, because the peer does not wait long for authentication.
     async fn prepare(
         &mut self,
         address: HostPort,
@@ -128,7 +128,7 @@ impl Task {
         Err(last)
     }
 
-    /// Moves bytes until the connection ends; `Ok` when this side ends it.
+    /// Reads and writes until the connection closes; `Ok` if this side closes it.
     async fn drive(&mut self, transport: &Transport, credentials: Option<Credentials>) -> Result<()> {
         if self.config.asks_versions {
             if let Some(credentials) = credentials {
@@ -142,14 +142,14 @@ impl Task {
             self.inner.opened(Versions::default());
         }
         let mut timer: Option<(Tick, Pin<Box<Sleep>>)> = None;
-        // Requests go on while the credentials of the next login are waited for.
+        // Requests continue while the credentials for re-authentication are fetched.
         let mut renewal: Option<PendingCredentials> = None;
         loop {
             if self.log_in_at <= self.runtime.now() {
                 self.log_in_at = Tick::NEVER;
                 renewal = self.credentials();
             }
-            // The other end may have said why it takes no more.
+            // After a failed write, read once more: the peer may have sent the reason.
             let blocked = self.flush(transport).or_else(|error| self.fill(transport).and(Err(error)))?;
             self.fill(transport)?;
             if !blocked && !self.inner.outbox.borrow().is_empty() {
@@ -182,8 +182,8 @@ impl Task {
         }
     }
 
-    /// The moment by which a request of the connection itself must be answered. What encryption and logins take counts as time
-    /// to connect, as in the reference: it is longer than some tools wait for a request.
+    /// The deadline of an ApiVersions or SASL request. As in Kafka, TLS and authentication count as connection setup time, because they
+    /// can take longer than the request timeout of some tools.
     fn own_deadline_ms(&self) -> u64 {
         let LinkConfig { security, request_timeout_ms, setup_timeout, .. } = &*self.config;
         let is_secured = security.encryption.is_some() || security.login.is_some();
@@ -209,7 +209,7 @@ impl Task {
             && (self.inner.closing.get() || self.config.max_idle_ms.is_some_and(|most| idle_ms >= most)))
     }
 
-    /// Nothing is asked that is not answered.
+    /// Whether no request is queued or in flight.
     fn rests(&self) -> bool {
         self.inner.machine.borrow().in_flight() == 0 && self.inner.outbox.borrow().is_empty()
     }
@@ -217,13 +217,13 @@ impl Task {
     fn next_due(&self, now: Tick) -> Tick {
         let at = |ms: u64| Tick(ms.saturating_mul(1_000_000)).max(now + Duration::from_millis(1));
         let answer = self.inner.machine.borrow().next_deadline_ms().map(at);
-        // While an answer is due that moment may pass, and means nothing.
+        // The idle timeout does not apply while a response is pending.
         let idle = self.config.max_idle_ms.filter(|_| self.rests());
         let idle = idle.map(|most| at(self.last_used.as_millis().saturating_add(most)));
         answer.into_iter().chain(idle).fold(self.log_in_at, Tick::min)
     }
 
-    /// Writes what waits; true when the socket takes no more.
+    /// Writes the queued bytes; returns true if the socket would block.
     fn flush(&mut self, transport: &Transport) -> Result<bool> {
         let inner = Rc::clone(&self.inner);
         let mut outbox = inner.outbox.borrow_mut();
@@ -251,7 +251,7 @@ impl Task {
         Ok(false)
     }
 
-    /// Logins that are repeated do not keep a connection that nobody uses.
+    /// Resets the idle timer. Re-authentication does not count as activity.
     fn used(&mut self) {
         if !self.inner.machine.borrow().is_logging_in() {
             self.last_used = self.runtime.now();
@@ -267,7 +267,7 @@ impl Task {
         LinkError::new(kind, format!("{}: {error}", self.inner.name))
     }
 
-    /// The other end has closed the connection; what that usually means.
+    /// The error for a connection closed by the peer, with the likely cause.
     fn ended(&self, transport: &Transport) -> LinkError {
         let name = &self.inner.name;
         let has_login = self.config.security.login.is_some();
@@ -283,7 +283,7 @@ impl Task {
         LinkError::new(LinkErrorKind::Disconnected, message)
     }
 
-    /// Reads what is there and hands answers out.
+    /// Reads the available bytes and delivers the responses.
     fn fill(&mut self, transport: &Transport) -> Result<()> {
         loop {
             let (buffer, limit) = self.frames.buffer();
@@ -332,7 +332,7 @@ impl Task {
     }
 }
 
-/// Random bytes for a login.
+/// Random bytes for a SASL exchange.
 fn random(runtime: &Runtime) -> [u8; 16] {
     let mut bytes = [0; 16];
     runtime.random_bytes(&mut bytes);

@@ -1,4 +1,4 @@
-//! Logins by PLAIN, against a server that ends the connection when anything comes between the messages of one.
+//! Tests SASL/PLAIN against a server that closes the connection if another request interrupts authentication.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -26,7 +26,7 @@ use crate::{Link, LinkConfig, LinkErrorKind, Security};
 
 const SESSION_MS: i64 = 2_000;
 
-/// What the server has answered.
+/// The APIs of the requests that the server has handled.
 type Served = Rc<RefCell<Vec<ApiKey>>>;
 
 async fn serve(stream: Stream, served: Served) {
@@ -108,11 +108,11 @@ fn link(runtime: &Runtime, address: HostPort, mechanism: SaslMechanism, password
 }
 
 #[test]
-fn a_login_comes_first_and_is_repeated_before_the_session_ends() {
+fn authenticates_first_and_again_before_the_session_expires() {
     with_server(|runtime, address, served| async move {
         let link = link(&runtime, address, SaslMechanism::Plain, "secret");
         link.ready().await.unwrap();
-        // Some of these are made while the login is repeated.
+        // Some of these requests are made during re-authentication.
         for _ in 0..1_000 {
             let send = || link.send(4, &HeartbeatRequest::default(), &[], Tick::NEVER).unwrap();
             for answer in [send(), send()] {
@@ -128,13 +128,13 @@ fn a_login_comes_first_and_is_repeated_before_the_session_ends() {
 }
 
 #[test]
-fn who_is_refused_learns_why() {
+fn failed_authentication_reports_the_cause() {
     with_server(|runtime, address, _| async move {
         let wrong = link(&runtime, address.clone(), SaslMechanism::Plain, "wrong");
         let error = wrong.ready().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind, LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed));
         assert_eq!(error.message, "who?");
-        // This server takes every mechanism, and then proves nothing.
+        // This server accepts every mechanism, but sends no SCRAM proof.
         let unproved = link(&runtime, address, SaslMechanism::ScramSha256, "secret");
         let error = unproved.ready().await.map(|_| ()).unwrap_err();
         assert_eq!(error.kind, LinkErrorKind::Refused(ErrorCode::SaslAuthenticationFailed));
@@ -142,7 +142,7 @@ fn who_is_refused_learns_why() {
 }
 
 #[test]
-fn who_does_not_log_in_is_told_what_may_be_missing() {
+fn missing_authentication_is_suggested_as_the_cause() {
     with_server(|runtime, address, _| async move {
         let link = Link::open(&runtime, &Rc::new(config()), address, 0);
         link.ready().await.unwrap();
