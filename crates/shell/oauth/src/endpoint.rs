@@ -1,4 +1,4 @@
-//! A document from a file or from a provider, which is asked again for a while (`HttpJwtRetriever`, `Retry`).
+//! Reads a document from a file, or from an identity provider with retries (`HttpJwtRetriever`, `Retry`).
 
 use std::fmt;
 use std::path::Path;
@@ -10,11 +10,11 @@ use serde_json::Value;
 
 use crate::http::{self, Form, MAX_BYTES};
 
-/// Why there is no token, or no keys.
+/// A failure to obtain a token or a key set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
     why: String,
-    /// Whether asking again would not help.
+    /// Whether the failure is permanent, so that a retry would not help.
     pub(crate) is_lasting: bool,
 }
 
@@ -38,12 +38,12 @@ pub(crate) fn read(runtime: &Runtime, path: &str) -> Result<String, Failure> {
     bytes.map(|bytes| text(&bytes)).map_err(|error| Failure::lasting(&path, error))
 }
 
-/// Without what editors put around it.
+/// Decodes text, removing a byte order mark and surrounding whitespace.
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).trim_start_matches('\u{FEFF}').trim().to_owned()
 }
 
-/// The JSON that is there, or that answers a form.
+/// Fetches the endpoint's JSON document, posting `form` if one is given.
 pub(crate) async fn fetch(
     runtime: &Runtime,
     endpoint: &Endpoint,
@@ -78,7 +78,7 @@ async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) ->
     }
 }
 
-/// Of the answer only the code of RFC 6749 is told: the rest may repeat what was sent.
+/// Reports only the status and the RFC 6749 error code, because the rest of the response may echo the request.
 fn refused(status: u16, body: &[u8]) -> Failure {
     let answer: Value = serde_json::from_slice(body).unwrap_or_default();
     let code =

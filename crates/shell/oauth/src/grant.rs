@@ -1,4 +1,4 @@
-//! The form that asks for a token (`ClientSecretRequestFormatter`, `ClientAssertionRequestFormatter`, `JwtBearerRequestFormatter`).
+//! The form of a token request (`ClientSecretRequestFormatter`, `ClientAssertionRequestFormatter`, `JwtBearerRequestFormatter`).
 
 use headwater_base::config::oauth::Grant;
 use headwater_login::base64;

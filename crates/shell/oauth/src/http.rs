@@ -1,6 +1,6 @@
-//! One request of HTTP/1.1 on a connection of its own. `ureq-proto` knows the protocol; this moves its bytes.
+//! One HTTP/1.1 request per connection. `ureq-proto` implements the protocol; this module does the I/O.
 //!
-//! An error of the kind `InvalidData` would be the same the next time.
+//! `InvalidData` errors are permanent: a retry would fail in the same way.
 
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};
@@ -16,12 +16,12 @@ use ureq_proto::client::state::RecvResponse;
 use ureq_proto::client::{Call, RecvResponseResult, SendRequestResult};
 use ureq_proto::http::{Request, Uri};
 
-/// The longest answer.
+/// The maximum response size.
 pub(crate) const MAX_BYTES: usize = 1 << 20;
-/// The longest head of a request, and the most that is read at a time.
+/// The maximum size of a request head, and of a single read.
 const CHUNK_BYTES: usize = 16 << 10;
 
-/// What is posted.
+/// The form of a POST request.
 pub(crate) struct Form {
     pub(crate) authorization: Option<String>,
     pub(crate) body: String,
@@ -31,7 +31,7 @@ fn invalid(error: impl ToString) -> io::Error {
     io::Error::new(ErrorKind::InvalidData, error.to_string())
 }
 
-/// Gets what is at an address, or posts a form there. Gives the status and the body.
+/// Sends a GET request, or a POST if there is a form. Returns the status and the body.
 pub(crate) async fn exchange(
     runtime: &Runtime,
     provider: &HttpEndpoint,
@@ -73,7 +73,7 @@ async fn connect(runtime: &Runtime, host: &str, port: u16, timeout_ms: u64) -> i
     Err(last)
 }
 
-/// Stores are read each time, so that new certificates count.
+/// Reloads the key store and trust store for each request, so that renewed certificates take effect.
 fn terms(runtime: &Runtime, provider: &HttpEndpoint) -> Result<ClientTerms, Unusable> {
     let read = |path: &Path| runtime.read_file(path, MAX_STORE_BYTES);
     Ok(ClientTerms {
@@ -84,7 +84,7 @@ fn terms(runtime: &Runtime, provider: &HttpEndpoint) -> Result<ClientTerms, Unus
     })
 }
 
-/// The bytes of a request, and what reads its answer.
+/// Returns the encoded request and the parser for its response.
 fn request(uri: &Uri, form: Option<&Form>) -> io::Result<(Vec<u8>, Call<RecvResponse>)> {
     let mut head = Request::get(uri)
         .header("Accept", "application/json")

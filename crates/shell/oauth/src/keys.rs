@@ -1,6 +1,6 @@
-//! The public keys of a provider (RFC 7517), and the signatures that they check (RFC 7518).
+//! An identity provider's public keys (RFC 7517), and signature verification (RFC 7518).
 //!
-//! A token names its algorithm, and only a key of that kind is tried. Shared secrets (`HS256`) and `none` are no algorithms here.
+//! Only keys that match the token's algorithm are tried. Shared secrets (`HS256`) and `none` are not accepted.
 
 use headwater_base::config::oauth::Endpoint;
 use headwater_login::base64;
@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::endpoint::{Failure, fetch};
 
-/// The most keys that are tried for one token, which may not say which one it is signed with.
+/// The maximum number of keys tried for one token, which may have no key id.
 const MAX_TRIED: usize = 8;
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct KeySet(Vec<Key>);
 #[derive(Debug, PartialEq, Eq)]
 struct Key {
     id: Option<String>,
-    /// The only algorithm that it is for.
+    /// The algorithm that the key is restricted to, if any.
     algorithm: Option<String>,
     public: Public,
 }
@@ -39,24 +39,24 @@ enum Algorithm {
     Curve(&'static str, &'static dyn VerificationAlgorithm),
 }
 
-/// Why a token does not count as signed.
+/// Why a token's signature was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unverified {
-    /// Its algorithm is none of ours.
+    /// The token's algorithm is not supported.
     Algorithm,
     /// Its header has extensions that must be understood (`crit`).
     Extension,
-    /// No key has its id and is for its algorithm.
+    /// No key matches the token's key id and algorithm.
     Key,
-    /// The signature is not that of the key.
+    /// The signature does not match the key.
     Signature,
 }
 
 impl KeySet {
-    /// The keys at an endpoint. Those that check no signature here are left out.
+    /// Fetches the JWKS. Keys that are unsupported or not for signatures are skipped.
     ///
     /// # Errors
-    /// Why there is no set of keys.
+    /// If the document cannot be fetched or is not a JWKS.
     pub async fn fetch(runtime: &Runtime, endpoint: &Endpoint) -> Result<Self, Failure> {
         let document = fetch(runtime, endpoint, None).await?;
         Self::of(&document).ok_or_else(|| Failure::lasting(endpoint, "no JWKS: it has no list \"keys\""))
@@ -66,7 +66,7 @@ impl KeySet {
         Some(Self(document["keys"].as_array()?.iter().filter_map(Key::of).collect()))
     }
 
-    /// How many there are.
+    /// The number of keys.
     #[must_use]
     pub fn count(&self) -> usize {
         self.0.len()
@@ -75,7 +75,7 @@ impl KeySet {
     /// Checks the signature of a token.
     ///
     /// # Errors
-    /// Why it does not count.
+    /// The reason for the rejection.
     pub fn verify(&self, token: &Jwt<'_>) -> Result<(), Unverified> {
         let algorithm = Algorithm::of(token.algorithm()).ok_or(Unverified::Algorithm)?;
         if token.header.contains_key("crit") {
@@ -98,14 +98,14 @@ impl Key {
         if !verifies || text("use").is_some_and(|purpose| purpose != "sig") {
             return None;
         }
-        // Some providers write the other alphabet, or a zero before a number.
+        // Some providers use standard Base64 instead of Base64url, or prefix numbers with a zero byte.
         let bytes = |name| base64::decode_url(&text(name)?.replace('+', "-").replace('/', "_"));
         let number = |name| Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect::<Vec<u8>>());
         let coordinate = |name, width: usize| {
             let number = number(name)?;
             Some([vec![0; width.checked_sub(number.len())?], number].concat())
         };
-        // 4 says that both coordinates follow (SEC 1).
+        // The prefix 4 marks an uncompressed point (SEC 1).
         let point = |width| Some([vec![4], coordinate("x", width)?, coordinate("y", width)?].concat());
         let curve = text("crv").unwrap_or_default().to_owned();
         let public = match (text("kty")?, curve.as_str()) {
@@ -120,7 +120,7 @@ impl Key {
 }
 
 impl Public {
-    /// `None` if it is no key for the algorithm.
+    /// Verifies the signature; `None` if the key type does not match the algorithm.
     fn has_signed(&self, algorithm: Algorithm, token: &Jwt<'_>) -> Option<bool> {
         let (signed, signature) = (token.signed.as_bytes(), &token.signature);
         match (self, algorithm) {

@@ -1,13 +1,13 @@
-//! What is asked of an identity provider: tokens for those who log in by OAUTHBEARER, and the keys that check them.
+//! The identity provider client: fetches OAUTHBEARER tokens, and the keys that verify them.
 //!
-//! [`credential_source`] gives links what they show at each login. A [`KeySet`] says whether the provider has signed a token.
+//! [`credential_source`] provides links with credentials for each authentication. A [`KeySet`] verifies a token's signature.
 //!
 //! Invariants
-//! - Only addresses of the configuration are asked: no redirection is followed, and no address or key that a token names is used.
-//! - An answer has at most 1 MiB, and a time.
+//! - Only configured URLs are contacted: redirects are not followed, and URLs and keys embedded in a token are ignored.
+//! - Responses are limited to 1 MiB and have a timeout.
 //! - No error has a token or a secret in it.
 //!
-//! What it does not know: listeners, the messages of a login, and what a token must claim (`headwater-security`).
+//! What it does not know: listeners, SASL messages, and the required claims (`headwater-security`).
 
 mod endpoint;
 mod grant;

@@ -1,4 +1,4 @@
-//! Providers that behave and that do not, on the simulated ground. `conformance/scenarios/security` has one with TLS and each algorithm.
+//! Tests against correct and faulty simulated providers. `conformance/scenarios/security` covers TLS and each algorithm.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,12 +19,12 @@ use super::*;
 struct Client {
     runtime: Runtime,
     source: Arc<dyn CredentialSource>,
-    /// What the provider was sent.
+    /// The requests that the provider received.
     requests: Rc<RefCell<Vec<String>>>,
 }
 
 impl Client {
-    /// The token of a login after so many seconds, or why there is none.
+    /// Waits for `seconds`, then returns the current token or the error text.
     async fn after(&self, seconds: u64) -> String {
         self.runtime.sleep(Duration::from_secs(seconds)).await;
         match Arc::clone(&self.source).credentials(&self.runtime).await {
@@ -34,7 +34,7 @@ impl Client {
     }
 }
 
-/// The provider gives these answers, and then says nothing any more.
+/// Runs a test against a provider that sends these responses and then stops responding.
 fn with_provider<F: Future<Output = ()> + 'static>(answers: Vec<String>, test: impl FnOnce(Client) -> F) {
     let sim = Sim::new(1);
     let (node, requests) = (sim.add_node("provider", 1), Rc::new(RefCell::new(Vec::new())));
@@ -86,7 +86,7 @@ fn token(name: &str) -> String {
 }
 
 #[test]
-fn a_token_is_shared_then_renewed_and_outlasts_a_provider_that_is_away() {
+fn a_token_is_cached_refreshed_and_kept_during_a_provider_outage() {
     let answers = vec![answer(503, ""), answer(200, &token("first")), answer(200, &token("second"))];
     with_provider(answers, |client| async move {
         for (seconds, expected) in [(1, "first"), (79, "first"), (7, "second"), (90, "second")] {
@@ -100,7 +100,7 @@ fn a_token_is_shared_then_renewed_and_outlasts_a_provider_that_is_away() {
 }
 
 #[test]
-fn answers_of_all_shapes_are_read_or_named() {
+fn each_form_of_response_is_parsed_or_reported() {
     let body = token("good");
     let chunks: String = body.chars().flat_map(|letter| ['1', '\r', '\n', letter, '\r', '\n']).collect();
     for (said, expected) in [
@@ -120,7 +120,7 @@ fn answers_of_all_shapes_are_read_or_named() {
 }
 
 #[test]
-fn s4_only_what_a_key_of_the_set_has_signed_counts() {
+fn s4_only_tokens_signed_by_a_key_of_the_set_are_accepted() {
     let [own, other] = [1, 2].map(|seed| Ed25519KeyPair::from_seed_unchecked(&[seed; 32]).expect("a key"));
     let key = |id, purpose| json!({ "kty": "OKP", "crv": "Ed25519", "kid": id, "use": purpose, "x": encode_url(own.public_key().as_ref()) });
     let keys = KeySet::of(&json!({ "keys": [7, { "kty": "oct" }, key("a", "sig"), key("b", "enc")] }))

@@ -1,4 +1,4 @@
-//! The tokens of one client (`ExpiringCredentialRefreshingLogin`). All its connections share one; the next is fetched when a login needs it.
+//! A client's token cache (`ExpiringCredentialRefreshingLogin`). All its connections share one token, which is refreshed on demand.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -13,10 +13,10 @@ use headwater_runtime::sync::Permits;
 use crate::endpoint::{Failure, fetch, read};
 use crate::grant;
 
-/// For how long a provider that gave no token is left alone.
+/// The back-off after a failed token request.
 const PAUSE_MS: i64 = 1_000;
 
-/// What gives the credentials of a login, whatever its mechanism.
+/// Creates the credential source for any SASL mechanism.
 #[must_use]
 pub fn credential_source(login: Login) -> Arc<dyn CredentialSource> {
     match login {
@@ -29,12 +29,12 @@ pub fn credential_source(login: Login) -> Arc<dyn CredentialSource> {
 
 struct Tokens {
     login: BearerLogin,
-    /// One asks the provider at a time.
+    /// Allows only one token request at a time.
     turn: Permits,
     known: Mutex<Known>,
 }
 
-/// What the provider said last. Times are those of the wall clock, by which tokens expire.
+/// The result of the last token request. Times are wall-clock times, like a token's expiry.
 #[derive(Default)]
 struct Known {
     outcome: Option<Result<String, Failure>>,
@@ -91,7 +91,7 @@ impl Tokens {
         known.outcome.clone().filter(|_| now_ms < known.ask_again_ms)
     }
 
-    /// Takes note of what the provider said. While it gives no new token, the old one is used to its end.
+    /// Stores the result of a token request. While refreshing fails, the old token is used until it expires.
     fn keep(&self, runtime: &Runtime, said: Result<(String, u64), Failure>) -> Result<String, Failure> {
         let (mut known, now_ms) = (self.known(), runtime.wall_clock_ms());
         known.ask_again_ms = now_ms + PAUSE_MS;
@@ -112,7 +112,7 @@ impl Tokens {
     }
 }
 
-/// A new token, and for how many milliseconds it holds.
+/// Requests a token; returns it with its lifetime in milliseconds.
 async fn ask(
     runtime: &Runtime,
     endpoint: &Endpoint,
@@ -131,7 +131,7 @@ async fn ask(
     Ok((token.to_owned(), life_ms))
 }
 
-/// For how much of its life a token is used. The least period and the buffer count where there is room for both.
+/// The time until a token is refreshed. The minimum period and the buffer apply only if both fit in its lifetime.
 fn used_for_ms(refresh: Refresh, life_ms: u64, random: u64) -> u64 {
     let part = refresh.window_factor + refresh.window_jitter * (random as f64 / u64::MAX as f64);
     let used_ms = (life_ms as f64 * part.min(1.0)) as u64;
