@@ -1,5 +1,5 @@
-//! Measures the paths that an answer waits for: I/O pool and back, core to core and back, socket and back; and what
-//! an idle ground costs. `cargo run --release -p headwater-runtime --example latency [rounds]`
+//! Measures round trips to the I/O pool, to another core and through a socket, and the cost of an idle runtime.
+//! `cargo run --release -p headwater-runtime --example latency [rounds]`
 
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 

@@ -1,5 +1,5 @@
-//! From which size on `sendfile` is cheaper than reading into a buffer and writing it, and what asking the page cache
-//! costs. `cargo run --release -p headwater-runtime --example transfer`
+//! Measures the size above which `sendfile` is cheaper than a read and a write, and the cost of a page cache check.
+//! `cargo run --release -p headwater-runtime --example transfer`
 
 #![allow(clippy::print_stdout, clippy::unwrap_used)]
 

@@ -1,4 +1,4 @@
-//! I/O errors that say what was done to what.
+//! I/O errors that name the operation and its path or address.
 
 use std::fmt::{Debug, Display, Formatter};
 use std::io;

@@ -13,7 +13,7 @@ pub type Job = Box<dyn FnOnce() + Send>;
 #[derive(Clone)]
 pub struct IoPool {
     pub(crate) inner: PoolInner,
-    /// Places in the queue; a job's place is free again when a thread takes it.
+    /// Queue slots. A job's slot is released when a thread takes the job.
     pub(crate) places: Permits,
 }
 
@@ -41,8 +41,7 @@ impl IoPool {
         }
     }
 
-    /// Queues a job without waiting, outside of the bound. Only for jobs of which the caller never has more than a
-    /// fixed number queued, such as the one worker of something.
+    /// Queues a job immediately, ignoring the queue limit. Only for callers that bound their own queued jobs, such as a single worker.
     pub fn submit_now(&self, job: Job) {
         self.push(job);
     }
@@ -62,13 +61,13 @@ impl IoPool {
         let place = self.places.acquire(1).await;
         self.push(Box::new(move || {
             drop(place);
-            // Nobody waiting any more is no error: the work itself was wanted.
+            // The caller may have stopped waiting, which is not an error.
             let _ = sender.send(work());
         }));
-        // A job dropped unrun: the simulated node is dead, and so is whoever waits here.
+        // A job is dropped without running only if the simulated node has crashed, which also ends this task.
         let Ok(value) = receiver.await else { return std::future::pending().await };
         if let PoolInner::Sim(pool) = &self.inner {
-            // What was done and the news of it are two moments, between which the node may die.
+            // Delay the completion, so that the node can crash between the job's effect and its notification.
             let mut news = SimSleep::new(pool.node().clone(), pool.node().now() + news_delay(pool.node()));
             std::future::poll_fn(|context| news.poll(context)).await;
         }

@@ -1,17 +1,17 @@
-//! The ground that Headwater stands on: time, tasks, sockets, files, threads, randomness, signals. Two of them:
+//! Headwater's runtime: time, tasks, sockets, files, threads, randomness and signals. It has two backends:
 //!
-//! - the **real** ground ([`RealGround`]): one current-thread executor per data core and one for control, epoll,
-//!   files through positional calls and named I/O threads;
-//! - the **simulated** ground ([`sim::Sim`]): any number of nodes on one thread in virtual time, from one seed, with
-//!   sockets and disks in memory that delay, break and forget, and a running hash of everything that happened.
+//! - the **real** backend ([`RealGround`]): one current-thread executor per data core and one for control, epoll, positional file I/O
+//!   and named I/O threads;
+//! - the **simulated** backend ([`sim::Sim`]): any number of nodes on one thread in virtual time, from one seed, with in-memory sockets
+//!   and disks that inject delays, failures and data loss, and a running hash of all events.
 //!
 //! The same broker runs on both through the one handle [`Runtime`].
 //!
-//! Beside it lies what every part of a process counts and logs with: [`metrics`], [`LineLimit`].
+//! The crate also has the shared helpers for metrics and logging: [`metrics`], [`LineLimit`].
 //!
-//! Invariants: this is the only crate that names the operating system or the executor and the only one that may
-//! contain `unsafe`. Nothing waits busily. On the simulated ground every source of order and chance comes from the
-//! seed. What this crate does *not* know: Kafka, logs beyond the [`Disk`] trait, connections' contents.
+//! Invariants: only this crate uses the operating system or the executor directly, and only it may contain `unsafe`. Nothing
+//! busy-waits. In the simulation, the seed determines all ordering and randomness. What this crate does *not* know: Kafka, logs beyond
+//! the [`Disk`] trait, connections' contents.
 
 mod error;
 mod io_pool;

@@ -1,13 +1,13 @@
-//! Keeps what clients can cause again and again from flooding the log: a few lines a second, then a count of the rest.
+//! Rate-limits log messages that clients can trigger: a few lines per second, then a count of the suppressed ones.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::Tick;
 
-/// How long a line's place stays taken.
+/// The length of a rate-limit window.
 const WINDOW: Duration = Duration::from_secs(1);
-/// Lines in that time.
+/// The lines allowed per window.
 const LINES: u32 = 5;
 
 #[derive(Debug)]
@@ -17,7 +17,7 @@ struct State {
     unlogged: u64,
 }
 
-/// The lines of one kind.
+/// The rate limiter for one kind of log message.
 #[derive(Debug)]
 pub struct LineLimit {
     state: Mutex<State>,
@@ -36,10 +36,10 @@ impl LineLimit {
         Self { state: Mutex::new(State { began: Tick(0), logged: 0, unlogged: 0 }) }
     }
 
-    /// Whether a line may be logged now, and how many were not since the last one.
+    /// If a line may be logged now, returns the number suppressed since the last one.
     pub fn admit(&self, now: Tick) -> Option<u64> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-        // A clock that stands before the window is that of another life of the node.
+        // A time before the window's start means that the node has restarted.
         if now.since(state.began) >= WINDOW || now < state.began {
             (state.began, state.logged) = (now, 0);
         }
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_becomes_a_few_lines_and_a_number() {
+    fn excess_lines_are_suppressed_and_counted() {
         let limit = LineLimit::new();
         let at = |millis: u64| limit.admit(Tick(millis * 1_000_000));
         let logged = (0..1_000).filter(|millis| at(*millis).is_some()).count();

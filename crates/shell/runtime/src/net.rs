@@ -1,5 +1,5 @@
-//! Sockets of either ground. All methods take `&self`, so one task can wait for reading and writing at once; two
-//! tasks must not wait for the same direction of one stream.
+//! Sockets of both runtime backends. All methods take `&self`, so one task can wait for reading and writing at once; two tasks must not
+//! wait for the same direction of one stream.
 
 use crate::real::net::{RealIncoming, RealListener, RealStream};
 use crate::sim::socket::{SimListener, SimStream};
@@ -38,7 +38,7 @@ pub(crate) enum ListenerInner {
     Sim(SimListener),
 }
 
-/// A connection that does not belong to a core: not yet, or between two. `Send`.
+/// A connection that is not registered with a core: newly accepted, or moving between cores. It is `Send`.
 pub struct Incoming {
     pub(crate) inner: IncomingInner,
 }
@@ -62,7 +62,7 @@ impl Listener {
     /// Waits for the next connection. Safe to cancel.
     ///
     /// # Errors
-    /// What the system says; a shortage of descriptors passes, so wait a little and call again.
+    /// Any OS error. Running out of file descriptors is transient, so wait briefly and retry.
     pub async fn accept(&self) -> io::Result<Incoming> {
         match &self.inner {
             ListenerInner::Real(listener) => listener.accept().await.map(IncomingInner::Real),
@@ -81,7 +81,7 @@ impl Listener {
 }
 
 impl Incoming {
-    /// Who connects.
+    /// The peer's address.
     pub fn peer_addr(&self) -> SocketAddr {
         match &self.inner {
             IncomingInner::Real(incoming) => incoming.peer_addr(),
@@ -89,10 +89,10 @@ impl Incoming {
         }
     }
 
-    /// Makes a stream of it that belongs to the core of the calling task. `TCP_NODELAY` is on.
+    /// Registers the connection with the calling task's core. `TCP_NODELAY` is on.
     ///
     /// # Errors
-    /// What the system says.
+    /// Any OS error.
     pub fn open(self, _runtime: &Runtime) -> io::Result<Stream> {
         match self.inner {
             IncomingInner::Real(incoming) => incoming.open().map(StreamInner::Real),
@@ -103,12 +103,12 @@ impl Incoming {
 }
 
 impl Stream {
-    // ---- without waiting ----
+    // ---- non-blocking ----
 
-    /// Reads what is there.
+    /// Reads the available bytes.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing is there.
+    /// `WouldBlock` if no bytes are available.
     pub fn try_read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         match &self.inner {
             StreamInner::Real(stream) => stream.try_read(buffer),
@@ -116,10 +116,10 @@ impl Stream {
         }
     }
 
-    /// Appends what is there to `buffer`, at most `limit` bytes, without zeroing its room first.
+    /// Appends at most `limit` available bytes to `buffer`, without zeroing its spare capacity first.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing is there.
+    /// `WouldBlock` if no bytes are available.
     pub fn try_read_vec(&self, buffer: &mut Vec<u8>, limit: usize) -> io::Result<usize> {
         match &self.inner {
             StreamInner::Real(stream) => stream.try_read_vec(buffer, limit),
@@ -127,11 +127,10 @@ impl Stream {
         }
     }
 
-    /// Writes a prefix; `more` tells the system that more follows at once (`MSG_MORE`), so that a header and the file
-    /// range after it leave in one packet.
+    /// Writes a prefix of `bytes`. `more` sets `MSG_MORE`, so that a header and the file range after it are sent in one packet.
     ///
     /// # Errors
-    /// `WouldBlock` when nothing fits.
+    /// `WouldBlock` if the send buffer is full.
     pub fn try_write(&self, bytes: &[u8], more: bool) -> io::Result<usize> {
         self.try_write_vectored(&[IoSlice::new(bytes)], more)
     }
@@ -139,7 +138,7 @@ impl Stream {
     /// Writes a prefix of the concatenated parts; `more` as for [`Stream::try_write`].
     ///
     /// # Errors
-    /// `WouldBlock` when nothing fits.
+    /// `WouldBlock` if the send buffer is full.
     pub fn try_write_vectored(&self, parts: &[IoSlice<'_>], more: bool) -> io::Result<usize> {
         match &self.inner {
             StreamInner::Real(stream) => stream.try_write_vectored(parts, more),
@@ -152,7 +151,7 @@ impl Stream {
     /// [`Runtime::is_cached`].
     ///
     /// # Errors
-    /// `WouldBlock` when nothing fits.
+    /// `WouldBlock` if the send buffer is full.
     pub fn try_send_file(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
         match &self.inner {
             StreamInner::Real(stream) => stream.try_send_file(file, offset, len),
@@ -178,17 +177,17 @@ impl Stream {
 
     // ---- waiting; all safe to cancel unless they say otherwise ----
 
-    /// Waits until a read would not wait: data, the end, or an error.
+    /// Waits until the socket is readable: data, end of stream or an error.
     pub async fn readable(&self) -> io::Result<()> {
         poll_fn(|context| self.poll_readable(context)).await
     }
 
-    /// Waits until a write would not wait.
+    /// Waits until the socket is writable.
     pub async fn writable(&self) -> io::Result<()> {
         poll_fn(|context| self.poll_writable(context)).await
     }
 
-    /// Reads what is there into `buffer`, waiting until something is; 0 at the end of the stream.
+    /// Waits for data and reads it into `buffer`; 0 at the end of the stream.
     pub async fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         self.take_turn().await;
         loop {
@@ -232,7 +231,7 @@ impl Stream {
         self.when_writable(|| self.try_write_vectored(parts, false)).await
     }
 
-    /// As [`Stream::write_vectored`], and tells the system that more follows at once, as [`Stream::try_write`] does.
+    /// Like [`Stream::write_vectored`], with `MSG_MORE` (see [`Stream::try_write`]).
     pub async fn write_vectored_more(&self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
         self.when_writable(|| self.try_write_vectored(parts, true)).await
     }
@@ -260,12 +259,12 @@ impl Stream {
         }
     }
 
-    // ---- the rest ----
+    // ---- addresses, options and shutdown ----
 
     /// Takes the connection off its core, so that another may open it. What was not read stays in the socket.
     ///
     /// # Errors
-    /// What the system says.
+    /// Any OS error.
     pub fn release(self) -> io::Result<Incoming> {
         match self.inner {
             StreamInner::Real(stream) => stream.release().map(IncomingInner::Real),
@@ -274,7 +273,7 @@ impl Stream {
         .map(|inner| Incoming { inner })
     }
 
-    /// The other side.
+    /// The peer's address.
     pub fn peer_addr(&self) -> SocketAddr {
         match &self.inner {
             StreamInner::Real(stream) => stream.peer_addr(),
@@ -282,7 +281,7 @@ impl Stream {
         }
     }
 
-    /// This side.
+    /// The local address.
     pub fn local_addr(&self) -> SocketAddr {
         match &self.inner {
             StreamInner::Real(stream) => stream.local_addr(),

@@ -1,5 +1,5 @@
-//! A panic is a bug, and a bug ends the process: half-done work is worse than a restart. One exemption: code that
-//! changes nothing before it returns (a machine's `decide`) may be asked through [`exempt`].
+//! A panic is a bug and aborts the process, because half-done work is worse than a restart. The one exception is code without side
+//! effects (a state machine's `decide`), which may be called through [`exempt`].
 
 use std::any::Any;
 use std::cell::Cell;
@@ -12,7 +12,7 @@ thread_local! {
 /// The message of a panic that [`exempt`] caught.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Panicked {
-    /// What the panic said.
+    /// The panic message.
     pub message: String,
 }
 

@@ -46,7 +46,7 @@ impl Random {
         self.below(one_in) == 0
     }
 
-    /// One of the choices, of which there must be some.
+    /// A random element of `choices`, which must not be empty.
     pub fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
         choices[self.below(choices.len() as u64) as usize].clone()
     }

@@ -1,4 +1,4 @@
-//! The handle through which everything above reaches its ground.
+//! The handle through which higher layers use the runtime backend.
 
 use crate::io_pool::{IoPool, PoolInner};
 use crate::net::{ListenOptions, Listener, ListenerInner, Stream, StreamInner};
@@ -23,7 +23,7 @@ use std::time::Duration;
 /// A boxed future that stays on its core.
 pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 
-/// A handle to one node's ground. Cheap to clone, usable on every core.
+/// A handle to one node's runtime. Cheap to clone, usable on every core.
 #[derive(Clone)]
 pub struct Runtime {
     pub(crate) ground: Ground,
@@ -46,16 +46,16 @@ pub enum Signal {
     Hangup,
 }
 
-/// Room of a file system, in bytes.
+/// The space of a file system, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskSpace {
-    /// Of the whole file system.
+    /// The size of the file system.
     pub total: u64,
-    /// What this process may still take.
+    /// The free space available to this process.
     pub usable: u64,
 }
 
-/// The exclusive right to use a folder, until dropped or until the process ends.
+/// An exclusive lock on a directory, held until it is dropped or the process exits.
 #[derive(Debug)]
 pub struct DirLock {
     _inner: LockInner,
@@ -69,7 +69,7 @@ pub(crate) enum LockInner {
 }
 
 impl Runtime {
-    // ---- time and chance ----
+    // ---- time and randomness ----
 
     /// Monotonic time.
     pub fn now(&self) -> Tick {
@@ -128,7 +128,7 @@ impl Runtime {
         self.timeout_at(self.now() + duration, future).await
     }
 
-    /// As [`Runtime::timeout`], with the moment instead of the time.
+    /// Like [`Runtime::timeout`], with a deadline instead of a duration.
     ///
     /// # Errors
     /// [`Elapsed`] when the time is over; the future is dropped.
@@ -139,7 +139,7 @@ impl Runtime {
         }
     }
 
-    /// The bug that the simulation has planted in what runs here; nothing on the real ground.
+    /// The bug that the simulation injects into this node; none on the real backend.
     #[inline]
     pub fn planted(&self) -> PlantedBug {
         match &self.ground {
@@ -171,8 +171,7 @@ impl Runtime {
         }
     }
 
-    /// Processor time that the thread of the calling task has used. Simulated: anything, so that whoever goes by it does now
-    /// this and now that.
+    /// The CPU time used by the calling thread. Simulated: arbitrary, so that code that depends on it takes varying paths.
     pub fn core_time(&self) -> Duration {
         match &self.ground {
             Ground::Real(_) => real::usage::thread_time(),
@@ -180,7 +179,7 @@ impl Runtime {
         }
     }
 
-    /// Spawns a task on the core of the calling task. `name` appears in the simulated ground's trace.
+    /// Spawns a task on the core of the calling task. `name` appears in the simulation's trace.
     pub fn spawn_local<F>(&self, name: &'static str, future: F) -> TaskHandle<F::Output>
     where
         F: Future + 'static,
@@ -231,7 +230,7 @@ impl Runtime {
     /// Listens on `address`; port 0 lets the system choose.
     ///
     /// # Errors
-    /// `AddrInUse` when the port is taken, and what else the system says, with the address.
+    /// `AddrInUse` if the port is taken, or another OS error, with the address.
     pub async fn listen(&self, address: SocketAddr, options: ListenOptions) -> io::Result<Listener> {
         match &self.ground {
             Ground::Real(_) => real::net::listen(address, options).map(ListenerInner::Real),
@@ -243,7 +242,7 @@ impl Runtime {
     /// Connects to `address`. `TCP_NODELAY` is on. Put a timeout around it.
     ///
     /// # Errors
-    /// What the system says, with the address.
+    /// Any OS error, with the address.
     pub async fn connect(&self, address: SocketAddr) -> io::Result<Stream> {
         match &self.ground {
             Ground::Real(_) => real::net::connect(address).await.map(StreamInner::Real),
@@ -255,7 +254,7 @@ impl Runtime {
     /// The addresses of a host name or literal address, with `port`.
     ///
     /// # Errors
-    /// What the resolver says, with the name.
+    /// The resolver's error, with the host name.
     pub async fn resolve(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         match &self.ground {
             Ground::Real(_) => real::net::resolve(host, port).await,
@@ -271,8 +270,7 @@ impl Runtime {
         }
     }
 
-    /// Names the time since the machine was last switched on: as long as it is the same, nothing that was written is
-    /// lost, synced or not. `None` when the system does not say.
+    /// The kernel's boot id, if available. While it is unchanged, no written data has been lost, synced or not.
     pub fn boot_id(&self) -> Option<String> {
         match &self.ground {
             Ground::Real(_) => real::signal::boot_id(),
@@ -285,7 +283,7 @@ impl Runtime {
     /// A disk rooted at `root`, which must exist (see [`Runtime::create_root`]).
     ///
     /// # Errors
-    /// `NotFound`, `NotADirectory`, or what the system says.
+    /// `NotFound`, `NotADirectory`, or another OS error.
     pub fn disk(&self, root: &Path) -> io::Result<Arc<dyn Disk>> {
         match &self.ground {
             Ground::Real(_) => Ok(Arc::new(real::disk::RealDisk::open(root)?)),
@@ -296,7 +294,7 @@ impl Runtime {
     /// Reads a whole file that is not the node's own, such as a certificate: it need not be writable.
     ///
     /// # Errors
-    /// What the system says, and `FileTooLarge` beyond `max_bytes`.
+    /// Any OS error, and `FileTooLarge` beyond `max_bytes`.
     pub fn read_file(&self, path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
         let bytes = match &self.ground {
             Ground::Real(_) => return real::disk::read_file(path, max_bytes),
@@ -312,7 +310,7 @@ impl Runtime {
         if bytes.len() as u64 > max_bytes { Err(io::ErrorKind::FileTooLarge.into()) } else { Ok(bytes) }
     }
 
-    /// A path that begins at the root, without looking at the disk.
+    /// Makes a path absolute without accessing the disk.
     pub fn absolute(&self, path: &Path) -> PathBuf {
         match &self.ground {
             Ground::Real(_) => std::path::absolute(path).unwrap_or_else(|_| path.to_owned()),
@@ -320,10 +318,10 @@ impl Runtime {
         }
     }
 
-    /// Room of the file system that holds `root`. Simulated: as good as endless.
+    /// The space of the file system that holds `root`. Simulated: always 1 TiB.
     ///
     /// # Errors
-    /// What the system says.
+    /// Any OS error.
     pub fn disk_space(&self, root: &Path) -> io::Result<DiskSpace> {
         match &self.ground {
             Ground::Real(_) => real::disk::space(root),
@@ -331,8 +329,7 @@ impl Runtime {
         }
     }
 
-    /// How many files of disks are open in this process, and how many may be before opening more is refused. Simulated:
-    /// none, of as many as one likes.
+    /// The number of open disk files in this process, and the limit at which opening fails. Simulated: zero, and unlimited.
     pub fn open_files(&self) -> (u64, u64) {
         match &self.ground {
             Ground::Real(_) => real::disk::open_files(),
@@ -340,7 +337,7 @@ impl Runtime {
         }
     }
 
-    /// Ends once more than half of the files that may be open are open. Simulated: never.
+    /// Completes once the open files exceed half of their limit. Simulated: never.
     pub async fn files_crowded(&self) {
         match &self.ground {
             Ground::Real(_) => real::disk::files_crowded().await,
@@ -348,10 +345,10 @@ impl Runtime {
         }
     }
 
-    /// Creates `root` and the folders above it where missing, durably.
+    /// Durably creates the directory `root` and its missing parents.
     ///
     /// # Errors
-    /// What the system says.
+    /// Any OS error.
     pub fn create_root(&self, root: &Path) -> io::Result<()> {
         match &self.ground {
             Ground::Real(_) => real::disk::create_root(root),
@@ -359,10 +356,10 @@ impl Runtime {
         }
     }
 
-    /// Takes the folder for this process by locking its file `.lock`, as Apache Kafka does.
+    /// Locks a directory through its `.lock` file, as Apache Kafka does.
     ///
     /// # Errors
-    /// `ResourceBusy` when somebody else holds it, or what the system says.
+    /// `ResourceBusy` if the directory is already locked, or another OS error.
     pub fn lock_dir(&self, root: &Path) -> io::Result<DirLock> {
         let inner = match &self.ground {
             Ground::Real(_) => LockInner::Real(real::disk::lock_dir(root)?),
@@ -384,7 +381,7 @@ impl Runtime {
     /// the file).
     ///
     /// # Errors
-    /// What the system says, with the path.
+    /// Any OS error, with the path.
     pub fn read_nowait(
         &self,
         file: &dyn DiskFile,
@@ -408,7 +405,7 @@ impl Runtime {
     /// Starts `threads` threads called `name` for work that blocks, with room for `queue` jobs that wait.
     ///
     /// # Errors
-    /// When the system gives no thread.
+    /// If a thread cannot be created.
     pub fn io_pool(&self, name: &str, threads: usize, queue: usize) -> io::Result<IoPool> {
         let inner = match &self.ground {
             Ground::Real(_) => PoolInner::Real(real::io_pool::RealIoPool::start(name, threads)?),
@@ -419,10 +416,11 @@ impl Runtime {
 
     // ---- the process ----
 
-    /// Waits for SIGINT, SIGTERM or SIGHUP; the last does not count where it was ignored at the start (`nohup`). From the first call on these no longer end the process by themselves.
+    /// Waits for SIGINT, SIGTERM or SIGHUP, unless SIGHUP was ignored at startup (`nohup`). After the first call, these signals no
+    /// longer terminate the process.
     ///
     /// # Errors
-    /// When the system gives no handler.
+    /// If a signal handler cannot be installed.
     pub async fn shutdown_signal(&self) -> io::Result<Signal> {
         match &self.ground {
             Ground::Real(_) => real::signal::shutdown_signal().await,
@@ -430,11 +428,11 @@ impl Runtime {
         }
     }
 
-    /// After a signal that is obeyed already: waits for another one, by which somebody says that he will not wait. What comes within
-    /// a second belongs to the first: `timeout`, shells and supervisors signal a process and then its group, which it is in.
+    /// Waits for a second shutdown signal, which requests an immediate exit. Signals in the first second are ignored as duplicates:
+    /// `timeout`, shells and supervisors signal a process and then its process group.
     ///
     /// # Errors
-    /// When the system gives no handler.
+    /// If a signal handler cannot be installed.
     pub async fn impatient_signal(&self) -> io::Result<Signal> {
         let end = self.now() + Duration::from_secs(1);
         while let Ok(signal) = self.timeout_at(end, self.shutdown_signal()).await {
@@ -443,7 +441,7 @@ impl Runtime {
         self.shutdown_signal().await
     }
 
-    /// What this process uses; `None` on the simulated ground, where nothing is used. Reads files: not for every second.
+    /// The process's resource usage; `None` in the simulation. Reads `/proc`, so avoid frequent calls.
     pub fn process_usage(&self) -> Option<ProcessUsage> {
         match &self.ground {
             Ground::Real(shared) => Some(real::usage::process(shared.data_cores())),
@@ -454,7 +452,7 @@ impl Runtime {
     /// Runs blocking work on a thread made for it; for rare things such as reading a file of configuration.
     ///
     /// # Errors
-    /// When the system gives no thread.
+    /// If a thread cannot be created.
     pub(crate) async fn on_own_thread<T: Send + 'static>(
         name: &str,
         work: impl FnOnce() -> T + Send + 'static,

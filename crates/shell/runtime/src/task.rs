@@ -1,4 +1,4 @@
-//! What is left in hand of a spawned task.
+//! The handle of a spawned task.
 
 use crate::sync::{Wakeup, lock, store_waker};
 use std::future::Future;
@@ -11,7 +11,7 @@ pub struct TaskHandle<T> {
     shared: Arc<Mutex<Shared<T>>>,
 }
 
-/// The task was aborted, or its ground ended before it did.
+/// The task was aborted, or its runtime stopped first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cancelled;
 
@@ -27,7 +27,7 @@ struct Shared<T> {
     output: Option<T>,
     ended: bool,
     aborted: bool,
-    /// Who waits for the end.
+    /// The task that awaits the handle.
     joiner: Option<Wakeup>,
     /// The task itself, to be woken by an abort.
     task: Option<Wakeup>,
@@ -98,7 +98,7 @@ async fn run<F: Future>(future: F, end: EndOnDrop<F::Output>) {
     lock(&end.shared).output = output;
 }
 
-/// Tells the handle, also when the future is dropped before its end.
+/// Notifies the handle when the task ends, even if its future is dropped before completion.
 struct EndOnDrop<T> {
     shared: Arc<Mutex<Shared<T>>>,
 }

@@ -8,7 +8,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-/// A point in monotonic time: nanoseconds since the ground was made. Never goes back; says nothing of the calendar.
+/// A point in monotonic time: nanoseconds since the runtime started. Never decreases; unrelated to the wall clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Tick(pub u64);
 
@@ -16,7 +16,7 @@ impl Tick {
     /// The end of time, for "no deadline".
     pub const NEVER: Tick = Tick(u64::MAX);
 
-    /// Whole milliseconds since the ground was made.
+    /// Whole milliseconds since the runtime started.
     pub fn as_millis(self) -> u64 {
         self.0 / 1_000_000
     }
@@ -63,7 +63,7 @@ impl std::fmt::Display for Elapsed {
 
 impl std::error::Error for Elapsed {}
 
-/// A future of a moment. Real: rounded up to the next millisecond.
+/// A future that completes at a deadline. The real backend rounds up to the next millisecond.
 pub struct Sleep {
     pub(crate) inner: SleepInner,
 }

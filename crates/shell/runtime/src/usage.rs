@@ -1,22 +1,22 @@
-//! What the system says of this process.
+//! Resource usage as reported by the operating system.
 
 use std::time::Duration;
 
-/// What a process uses.
+/// The resource usage of a process.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ProcessUsage {
     /// Memory in RAM, in bytes.
     pub resident_bytes: u64,
     /// Address space, in bytes.
     pub virtual_bytes: u64,
-    /// Time on a processor, of all threads together.
+    /// The CPU time of all threads.
     pub cpu: Duration,
-    /// The same for each data core's thread.
+    /// The CPU time of each data core's thread.
     pub core_cpu: Vec<Duration>,
     /// Threads.
     pub threads: u64,
     /// Open file descriptors.
     pub open_files: u64,
-    /// How many may be open; `None` for any number.
+    /// The file descriptor limit; `None` if unlimited.
     pub max_files: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! A number that one thread raises and everybody may read.
+//! A counter that one thread increments and any thread may read.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -9,13 +9,12 @@ use std::sync::atomic::{AtomicU64, Ordering};
 pub struct Counter(AtomicU64);
 
 impl Counter {
-    /// Raises the count. Only for the one thread that owns it.
+    /// Increments the counter. Only the owning thread may call this.
     pub fn add(&self, n: u64) {
         self.0.store(self.0.load(Ordering::Relaxed).wrapping_add(n), Ordering::Relaxed);
     }
 
-    /// Raises the count from any thread, for what does not happen with every request. Never together with
-    /// [`Counter::add`].
+    /// Increments the counter from any thread, for infrequent events. Do not mix with [`Counter::add`].
     pub fn add_shared(&self, n: u64) {
         self.0.fetch_add(n, Ordering::Relaxed);
     }

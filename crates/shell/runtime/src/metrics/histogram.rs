@@ -1,22 +1,22 @@
-//! How long things take: counts in fixed buckets, four to each doubling.
+//! Latency histograms with fixed buckets, four per power of two.
 //!
-//! Values are nanoseconds, buckets are cut in microseconds: the first four are 0, 1, 2 and 3 µs, from there on each
-//! doubling has four of equal width. So a bucket is at most a quarter of its values wide, and a quantile, which is
-//! taken from inside its bucket by proportion, is off by an eighth at most.
+//! Values are in nanoseconds and bucket bounds in microseconds: the first four buckets are 0, 1, 2 and 3 µs, then each power of two has
+//! four of equal width. A bucket's width is thus at most a quarter of its values, and a quantile, which is interpolated within its
+//! bucket, is off by at most an eighth.
 
 use std::time::Duration;
 
 use super::counter::Counter;
 
-/// Buckets to each doubling, as a power of two.
+/// The base-2 logarithm of the number of buckets per power of two.
 const SUB_BITS: u32 = 2;
 const SUB: usize = 1 << SUB_BITS;
 /// Everything from 2^36 µs (19 hours) on is in the last bucket.
 const DOUBLINGS: usize = 36;
-/// How many buckets there are.
+/// The number of buckets.
 pub const BUCKETS: usize = SUB * DOUBLINGS;
 
-/// A histogram with one writer, or with many that say so.
+/// A histogram with one writer, or with several that all use [`Histogram::record_shared`].
 #[derive(Debug)]
 pub struct Histogram {
     counts: [Counter; BUCKETS],
@@ -29,7 +29,7 @@ impl Default for Histogram {
     }
 }
 
-/// The bucket of a time.
+/// The bucket index of a duration.
 fn bucket(micros: u64) -> usize {
     let exponent = (micros | 1).ilog2();
     if exponent < SUB_BITS {
@@ -39,20 +39,20 @@ fn bucket(micros: u64) -> usize {
     ((exponent - SUB_BITS + 1) as usize * SUB + within).min(BUCKETS - 1)
 }
 
-/// The first microsecond of a bucket.
+/// A bucket's lower bound in microseconds.
 fn begins(bucket: usize) -> u64 {
     let (doubling, within) = (bucket / SUB, (bucket % SUB) as u64);
     if doubling == 0 { within } else { (SUB as u64 + within) << (doubling - 1) }
 }
 
 impl Histogram {
-    /// Notes a time. Only for the one thread that owns the histogram.
+    /// Records a duration. Only the owning thread may call this.
     pub fn record(&self, nanos: u64) {
         self.counts[bucket(nanos / 1_000)].add(1);
         self.sum_nanos.add(nanos);
     }
 
-    /// Notes a time from any thread; never together with [`Histogram::record`].
+    /// Records a duration from any thread. Do not mix with [`Histogram::record`].
     pub fn record_shared(&self, took: Duration) {
         let nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
         self.counts[bucket(nanos / 1_000)].add_shared(1);
@@ -68,7 +68,7 @@ impl Histogram {
     }
 }
 
-/// What a histogram held at some moment; sums and differences of such.
+/// A snapshot of a histogram, or a sum or difference of snapshots.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Distribution {
     counts: Box<[u64; BUCKETS]>,
@@ -82,13 +82,13 @@ impl Default for Distribution {
 }
 
 impl Distribution {
-    /// How many values there are.
+    /// The number of values.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.counts.iter().sum()
     }
 
-    /// All values together, in seconds.
+    /// The sum of all values, in seconds.
     #[must_use]
     pub fn sum_seconds(&self) -> f64 {
         self.sum_nanos as f64 / 1e9
@@ -100,7 +100,7 @@ impl Distribution {
         self.counts[..bucket(1 << exponent)].iter().sum()
     }
 
-    /// What came since `earlier`.
+    /// The values recorded since the snapshot `earlier`.
     #[must_use]
     pub fn since(&self, earlier: &Self) -> Self {
         let mut rest = self.clone();
@@ -111,7 +111,7 @@ impl Distribution {
         rest
     }
 
-    /// The time in milliseconds that the share `q` of all values does not exceed; `None` without values.
+    /// The `q`-quantile in milliseconds; `None` if there are no values.
     #[must_use]
     pub fn quantile_ms(&self, q: f64) -> Option<f64> {
         let rank = q * self.count() as f64;
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn quantiles_are_near_the_truth() {
+    fn quantiles_are_within_the_error_bound() {
         let histogram = Histogram::default();
         for micros in 1..=10_000 {
             histogram.record(micros * 1_000);

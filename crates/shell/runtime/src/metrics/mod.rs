@@ -1,4 +1,4 @@
-//! What parts of a node count with: numbers and histograms that cost next to nothing to raise.
+//! Low-overhead counters and histograms.
 
 mod counter;
 mod histogram;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-/// Which of the two.
+/// The exposition format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// `text/plain; version=0.0.4`.
@@ -23,7 +23,7 @@ impl Format {
         if accept.split(',').any(wants) { Format::OpenMetrics } else { Format::Plain }
     }
 
-    /// The answer's `Content-Type`.
+    /// The response's `Content-Type`.
     #[must_use]
     pub fn content_type(self) -> &'static str {
         match self {
@@ -33,7 +33,7 @@ impl Format {
     }
 }
 
-/// What kind of metric a family is.
+/// The type of a metric family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Only grows; its name ends with `_total`.
@@ -46,19 +46,19 @@ pub enum Kind {
     Histogram,
 }
 
-/// Text under way.
+/// A writer of metrics text.
 #[derive(Debug)]
 pub struct Text {
     out: String,
     format: Format,
 }
 
-/// A value as text.
+/// A sample's value.
 #[derive(Clone, Copy, Debug)]
 pub enum Value {
-    /// Exact.
+    /// An exact integer.
     Integer(i64),
-    /// Seconds, milliseconds, shares.
+    /// Seconds, milliseconds or a ratio.
     Float(f64),
 }
 
@@ -89,30 +89,30 @@ impl From<f64> for Value {
 }
 
 impl Text {
-    /// Nothing yet.
+    /// An empty writer.
     #[must_use]
     pub fn new(format: Format) -> Self {
         Self { out: String::new(), format }
     }
 
-    /// Bytes that were not taken yet.
+    /// The number of buffered bytes.
     #[must_use]
     pub fn len(&self) -> usize {
         self.out.len()
     }
 
-    /// True when all was taken.
+    /// Whether the buffer is empty.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.out.is_empty()
     }
 
-    /// Gives away what there is.
+    /// Takes the buffered text.
     pub fn take(&mut self) -> String {
         std::mem::take(&mut self.out)
     }
 
-    /// Begins a family: everything up to the next is of this name. A counter's name has its `_total`.
+    /// Starts a metric family, which the following samples belong to. A counter's name must end in `_total`.
     pub fn family(&mut self, name: &str, kind: Kind, help: &str) {
         debug_assert_eq!(kind == Kind::Counter, name.ends_with("_total"), "{name}");
         let shown = match self.format {
@@ -154,7 +154,7 @@ impl Text {
         self.sample(name, &[], value);
     }
 
-    /// The end of everything.
+    /// Ends the output; OpenMetrics requires `# EOF`.
     pub fn finish(&mut self) {
         if self.format == Format::OpenMetrics {
             self.out.push_str("# EOF\n");
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_client_accepts() {
+    fn the_accept_header_selects_the_format() {
         let prometheus =
             "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.2,*/*;q=0.1";
         assert_eq!(Format::of_accept(prometheus), Format::OpenMetrics);

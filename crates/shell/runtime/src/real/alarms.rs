@@ -1,13 +1,12 @@
-//! Waiting for moments, with one timer of tokio's for each core.
+//! Deadlines, multiplexed onto one tokio timer per core.
 //!
-//! Most moments that a broker waits for are the limits of requests, which are answered long before. A timer of tokio's
-//! that becomes the earliest wakes its own thread with a system call, and the thread goes round once for nothing. So a
-//! core keeps its moments in a map, and one task has a timer for the earliest. A moment that nobody waits for any more
-//! leaves that timer as it is: the task finds nothing due and waits for the next.
+//! Most of a broker's deadlines are request timeouts that never fire. A tokio timer that becomes the earliest wakes its own thread with
+//! a system call, which wastes an event loop iteration. So each core keeps its deadlines in a map, and one task holds a timer for the
+//! earliest. Cancelling a deadline leaves that timer unchanged: the task finds nothing due and waits for the next deadline.
 //!
-//! Moments are nanoseconds of [`monotonic_nanos`], which also tells tasks the time: who has waited for a moment finds that it
-//! has come. Otherwise a task that waits for a moment just ahead would be ready at once, again and again, and never give
-//! its core away. Only tokio's timer is set by another clock, from the time that is left.
+//! Deadlines use [`monotonic_nanos`], the clock that tasks read, so a woken task always sees that its deadline has passed. Otherwise a
+//! task with an imminent deadline could wake immediately, repeatedly, and never yield its core. Only the tokio timer uses another
+//! clock, and it is set from the remaining time.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -25,14 +24,14 @@ thread_local! {
     static ALARMS: RefCell<Option<Alarms>> = const { RefCell::new(None) };
 }
 
-/// A moment, and which of several.
+/// A deadline, and the entry's address to break ties.
 type Key = (u64, *const Entry);
 
-/// What the tasks of one core wait for.
+/// The pending deadlines of one core.
 #[derive(Default)]
 struct Alarms {
     waiting: BTreeMap<Key, Arc<Entry>>,
-    /// When the task that serves wakes at the latest.
+    /// The latest time at which the timer task wakes.
     armed: Option<u64>,
     server: Option<Waker>,
 }
@@ -49,13 +48,13 @@ impl Entry {
     }
 }
 
-/// Makes this thread a core whose moments [`serve`] watches, or ends that.
+/// Installs or removes this thread's deadline map, which [`serve`] watches.
 pub(super) fn set_here(is_core: bool) {
-    // Dropped behind the borrow: what a waker drops may be a task that waits.
+    // Dropped after the borrow ends, because dropping a waker may drop a sleeping task.
     drop(ALARMS.replace(is_core.then(Alarms::default)));
 }
 
-/// A moment for tokio's timer: never too early, since the time that is left is looked at first.
+/// Converts a deadline for tokio's timer. The result is never early, because the remaining time is read first.
 fn instant(moment: u64) -> tokio::time::Instant {
     let left = Duration::from_nanos(moment.saturating_sub(monotonic_nanos()));
     (Instant::now() + left).into()
@@ -65,10 +64,10 @@ fn timer(moment: u64) -> tokio::time::Sleep {
     tokio::time::sleep_until(instant(moment))
 }
 
-/// Wakes the tasks of this core whose moment has come.
+/// Wakes this core's tasks when their deadlines pass.
 pub(super) async fn serve() {
     let mut timer = pin!(timer(0));
-    // What the timer is set to, while it runs.
+    // The timer's deadline, while it is armed.
     let mut armed = None;
     poll_fn(|context| {
         loop {
@@ -88,7 +87,7 @@ pub(super) async fn serve() {
     .await;
 }
 
-/// Those whose moment has come, and the next moment.
+/// Removes the expired entries, and returns them with the next deadline.
 fn take_due(now: u64) -> (Vec<Arc<Entry>>, Option<u64>) {
     ALARMS.with_borrow_mut(|alarms| {
         let Some(alarms) = alarms else { return (Vec::new(), None) };
@@ -112,18 +111,18 @@ fn wait_until(armed: Option<u64>, context: &Context<'_>) {
     });
 }
 
-/// A future of a moment.
+/// A future that completes at a deadline.
 pub(crate) struct RealSleep {
     deadline: u64,
     state: State,
 }
 
 enum State {
-    /// Nobody has waited yet.
+    /// Not polled yet.
     New,
-    /// Among the moments of the core where it was first waited for.
+    /// Registered with the core on which it was first polled.
     Listed(Arc<Entry>),
-    /// On a thread that is no core: with a timer of its own.
+    /// Polled outside a core's thread, so it has its own timer.
     Alone(Pin<Box<tokio::time::Sleep>>),
 }
 
@@ -161,7 +160,7 @@ impl RealSleep {
     }
 }
 
-/// Puts a moment among those of this core, if the thread is one.
+/// Registers a deadline with this core; `None` if the thread is not a core.
 fn list(deadline: u64, waker: &Waker) -> Option<Arc<Entry>> {
     let entry = Arc::new(Entry { is_over: AtomicBool::new(false), waker: Mutex::new(waker.clone()) });
     let server = ALARMS
@@ -185,7 +184,7 @@ impl Drop for RealSleep {
             && !entry.is_over.load(Ordering::Relaxed)
         {
             let key = (self.deadline, Arc::as_ptr(entry));
-            // On another thread, or while this one ends, it stays and wakes nobody in the end.
+            // On another thread, or during thread exit, the entry remains and expires without effect.
             let removed = ALARMS.try_with(|alarms| alarms.borrow_mut().as_mut()?.waiting.remove(&key));
             drop(removed);
         }

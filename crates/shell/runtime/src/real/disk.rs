@@ -17,7 +17,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tokio::sync::Notify;
 
-/// A folder of the real file system as a [`Disk`].
+/// A directory of the real file system as a [`Disk`].
 #[derive(Debug)]
 pub struct RealDisk {
     root: PathBuf,
@@ -30,7 +30,7 @@ pub struct RealDisk {
 pub struct RealFile {
     file: File,
     path: PathBuf,
-    /// Of its disk.
+    /// Shared by all files of the disk.
     refuses_sendfile: Arc<AtomicBool>,
     /// Reads bypass the page cache.
     uncached: bool,
@@ -39,11 +39,11 @@ pub struct RealFile {
 /// Files that are open through [`RealDisk`], in all of the process.
 static OPEN_FILES: AtomicU64 = AtomicU64::new(0);
 
-/// The most that may be: of four parts of the process's limit three. The rest is for sockets and folders, so that neither
-/// a connection nor a sync finds itself without. Zero until it was asked for.
+/// The maximum number of open files: three quarters of the process limit. The rest is reserved for sockets and directories, so that
+/// connections and syncs do not run out of descriptors. Zero until first use.
 static MOST_FILES: AtomicU64 = AtomicU64::new(0);
 
-/// How many files are open, and how many may be.
+/// The number of open files, and their limit.
 pub(crate) fn open_files() -> (u64, u64) {
     let mut most = MOST_FILES.load(Ordering::Relaxed);
     if most == 0 {
@@ -54,14 +54,14 @@ pub(crate) fn open_files() -> (u64, u64) {
     (OPEN_FILES.load(Ordering::Relaxed), most)
 }
 
-/// Wakes those who wait for more than half of the files that may be open to be open.
+/// Notified when the open files exceed half of their limit.
 static CROWDED: Notify = Notify::const_new();
 
-/// Ends once more than half of the files that may be open are open.
+/// Completes once the open files exceed half of their limit.
 pub(crate) async fn files_crowded() {
     loop {
         let mut told = pin!(CROWDED.notified());
-        // Before the look, so that no file can be opened between the two.
+        // Register before checking, so that no notification is missed.
         told.as_mut().enable();
         let (open, most) = open_files();
         if open > most / 2 {
@@ -78,10 +78,10 @@ impl Drop for RealFile {
 }
 
 impl RealDisk {
-    /// The disk rooted at the existing folder `root`.
+    /// The disk rooted at the existing directory `root`.
     ///
     /// # Errors
-    /// `NotFound`, `NotADirectory`, or what the system says.
+    /// `NotFound`, `NotADirectory`, or another OS error.
     pub fn open(root: &Path) -> io::Result<RealDisk> {
         let meta =
             std::fs::metadata(root).map_err(|error| context("open directory", root.display(), error))?;
@@ -216,12 +216,12 @@ impl RealFile {
         self.file.as_fd()
     }
 
-    /// Whether its bytes can go to a socket without passing through user space, as far as is known.
+    /// Whether `sendfile` is still assumed to work for this file.
     pub(super) fn may_send(&self) -> bool {
         !self.refuses_sendfile.load(Ordering::Relaxed)
     }
 
-    /// Notes for all files of the disk that they cannot.
+    /// Disables `sendfile` for all files of the disk.
     pub(super) fn cannot_send(&self) {
         self.refuses_sendfile.store(true, Ordering::Relaxed);
     }
@@ -231,8 +231,8 @@ impl RealFile {
         &self.path
     }
 
-    /// Asks the system to forget the file's clean pages; for tests and measurements of cold reads. Whether it did: a file
-    /// system in memory has nothing else to read them from.
+    /// Evicts the file's clean pages from the page cache, for tests and benchmarks of cold reads. Returns false if they remain, as on
+    /// an in-memory file system.
     pub fn drop_from_cache(&self) -> bool {
         rustix::fs::fadvise(&self.file, 0, None, rustix::fs::Advice::DontNeed).is_ok()
             && !page_cache::is_cached(self, 0, 1)
@@ -290,7 +290,7 @@ impl RealFile {
     }
 
     fn take_blocks_and_length(&self, len: u64) -> io::Result<()> {
-        // A file system that cannot reserve still gives the length.
+        // If the file system cannot reserve blocks, still set the length.
         if !self.take_blocks(len, FallocateFlags::empty())? && self.file.metadata()?.len() < len {
             self.file.set_len(len)?;
         }
@@ -327,7 +327,7 @@ impl DiskFile for RealFile {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        // Once and no retry: after a failure the system counts the pages as clean.
+        // Never retried: after a failed sync, the kernel marks the pages as clean.
         self.file.sync_data().map_err(self.failed("sync"))
     }
 
@@ -357,7 +357,7 @@ impl DiskFile for RealFile {
     }
 }
 
-/// Room of the file system that holds a folder.
+/// The total and usable space of the file system that holds a directory.
 pub(crate) fn space(root: &Path) -> io::Result<DiskSpace> {
     let found = rustix::fs::statvfs(root)
         .map_err(|error| context("ask for the space of", root.display(), io::Error::from(error)))?;
@@ -365,7 +365,7 @@ pub(crate) fn space(root: &Path) -> io::Result<DiskSpace> {
     Ok(DiskSpace { total: bytes(found.f_blocks), usable: bytes(found.f_bavail) })
 }
 
-/// Creates a folder and its missing parents, and makes the new names durable.
+/// Creates a directory and its missing parents, and makes the new entries durable.
 pub(crate) fn create_root(root: &Path) -> io::Result<()> {
     let mut created = Vec::new();
     let mut path = root;
@@ -386,8 +386,8 @@ pub(crate) fn create_root(root: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Locks `root/.lock` with a record lock that belongs to the open file: it excludes Apache Kafka (whose record lock
-/// belongs to its process) as well as a second attempt of this process, which would not lose the first one's lock.
+/// Locks `root/.lock` with an open file description lock. It excludes Apache Kafka, which uses a per-process record lock, and also a
+/// second attempt by this process, whose failure does not release the first lock.
 pub(crate) fn lock_dir(root: &Path) -> io::Result<File> {
     let path = root.join(".lock");
     let lock = || {
@@ -418,11 +418,11 @@ fn lock_whole_file(file: &File) -> io::Result<()> {
     })
 }
 
-/// Reads a whole file of the real system, for what is configured before there is a ground; else see
+/// Reads a whole file, for configuration that is loaded before a runtime exists. Otherwise use
 /// [`Runtime::read_file`](crate::Runtime::read_file).
 ///
 /// # Errors
-/// What the system says, and `FileTooLarge` beyond `max_bytes`.
+/// Any OS error, and `FileTooLarge` beyond `max_bytes`.
 pub fn read_file(path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
     use std::io::Read as _;
     let mut bytes = Vec::new();

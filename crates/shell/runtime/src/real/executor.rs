@@ -20,7 +20,7 @@ thread_local! {
     static CURRENT_CORE: Cell<Option<usize>> = const { Cell::new(None) };
 }
 
-/// How the real ground is set up.
+/// The configuration of the real runtime backend.
 #[derive(Clone, Debug)]
 pub struct RealConfig {
     /// Threads for connections, each with its own executor. A program that does all of its work where `main` runs needs none.
@@ -34,9 +34,9 @@ impl Default for RealConfig {
     }
 }
 
-/// What all handles of one real ground share.
+/// State shared by all handles of one real runtime.
 pub(crate) struct Shared {
-    /// When the ground was made, by [`monotonic_nanos`].
+    /// The runtime's start time, from [`monotonic_nanos`].
     origin: u64,
     random: AtomicU64,
     /// The data cores, then the control core.
@@ -52,7 +52,7 @@ impl Shared {
         mix(self.random.fetch_add(STEP, Ordering::Relaxed).wrapping_add(STEP))
     }
 
-    /// `None` for the moment that never comes.
+    /// `None` for [`Tick::NEVER`].
     pub(crate) fn sleep_until(&self, deadline: Tick) -> Option<RealSleep> {
         (deadline != Tick::NEVER).then(|| RealSleep::until(self.origin.saturating_add(deadline.0)))
     }
@@ -70,8 +70,8 @@ impl Shared {
     }
 }
 
-/// The one clock of the ground: what it tells, and what it waits by. It is what [`std::time::Instant`] counts, as a number:
-/// requests look at the time so often that the arithmetic of an instant is felt.
+/// The runtime's only clock, for both readings and timers. It is the clock of [`std::time::Instant`] as an integer: requests read the
+/// time so often that `Instant` arithmetic has a measurable cost.
 pub(super) fn monotonic_nanos() -> u64 {
     let now = clock_gettime(ClockId::Monotonic);
     now.tv_sec.unsigned_abs() * 1_000_000_000 + now.tv_nsec.unsigned_abs()
@@ -95,7 +95,7 @@ pub(crate) fn random_bytes(bytes: &mut [u8]) {
     }
 }
 
-/// The threads of the real ground. Made once per process (tests make more).
+/// The threads of the real runtime backend. Created once per process, except in tests.
 pub struct RealGround {
     runtime: Runtime,
     shared: Arc<Shared>,
@@ -107,7 +107,7 @@ impl RealGround {
     /// Starts the threads of the data cores.
     ///
     /// # Errors
-    /// When the system gives no thread or no epoll.
+    /// If a thread or an epoll instance cannot be created.
     pub fn start(config: &RealConfig) -> io::Result<RealGround> {
         let mut seed = [0; 8];
         random_bytes(&mut seed);
@@ -126,8 +126,8 @@ impl RealGround {
         Ok(ground)
     }
 
-    /// Starts a ground on a thread of its own and runs `main` there until it ends: for a program that has an executor of
-    /// its own, or none. The thread ends behind `main`; nobody has to wait for it.
+    /// Starts a runtime on a new thread and runs `main` there, for programs that have another executor or none. The thread exits after
+    /// `main` and need not be joined.
     ///
     /// # Errors
     /// As [`RealGround::start`].
@@ -140,7 +140,7 @@ impl RealGround {
         std::thread::Builder::new().name(name.to_owned()).spawn(move || {
             match RealGround::start(&config) {
                 Ok(ground) => {
-                    // Nobody listens only if the thread that waits below is gone.
+                    // Sending fails only if the calling thread has exited.
                     let _ = told.send(Ok(()));
                     ground.block_on(main);
                 }
@@ -186,7 +186,7 @@ impl Drop for RealGround {
             mailbox.stop();
         }
         for thread in self.threads.drain(..) {
-            // A thread that panicked has already said so.
+            // A panic in the thread has already been printed.
             let _ = thread.join();
         }
     }

@@ -61,14 +61,13 @@ impl Drop for Owner {
     }
 }
 
-/// Tells the scheduler that this thread need not run the moment it can: it takes no core from a thread that serves
-/// connections just because the disk has answered. What came meanwhile is then part of its next sync. Where cores are
-/// idle nothing changes, and a system that refuses loses only that.
+/// Sets `SCHED_BATCH`, so that this thread does not preempt a network thread when a disk operation completes. Writes that arrive in the
+/// meantime join its next sync. It has no effect while cores are idle, and a failure loses only this optimization.
 #[allow(unsafe_code)]
 fn give_way() {
     let no_priority = libc::sched_param { sched_priority: 0 };
-    // SAFETY: the call reads one `sched_param`, which lives through it; 0 is the calling thread. Not through the C
-    // library's function, which musl has only as a refusal.
+    // SAFETY: the call reads one `sched_param`, which outlives it; 0 is the calling thread. A raw system call is used because musl's
+    // wrapper always fails.
     unsafe {
         libc::syscall(libc::SYS_sched_setscheduler, 0, libc::SCHED_BATCH, &raw const no_priority);
     }

@@ -1,5 +1,5 @@
-//! What other threads want of a core: tasks to spawn and tasks to wake. One wake-up of the core serves all that have
-//! gathered: waking a task from outside costs a system call, waking it from its own core a push onto a queue.
+//! A core's queue of tasks that other threads spawn or wake. One wake-up of the core handles the whole batch: waking a task from
+//! another thread costs a system call, but from its own core only a queue push.
 
 use crate::sync::lock;
 use crate::{LocalBoxFuture, Runtime};
@@ -15,8 +15,8 @@ thread_local! {
     static HOME: RefCell<Option<Arc<Mailbox>>> = const { RefCell::new(None) };
 }
 
-/// One core's mailbox. Unbounded in form: an arrival is a connection or a part of the node, a wake-up belongs to a
-/// task, and both are bounded where they come from.
+/// One core's mailbox. It needs no limit of its own: each spawn is a connection or a node component, each wake-up belongs to a task,
+/// and both are bounded at their source.
 #[derive(Default)]
 pub(crate) struct Mailbox {
     state: Mutex<State>,
@@ -32,12 +32,12 @@ struct State {
 }
 
 impl Mailbox {
-    /// The mailbox of the core that this thread is.
+    /// The mailbox of the current thread's core.
     pub(crate) fn of_this_thread() -> Option<Arc<Mailbox>> {
         HOME.try_with(|home| home.borrow().clone()).unwrap_or(None)
     }
 
-    /// Makes this thread the core of the mailbox, or of none.
+    /// Sets or clears the current thread's mailbox.
     pub(crate) fn set_home(mailbox: Option<Arc<Mailbox>>) {
         drop(HOME.replace(mailbox));
     }
@@ -68,7 +68,7 @@ impl Mailbox {
         }
     }
 
-    /// Has a task spawned on this core. Dropped when the ground has begun to stop.
+    /// Spawns a task on this core. The task is dropped if the runtime is stopping.
     pub(crate) fn spawn(&self, make: SpawnFn) {
         let mut state = lock(&self.state);
         if state.stopping {
@@ -95,7 +95,7 @@ impl Mailbox {
         }
     }
 
-    /// Spawns and wakes what other threads want, on this core, until the ground stops.
+    /// Spawns and wakes tasks on this core for other threads, until the runtime stops.
     pub(crate) async fn serve(&self, runtime: Runtime) {
         let (mut arrivals, mut wakers) = (Vec::new(), Vec::new());
         loop {

@@ -1,4 +1,4 @@
-//! The real ground: tokio for readiness and timers, rustix for files and sockets, own threads for what blocks.
+//! The real runtime backend: tokio for readiness and timers, rustix for files and sockets, dedicated threads for blocking work.
 
 pub(crate) mod alarms;
 pub(crate) mod disk;

@@ -12,7 +12,7 @@ use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 use tokio::net::TcpStream;
 
-/// The most that one `sendfile` is asked for, so that one connection cannot hold its core for long.
+/// The maximum size of one `sendfile` call, so that one connection cannot hold its core for long.
 const SEND_FILE_CHUNK: u64 = 1 << 20;
 
 /// Buffer for files that `sendfile` does not take: those of some file systems, and those that are not real (tests).
@@ -71,7 +71,7 @@ impl RealListener {
         loop {
             match self.socket.async_io(Interest::READABLE, |listener| listener.accept()).await {
                 Ok((socket, peer)) => return Ok(RealIncoming { socket, peer: unmapped(peer) }),
-                // The peer gave up while it waited: its affair, and no reason for the caller to rest.
+                // Only this pending connection failed, so the caller need not back off.
                 Err(error) if is_peers_fault(&error) => {}
                 Err(error) => return Err(context("accept on", self.local, error)),
             }
@@ -93,7 +93,7 @@ impl RealIncoming {
         let local = unmapped(self.socket.local_addr()?);
         let socket = TcpStream::from_std(self.socket)?;
         socket.set_nodelay(true)?;
-        // As Apache Kafka does: a peer whose machine vanished is noticed in the end.
+        // As in Apache Kafka, keep-alive eventually detects a peer whose host is gone.
         sockopt::set_socket_keepalive(&socket, true)?;
         Ok(RealStream { socket, peer: self.peer, local })
     }
@@ -153,8 +153,8 @@ impl RealStream {
         let spare = &mut buffer.spare_capacity_mut()[..limit];
         let read = || Ok(retry_on_intr(|| Ok(recv(&self.socket, &mut *spare, RecvFlags::empty())?.1))?);
         let count = self.receive(limit, read)?;
-        // SAFETY: the system has written `count` bytes behind the old length, and `count` is at most `limit`, for which
-        // there is capacity.
+        // SAFETY: the kernel has written `count` bytes after the old length, and `count` is at most `limit`, for which there is
+        // capacity.
         #[allow(unsafe_code)]
         unsafe {
             buffer.set_len(buffer.len() + count);
@@ -162,14 +162,13 @@ impl RealStream {
         Ok(count)
     }
 
-    /// Runs one read. One that does not fill its room has emptied the socket.
+    /// Runs one read. A short read means that the socket is drained.
     fn receive(&self, room: usize, read: impl FnOnce() -> io::Result<usize>) -> io::Result<usize> {
         self.transfer(Interest::READABLE, room, read)
     }
 
-    /// Moves bytes if the socket is ready. A transfer of less than `wanted` has used the socket up: its readiness is
-    /// taken back at once (the next edge brings it again), so that a request costs one system call and not a second
-    /// one that only says so.
+    /// Transfers bytes if the socket is ready. Fewer than `wanted` means that the socket is drained or full, so its readiness is
+    /// cleared until the next edge. This saves each request a second system call that would only return `WouldBlock`.
     fn transfer(
         &self,
         interest: Interest,
@@ -202,7 +201,7 @@ impl RealStream {
         let parts = &parts[..parts.len().min(1024)];
         let wanted = parts.iter().map(|part| part.len()).sum();
         let send = || match parts {
-            // The system has less to look at.
+            // `send` is cheaper than `sendmsg`.
             [one] => send(&self.socket, one, flags),
             _ => sendmsg(&self.socket, parts, &mut SendAncillaryBuffer::default(), flags),
         };
@@ -222,7 +221,7 @@ impl RealStream {
         };
         // A short transfer may be the end of the file, so it says nothing about the socket.
         match self.socket.try_io(Interest::WRITABLE, || Ok(retry_on_intr(send)?)) {
-            // A read has the last word on whether the file ends here.
+            // Confirm the end of the file with an ordinary read.
             Ok(0) => self.try_send_copied(file, offset, len),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Err(error),
             Err(error)

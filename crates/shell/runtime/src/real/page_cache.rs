@@ -1,4 +1,4 @@
-//! What of a file is in the page cache, reading no more than that, and reading around it.
+//! Page cache residency checks, cache-only reads, and reads that bypass the cache.
 
 use std::io::{self, IoSliceMut};
 use std::num::NonZeroU64;
@@ -11,7 +11,7 @@ use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
 use super::disk::RealFile;
 
-/// Distance of the probes. The system reads ahead 128 KiB at once, or more: what is missed is one short wait.
+/// The distance between probes. The kernel reads ahead at least 128 KiB, so an undetected gap costs one short wait.
 const PROBE_STEP: u64 = 256 << 10;
 
 /// Alignment of memory, position and length for `O_DIRECT`: a multiple of the usual logical block sizes.
@@ -35,11 +35,11 @@ pub(crate) fn is_cached(file: &RealFile, offset: u64, len: u64) -> bool {
             Err(error) if matches!(error.raw_os_error(), Some(libc::ENOSYS | libc::EPERM)) => {
                 CACHESTAT_WORKS.store(false, Ordering::Relaxed);
             }
-            // A file system of another kind: the probes alone.
+            // The file system does not support `cachestat`: rely on the probes.
             Err(_) => {}
         }
     }
-    // A page has its place in the cache before the disk has filled it; the probes tell. Where they can't, the count holds.
+    // `cachestat` also counts pages that are still being read. The probes detect those; if they are unsupported, the count decides.
     all_pages != Some(false) && probes(offset, len).all(|at| probe(file, at).or(all_pages) == Some(true))
 }
 
@@ -52,20 +52,20 @@ fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
 /// Whether a byte can be read without waiting; `None` where the file system cannot tell.
 fn probe(file: &RealFile, position: u64) -> Option<bool> {
     match read_once(file, &mut [0], position) {
-        // The end of the file is nothing to wait for either.
+        // A read at the end of the file does not block either.
         Met::Bytes(_) | Met::End => Some(true),
         Met::Cold => Some(false),
         Met::Unknown => None,
     }
 }
 
-/// What a read that does not wait has met.
+/// The result of a non-blocking read.
 enum Met {
     Bytes(usize),
     End,
-    /// Something that only a read that waits can tell more of.
+    /// Not cached, or failed: a blocking read is needed.
     Cold,
-    /// The system or the file system does not know such reads.
+    /// The kernel or the file system does not support non-blocking reads.
     Unknown,
 }
 
@@ -75,12 +75,12 @@ fn read_once(file: &RealFile, buffer: &mut [u8], position: u64) -> Met {
         rustix::io::preadv2(file.descriptor(), parts, position, ReadWriteFlags::NOWAIT)
     };
     match retry_on_intr(read) {
-        // Linux 5.9 and 5.10 say so too where they would have to wait.
+        // Linux 5.9 and 5.10 also return 0 if the read would block.
         Ok(0) if file.len().is_ok_and(|len| position >= len) => Met::End,
         Ok(0) => Met::Cold,
         Ok(count) => Met::Bytes(count),
         Err(Errno::OPNOTSUPP | Errno::NOSYS | Errno::INVAL) => Met::Unknown,
-        // Nothing is blamed for the failure of such a read: if there is a fault, the next read meets it too.
+        // Ignore the error: if it is a real fault, the blocking read reports it.
         Err(_) => Met::Cold,
     }
 }
@@ -107,7 +107,7 @@ pub(crate) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io
             Met::Bytes(count) => filled += count,
             Met::End => break,
             Met::Cold => return Ok(None),
-            // A file system that does not know such reads may still tell what it has cached.
+            // A file system without non-blocking reads may still support `cachestat`.
             Met::Unknown => {
                 let is_cached = is_cached(file, offset, buffer.len() as u64);
                 return is_cached.then(|| file.read_patiently(buffer, offset)).transpose();

@@ -1,4 +1,4 @@
-//! What this process has to do with others: its environment, its terminal, its parent, and those that it ends.
+//! Process control: environment variables, the controlling terminal, the parent process, and terminating other processes.
 
 use std::io;
 
@@ -8,16 +8,16 @@ use rustix::process::{
     Pid, PidfdFlags, Signal, getpid, getppid, kill_process, pidfd_open, setsid as new_session,
 };
 
-/// A variable of the environment, for what is configured before there is a ground; none if it is not set, or is no text.
+/// Reads an environment variable, for configuration that is loaded before a runtime exists. `None` if unset or not UTF-8.
 #[must_use]
 pub fn read_variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-/// Leaves the terminal: what happens to it, and Ctrl-C on it, no longer concerns this process.
+/// Detaches from the controlling terminal, so that a hangup or Ctrl-C no longer affects this process.
 ///
 /// # Errors
-/// When the process leads a group of processes.
+/// If the process is a process group leader.
 pub fn leave_terminal() -> io::Result<()> {
     new_session()?;
     Ok(())
@@ -26,7 +26,7 @@ pub fn leave_terminal() -> io::Result<()> {
 /// Asks a process to end (SIGTERM).
 ///
 /// # Errors
-/// What the system says: the process is gone, or somebody else's.
+/// If the process does not exist or belongs to another user.
 pub fn terminate(pid: u32) -> io::Result<()> {
     let pid = i32::try_from(pid).ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::InvalidInput)?;
     Ok(kill_process(pid, Signal::TERM)?)
@@ -34,15 +34,14 @@ pub fn terminate(pid: u32) -> io::Result<()> {
 
 /// From now on this process gets SIGTERM when the one that started it ends, in whatever way.
 ///
-/// The system's own signal for this (`PR_SET_PDEATHSIG`) comes as soon as the *thread* ends that started the process, which test
-/// runners often start from short-lived ones.
+/// `PR_SET_PDEATHSIG` is unsuitable: it fires when the parent *thread* exits, and test runners often spawn from short-lived threads.
 ///
 /// # Errors
 /// When the system has no thread left, or the parent is gone already.
 pub fn end_with_parent() -> io::Result<()> {
     let parent = getppid().ok_or(io::ErrorKind::NotFound)?;
     let watched = pidfd_open(parent, PidfdFlags::empty())?;
-    // Else the number may be that of another process by now.
+    // If the parent has exited, its pid may have been reused.
     if getppid() != Some(parent) {
         return Err(io::ErrorKind::NotFound.into());
     }

@@ -24,8 +24,8 @@ pub(crate) async fn shutdown_signal() -> io::Result<Signal> {
     })
 }
 
-/// Whether SIGHUP counts: not where it was ignored when the process began, as `nohup` has it. A handler changes what the system
-/// says, so it is asked once, before the first one.
+/// Whether to handle SIGHUP: not if it was ignored at startup, as under `nohup`. Installing a handler changes the disposition, so it is
+/// read once, beforehand.
 fn obeys_hangup() -> bool {
     static OBEYS: OnceLock<bool> = OnceLock::new();
     const SIGHUP_BIT: u64 = 1;
@@ -49,7 +49,7 @@ pub(crate) fn boot_id() -> Option<String> {
 /// Raises the limit of open files to what the process may have; returns the new limit (`u64::MAX` for none).
 ///
 /// # Errors
-/// What the system says.
+/// Any OS error.
 pub fn raise_open_file_limit() -> io::Result<u64> {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut limit = getrlimit(Resource::Nofile);

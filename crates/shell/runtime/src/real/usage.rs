@@ -1,4 +1,4 @@
-//! What `/proc` says.
+//! Resource usage from `/proc`.
 
 use std::fs;
 use std::time::Duration;
@@ -7,10 +7,10 @@ use rustix::time::{ClockId, clock_gettime};
 
 use crate::usage::ProcessUsage;
 
-/// What the process uses, as far as the system says; numbers that it does not say are zero.
+/// The process's resource usage. Unavailable values are zero.
 pub(crate) fn process(data_cores: usize) -> ProcessUsage {
     let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // The command's name stands in parentheses and may hold anything; the fields behind it are counted from 3.
+    // The command name is in parentheses and may contain any character. The fields after it are numbered from 3.
     let fields: Vec<u64> = stat
         .rsplit_once(')')
         .map(|(_, rest)| rest.split_whitespace().map(|field| field.parse().unwrap_or(0)).collect())
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_uses_something() {
+    fn process_usage_is_plausible() {
         let usage = process(2);
         assert!(usage.resident_bytes > 100_000 && usage.virtual_bytes >= usage.resident_bytes, "{usage:?}");
         assert!(usage.threads >= 1 && usage.open_files >= 3, "{usage:?}");

@@ -1,4 +1,4 @@
-//! The hands that move the simulated world: starting, killing, cutting, running.
+//! Control of a simulation: starting and killing nodes, cutting links and advancing time.
 
 use super::executor::{Entered, Executor};
 use super::net::node_ip;
@@ -38,19 +38,19 @@ struct Inner {
 
 enum Turn {
     Moved,
-    /// Nothing can ever happen again.
+    /// No task is ready and no event is scheduled.
     Idle,
-    /// The next thing happens after the limit.
+    /// The next event is after the time limit.
     Later,
 }
 
 impl Sim {
-    /// A world with the usual chances. With `HEADWATER_TRACE=1` in the environment all events are printed.
+    /// A simulation with the default configuration. With `HEADWATER_TRACE=1` in the environment, all events are printed.
     pub fn new(seed: u64) -> Sim {
         Sim::with_config(seed, SimConfig::default())
     }
 
-    /// A world with other chances.
+    /// A simulation with custom delays and probabilities.
     pub fn with_config(seed: u64, config: SimConfig) -> Sim {
         let print = std::env::var_os("HEADWATER_TRACE").is_some_and(|value| value == "1");
         let shared = Arc::new(Shared::new(seed, config, print));
@@ -89,8 +89,8 @@ impl Sim {
         SocketAddr::new(node_ip(node.0), port)
     }
 
-    /// Starts a process on a node: `main` runs on its control core. The handle of its life is returned. When `main`
-    /// ends, the other tasks live on until the node is killed.
+    /// Starts a process on a node and returns its runtime. `main` runs on the control core; after it returns, the other tasks continue
+    /// until the node is killed.
     ///
     /// # Panics
     /// When the node already runs.
@@ -123,7 +123,7 @@ impl Sim {
         self.end(node, Power::ProcessGone);
     }
 
-    /// The machine loses power: peers hear nothing, and each write that was not synced stays, goes or is torn.
+    /// Simulates a power loss: peers are not notified, and each unsynced write is kept, lost or torn.
     pub fn power_loss(&self, node: Node) {
         self.end(node, Power::Off);
     }
@@ -154,7 +154,7 @@ impl Sim {
         }
         drop(world);
         self.inner.shared.run_out(stopped);
-        // What dies here may call back into the world, which no longer listens to this life.
+        // Destructors may call back into the simulation, which now ignores this incarnation of the node.
         drop((wakers, jobs, signal_wakers));
         drop(self.inner.executor.take_tasks(node.0));
         self.set_frozen(node, false);
@@ -187,7 +187,7 @@ impl Sim {
         self.set_direction(b, a, works);
     }
 
-    /// The same for what `a` sends to `b` alone: a request is carried out, and its answer does not come.
+    /// Cuts or heals only the direction from `a` to `b`, so that a request can be executed without its response arriving.
     pub fn set_direction(&self, a: Node, b: Node, works: bool) {
         let mut world = self.inner.shared.world();
         let pair = (a.0, b.0);
@@ -199,7 +199,7 @@ impl Sim {
         world.record(a.0, Kind::Fault, u64::from(b.0), u64::from(works), 0);
     }
 
-    /// Lets packets between two nodes take so much longer, in both directions.
+    /// Adds `delay` to the packets between two nodes, in both directions.
     pub fn set_link_delay(&self, a: Node, b: Node, delay: Duration) {
         self.inner.shared.world().network.slow.insert((a.0.min(b.0), a.0.max(b.0)), delay.as_nanos() as u64);
     }
@@ -213,12 +213,12 @@ impl Sim {
         wakers.into_iter().for_each(Waker::wake);
     }
 
-    /// Moves a node's wall clock to so many milliseconds beside the world's.
+    /// Sets the offset of a node's wall clock from simulated time.
     pub fn set_wall_clock_offset(&self, node: Node, offset_ms: i64) {
         self.inner.shared.world().node(node.0).wall_offset_ms = offset_ms;
     }
 
-    /// Lets both clocks of a node run faster than the world's by so many millionths, or slower.
+    /// Sets the drift of a node's monotonic and wall clocks, in parts per million.
     ///
     /// # Panics
     /// When the node runs: its monotonic clock would jump.
@@ -227,32 +227,32 @@ impl Sim {
         self.inner.shared.world().node(node.0).drift_ppm = drift_ppm;
     }
 
-    /// Stops the node's process as SIGSTOP does, or lets it go on. Its machine still accepts connections and bytes, and its disks end what
-    /// they were given; timers that fell due meanwhile fire at once afterwards.
+    /// Suspends the node's process, like SIGSTOP, or resumes it. Its host still accepts connections and bytes, and submitted disk I/O
+    /// completes. Timers that expired in the meantime fire on resumption.
     pub fn set_frozen(&self, node: Node, frozen: bool) {
         let mut world = self.inner.shared.world();
         let state = world.node(node.0);
         self.inner.shared.ready.set_frozen(state.first_lane..=state.first_lane + state.cores, frozen);
     }
 
-    /// From now on each I/O job of the node takes up to so much longer.
+    /// Adds up to `delay` to each later I/O job of the node.
     pub fn set_disk_delay(&self, node: Node, delay: Duration) {
         self.inner.shared.world().node(node.0).job_delay = delay;
     }
 
-    /// Puts an empty disk in the place of one of the node's.
+    /// Replaces one of the node's disks with an empty one.
     pub fn replace_disk(&self, node: Node, root: impl AsRef<Path>) {
         self.inner.shared.world().node(node.0).disks.insert(root.as_ref().to_owned(), MemDisk::new());
     }
 
-    /// Gives each of two nodes, which must not run, the disks of the other.
+    /// Swaps the disks of two stopped nodes.
     pub fn swap_disks(&self, a: Node, b: Node) {
         let mut world = self.inner.shared.world();
         let of_a = std::mem::take(&mut world.node(a.0).disks);
         world.node(a.0).disks = std::mem::replace(&mut world.node(b.0).disks, of_a);
     }
 
-    /// What tells the virtual time and the name of the node that acted last, for the lines of a log.
+    /// Returns a function that gives the virtual time and the name of the last active node, for log lines.
     pub fn witness(&self) -> impl Fn() -> (Duration, String) + Send + Sync + use<> {
         let shared = Arc::clone(&self.inner.shared);
         move || {
@@ -261,7 +261,7 @@ impl Sim {
         }
     }
 
-    /// A disk of a node, made if there is none, for looking into it and for faults. It outlives the node's lives.
+    /// A node's disk, created if missing, for inspection and fault injection. It survives restarts.
     pub fn disk(&self, node: Node, root: impl AsRef<Path>) -> MemDisk {
         let mut world = self.inner.shared.world();
         world.node(node.0).disks.entry(root.as_ref().to_owned()).or_default().clone()
@@ -288,12 +288,12 @@ impl Sim {
         self.inner.shared.world().trace.events()
     }
 
-    /// What jobs in steps ran into so far.
+    /// Counts of the I/O job interleavings so far.
     pub fn meetings(&self) -> Meetings {
         self.inner.shared.world().meetings
     }
 
-    /// Chance from the world's seed, for scenarios.
+    /// A random number derived from the seed, for scenarios.
     pub fn random_u64(&self) -> u64 {
         self.inner.shared.world().random.next_u64()
     }
@@ -301,7 +301,7 @@ impl Sim {
     /// Runs the world until `future`, a task of the driver, has ended.
     ///
     /// # Panics
-    /// When nothing can happen any more, or the configured time limit is over, before it has.
+    /// If the simulation deadlocks or reaches its time limit before the future completes.
     pub fn run_until<F>(&self, future: F) -> F::Output
     where
         F: Future + 'static,
@@ -379,7 +379,7 @@ impl Drop for Inner {
             eprintln!("the simulated world: seed {} at {} us", self.seed, world.now / 1000);
             return;
         }
-        // Threads that stand still hold the world, which holds them.
+        // Break the reference cycle between paused job threads and the simulation state.
         let mut world = self.shared.world();
         let mut stopped = Vec::new();
         for node in 0..world.nodes.len() as u32 {

@@ -1,4 +1,4 @@
-//! The log's disk in memory, bound to a node's life and entered into the trace.
+//! An in-memory disk that is bound to one incarnation of a node and records its operations in the trace.
 
 use super::steps;
 use super::trace::{Kind, hash_bytes};
@@ -12,7 +12,7 @@ use std::sync::Arc;
 pub(crate) struct SimDisk {
     inner: MemDisk,
     node: SimNode,
-    /// Of its root's path: tells its files from those of the node's other disks.
+    /// The hash of the root path, which distinguishes this disk's files from those of the node's other disks.
     hash: u64,
 }
 
@@ -21,11 +21,11 @@ struct SimFile {
     disk: MemDisk,
     node: SimNode,
     path: String,
-    /// Of node, root and path.
+    /// The hash of node, root and path.
     hash: u64,
 }
 
-/// The right to a folder, given back when dropped within the same life.
+/// A directory lock. Dropping it releases the lock, unless the node has crashed since.
 pub(crate) struct SimLock {
     node: SimNode,
     root: PathBuf,
@@ -87,7 +87,7 @@ impl SimNode {
         Ok(SimLock { node: self.clone(), root: root.to_owned() })
     }
 
-    /// Enters a disk operation into the trace; an error for the dead.
+    /// Records a disk operation in the trace; fails if the node has crashed.
     fn record_disk(&self, kind: Kind, what: &str, path: &str, position: u64, detail: u64) -> io::Result<()> {
         let mut world = self.alive().ok_or_else(dead)?;
         let subject = hash_bytes(path.as_bytes()) ^ hash_bytes(what.as_bytes());
@@ -96,7 +96,7 @@ impl SimNode {
         Ok(())
     }
 
-    /// Makes a change. A job may stand still before it and after it.
+    /// Modifies the disk. An I/O job may be paused before and after the change.
     fn change<T>(
         &self,
         (what, path): (&str, &str),

@@ -19,7 +19,7 @@ pub(super) struct TaskId {
     generation: u64,
 }
 
-/// Tasks that were woken: one FIFO lane per core of each node. Which lane runs next is thrown.
+/// Woken tasks, in one FIFO lane per core of each node. The next lane to run is chosen at random.
 pub(crate) struct ReadyQueue {
     state: Mutex<ReadyState>,
 }
@@ -50,7 +50,7 @@ impl ReadyQueue {
         first
     }
 
-    /// Tasks of a frozen lane are woken as ever, and wait there.
+    /// Freezes or resumes lanes. A frozen lane still queues woken tasks, but does not run them.
     pub(super) fn set_frozen(&self, lanes: RangeInclusive<usize>, frozen: bool) {
         let mut state = lock(&self.state);
         for lane in lanes {
@@ -253,7 +253,7 @@ impl Executor {
     }
 }
 
-/// Makes an executor and its world those of this thread while it lives.
+/// A guard that makes an executor and its simulation current on this thread.
 pub(super) struct Entered {
     outer: (Option<Rc<Executor>>, Option<Arc<Shared>>),
 }

@@ -6,7 +6,7 @@ use std::io;
 use std::task::Waker;
 
 impl World {
-    /// Ends all sockets of a node; with `resets` its machine says so to the peers.
+    /// Closes all sockets of a node. With `resets`, the peers receive a TCP reset.
     pub(crate) fn close_node(&mut self, node: u32, resets: bool) -> Vec<Waker> {
         let mut wakers = Vec::new();
         let ports: Vec<_> = self.network.listeners.keys().filter(|key| key.0 == node).copied().collect();

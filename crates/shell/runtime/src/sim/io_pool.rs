@@ -1,4 +1,4 @@
-//! I/O pools whose threads are events: each job takes its own time, so completions overtake each other.
+//! I/O pools simulated with events. Each job has its own delay, so jobs can complete out of order.
 
 use super::trace::Kind;
 use super::world::{Effect, Event, SimNode, World};
@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A pool's place in the world.
+/// The state of a simulated pool.
 pub(crate) struct Pool {
     pub(crate) node: u32,
     threads: usize,
@@ -37,7 +37,7 @@ impl SimIoPool {
     }
 
     pub(crate) fn push(&self, job: Job) {
-        // Of a dead node the job is dropped, after the lock.
+        // A crashed node's job is dropped after the lock is released.
         let unwanted = match self.owner.node.alive() {
             Some(mut world) => world.queue_job(self.owner.pool, job),
             None => Some(job),
@@ -45,7 +45,7 @@ impl SimIoPool {
         drop(unwanted);
     }
 
-    /// The node whose time passes between a job's effect and the news of it.
+    /// The node that owns the pool.
     pub(crate) fn node(&self) -> &SimNode {
         &self.owner.node
     }
@@ -53,7 +53,7 @@ impl SimIoPool {
 
 impl Drop for Owner {
     fn drop(&mut self) {
-        // As on the real ground queued jobs still run; the pool's place goes with the last of them.
+        // Queued jobs still run, as on the real backend, so only an idle pool is removed here.
         let mut world = self.node.shared.world();
         let idle = world.pools.get(&self.pool).is_some_and(|pool| pool.busy == 0);
         let pool = if idle { world.pools.remove(&self.pool) } else { None };
@@ -95,7 +95,7 @@ impl World {
         Effect { job: Some(job), ..Effect::default() }
     }
 
-    /// A thread of a pool takes the next job, or has none; gives the pool's node, if the pool still exists.
+    /// Starts the next job on a pool thread, or marks the thread idle. Returns the pool's node, if the pool still exists.
     pub(super) fn free_thread(&mut self, id: u64) -> Option<u32> {
         let pool = self.pools.get_mut(&id)?;
         let node = pool.node;
@@ -106,7 +106,7 @@ impl World {
         Some(node)
     }
 
-    /// Takes out all jobs of a node, for its death; dropped by the caller after the lock.
+    /// Removes all jobs of a crashed node. The caller drops them after releasing the lock.
     pub(crate) fn take_jobs(&mut self, node: u32) -> Vec<Job> {
         let ids: Vec<u64> =
             self.pools.iter().filter(|(_, pool)| pool.node == node).map(|(id, _)| *id).collect();
@@ -126,7 +126,7 @@ impl World {
     }
 }
 
-/// How long after its effect a job's waiter hears of it.
+/// The delay between a job's effect and the notification of its waiter.
 pub(crate) fn news_delay(node: &SimNode) -> Duration {
     let mut world = node.shared.world();
     let usual = world.config.job_delay;

@@ -1,4 +1,4 @@
-//! The simulated ground: several nodes, one thread, virtual time, one seed.
+//! The simulated runtime backend: several nodes, one thread, virtual time, one seed.
 //!
 //! ```
 //! use headwater_runtime::{ListenOptions, sim::Sim};
@@ -20,10 +20,10 @@
 //! assert_eq!(&greeting, b"hello");
 //! ```
 //!
-//! Rules: a task never waits outside of this crate; tasks of one core run in the order in which they were woken, and
-//! which core of which node runs next is thrown by the seed; time moves only when no task is ready. Synchronous disk
-//! calls of tasks take no time; jobs of an I/O pool and everything on the network do. With
-//! [`SimConfig::step_one_in`] jobs stop in the middle, so that tasks, other jobs and deaths come between (`steps.rs`).
+//! Rules: a task waits only on this crate's primitives; the tasks of one core run in wake-up order, and the seed decides which core of
+//! which node runs next; time advances only when no task is ready. Synchronous disk calls of tasks take no time; I/O pool jobs and
+//! network operations do. With [`SimConfig::step_one_in`], jobs pause midway, so that tasks, other jobs and crashes interleave with
+//! them (`steps.rs`).
 
 pub(crate) mod clock;
 mod control;

@@ -1,4 +1,4 @@
-//! The network as state of the world: listeners, connections, packets on the way.
+//! The simulated network: listeners, connections and packets in transit.
 
 use super::trace::{Kind, hash_bytes};
 use super::world::{Effect, Event, Power, World};
@@ -7,7 +7,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::task::Waker;
 
-/// How long a packet that a cut link held waits until it is sent again.
+/// The retransmission interval on a cut link, in nanoseconds.
 const RETRANSMIT: u64 = 200_000_000;
 /// How often a connection request is repeated, once per second, before the system gives up.
 const SYN_ATTEMPTS: u32 = 60;
@@ -19,9 +19,9 @@ pub(crate) struct Network {
     pub(crate) listeners: BTreeMap<(u32, u16), ListenerState>,
     pub(crate) connections: BTreeMap<u64, Connection>,
     next_connection: u64,
-    /// Pairs of nodes: nothing arrives from the first at the second.
+    /// Cut links, as (sender, receiver) pairs.
     pub(crate) cut: BTreeSet<(u32, u32)>,
-    /// Pairs of nodes, and the nanoseconds that a packet takes longer between them.
+    /// The extra latency between pairs of nodes, in nanoseconds.
     pub(crate) slow: BTreeMap<(u32, u32), u64>,
 }
 
@@ -32,7 +32,7 @@ pub(crate) struct ListenerState {
     pub(crate) wakers: Vec<Waker>,
 }
 
-/// End 0 connected, end 1 accepted.
+/// End 0 is the client and end 1 the server.
 pub(crate) struct Connection {
     pub(crate) ends: [End; 2],
     pub(crate) state: ConnectState,
@@ -64,7 +64,7 @@ pub(super) enum Packet {
     Data(Vec<u8>),
     Finish,
     Reset,
-    /// The answer to a connection request, for end 0.
+    /// The result of a connection attempt, sent to the client.
     Answer(ConnectState),
 }
 
@@ -151,13 +151,13 @@ impl World {
         Ok(SocketAddr::new(address.ip(), port))
     }
 
-    /// Begins to connect; the state of the connection tells how it went.
+    /// Starts connecting. The connection's state reports the outcome.
     pub(crate) fn begin_connect(&mut self, node: u32, address: SocketAddr) -> u64 {
         let target = self.node_of(node, address.ip());
         let local = SocketAddr::new(node_ip(node), self.next_port(node));
         self.network.next_connection += 1;
         let id = self.network.next_connection;
-        // A request to an address that nobody has is never answered.
+        // A SYN to an unassigned address gets no response.
         let far = End::new(target.unwrap_or(u32::MAX), address, false);
         let ends = [End::new(node, local, true), far];
         self.network.connections.insert(id, Connection { ends, state: ConnectState::Pending });
@@ -207,7 +207,7 @@ impl World {
             end.transit_bytes += bytes.len();
         }
         end.transit.push_back(packet);
-        // An event brings whatever is first on the way, so a quick one does not overtake.
+        // Each event delivers the oldest packet in transit, so a shorter delay does not reorder packets.
         self.schedule(arrival, Event::Deliver { connection: id, end: to });
     }
 
@@ -251,7 +251,7 @@ impl World {
         Effect { wakers, ..Effect::default() }
     }
 
-    /// Removes a connection of which nobody will hear again.
+    /// Removes a connection once both ends are closed and no packet is in transit.
     pub(super) fn forget_if_over(&mut self, id: u64) {
         let over = |connection: &Connection| {
             connection.ends.iter().all(|end| !end.open && end.transit.is_empty())
@@ -262,7 +262,7 @@ impl World {
         }
     }
 
-    /// A size that is sometimes smaller than what is possible.
+    /// Randomly reduces a size, to simulate short reads and writes.
     fn maybe_less(&mut self, count: usize) -> usize {
         let one_in = self.config.short_transfer_one_in;
         if count > 1 && one_in > 0 && self.random.chance(one_in) {
@@ -271,7 +271,7 @@ impl World {
         count
     }
 
-    /// What is there for an end: `None` to wait.
+    /// Reads from one end of a connection; `None` if the read would block.
     pub(crate) fn read(&mut self, id: u64, side: usize, buffer: &mut [u8]) -> Option<io::Result<usize>> {
         let Some(connection) = self.network.connections.get_mut(&id) else {
             return Some(Err(io::ErrorKind::NotConnected.into()));
@@ -314,7 +314,7 @@ impl World {
         Ok(self.config.socket_buffer.saturating_sub(peer.inbox.len() + peer.transit_bytes))
     }
 
-    /// Takes a prefix of the parts; `None` to wait.
+    /// Writes a prefix of the parts; `None` if the write would block.
     pub(crate) fn write(
         &mut self,
         id: u64,
@@ -356,7 +356,7 @@ impl World {
         Ok(())
     }
 
-    /// The stream of this end is gone. Unread bytes turn the farewell into a reset, as TCP does.
+    /// Closes one end. As in TCP, unread bytes cause an RST instead of a FIN.
     pub(crate) fn close(&mut self, id: u64, side: usize) {
         let Some(connection) = self.network.connections.get_mut(&id) else { return };
         let end = &mut connection.ends[side];

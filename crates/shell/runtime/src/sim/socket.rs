@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::sync::MutexGuard;
 use std::task::{Context, Poll, Waker};
 
-/// The most that one `send_file` copies.
+/// The maximum number of bytes that one `send_file` copies.
 const COPY_CHUNK: u64 = 64 << 10;
 
 pub(crate) struct SimListener {
@@ -138,7 +138,7 @@ impl SimStream {
         }
     }
 
-    /// Reads and wakes the peer's writers, who have more room now.
+    /// Reads, and wakes the peer's writers because buffer space was freed.
     fn read_now(&self, world: &mut World, buffer: &mut [u8]) -> Option<io::Result<usize>> {
         let result = world.read(self.connection, self.side, buffer)?;
         if let Some(connection) = world.network.connections.get_mut(&self.connection) {

@@ -1,12 +1,12 @@
-//! Jobs in steps: a job of an I/O pool stops at changes and syncs of a disk, and everything else goes on meanwhile.
+//! Stepped I/O jobs: a job pauses at disk changes and syncs while the rest of the simulation continues.
 //!
-//! Such a job runs on a thread of its own, but never beside anything: whoever lets it go on waits until it has stopped
-//! again. So there is one order of everything, and the seed gives it.
+//! A stepped job has its own thread, but never runs concurrently: the thread that resumes it waits until it pauses again. All events
+//! therefore have a total order, which the seed determines.
 //!
-//! A job may hold locks while it stands still. Who finds one taken gives way ([`give_way`]): another job stops until
-//! somebody has made a step; a task cannot stop, so the jobs go on, without time passing, until the lock is free. That
-//! needs locks taken by [`crate::sync::lock`] or [`Disk::give_way`](crate::Disk::give_way): at any other mutex that is
-//! held over a call of the disk the simulation hangs.
+//! A paused job may hold locks. Code that finds a lock held yields ([`give_way`]): a job pauses until another step has run; a task
+//! cannot pause, so it runs jobs, without advancing time, until the lock is free. Locks must therefore be taken with
+//! [`crate::sync::lock`] or [`Disk::give_way`](crate::Disk::give_way): any other mutex that is held across a disk call hangs the
+//! simulation.
 
 use super::trace::Kind;
 use super::world::{Event, Shared, SimNode, World};
@@ -18,26 +18,26 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-/// What jobs in steps ran into, in all lives of all nodes.
+/// Counts of the interleavings of stepped jobs, across all nodes and restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Meetings {
-    /// Jobs that went on while another of their node stood in the middle.
+    /// Steps that ran while another job of the same node was paused.
     pub jobs_met: u64,
     /// Writes to a file while a sync of it was under way.
     pub writes_in_syncs: u64,
-    /// Syncs of a file while another one of it was under way. Of two, the second need not hear of the first one's failure.
+    /// Overlapping syncs of one file. The second may not report the first one's failure.
     pub syncs_in_syncs: u64,
-    /// Jobs in the middle of which their node died.
+    /// Jobs interrupted by a crash of their node.
     pub cut_off: u64,
-    /// Locks that were found taken by a job that stood still.
+    /// Attempts to take a lock that a paused job held.
     pub locks_met: u64,
 }
 
-/// Why a job stands still.
+/// Why a job has stopped running.
 enum Stop {
-    /// At a call of the disk.
+    /// Paused at a disk call.
     AtDisk { sync: bool },
-    /// At a lock that somebody holds; `again` if that was all that the step came to.
+    /// Blocked on a lock; `again` if the step made no other progress.
     AtLock { again: bool },
     /// It has ended, or panicked.
     Over(std::thread::Result<()>),
@@ -60,7 +60,7 @@ pub(crate) struct Running {
     pool: u64,
     worker: Worker,
     job: Option<Job>,
-    /// What is left of the time that it was to take: its first sync takes it.
+    /// The remainder of the job's simulated duration, which is spent in its first sync.
     time_left: u64,
 }
 
@@ -71,19 +71,19 @@ struct Turns {
 }
 
 thread_local! {
-    /// On a thread for jobs.
+    /// Set on job threads.
     static TURNS: OnceCell<Turns> = const { OnceCell::new() };
-    /// On the thread on which a world runs.
+    /// Set on the thread that runs the simulation.
     static WORLD: RefCell<Option<Arc<Shared>>> = const { RefCell::new(None) };
 }
 
-/// Makes a world the one of this thread, or none; gives back the one before.
+/// Sets or clears this thread's simulation, and returns the previous one.
 pub(super) fn enter(world: Option<Arc<Shared>>) -> Option<Arc<Shared>> {
     WORLD.replace(world)
 }
 
-/// Lets those go on who may hold a lock that was found taken; `again` if it was looked at before. False where nobody
-/// stands still, so that waiting helps.
+/// Yields to the possible holders of a contended lock; `again` marks a retry. Returns false if no job is paused, so that the caller can
+/// safely block.
 pub(crate) fn give_way(again: bool) -> bool {
     let stopped = TURNS.with(|turns| turns.get().map(|turns| turns.stop(Stop::AtLock { again })));
     if stopped.is_some() {
@@ -97,7 +97,7 @@ impl Turns {
     fn stop(&self, why: Stop) {
         let goes_on = self.stops.send(why).is_ok() && self.orders.recv().is_ok();
         if !goes_on && !std::thread::panicking() {
-            // The world is gone, and with it everybody who could want this job's work.
+            // The simulation was dropped, so the job's result is no longer needed.
             resume_unwind(Box::new("the world is gone"));
         }
     }
@@ -135,7 +135,7 @@ impl Running {
 }
 
 impl World {
-    /// Whether jobs stop in the middle.
+    /// Whether jobs can be paused midway.
     pub(super) fn has_steps(&self) -> bool {
         self.config.step_one_in > 0
     }
@@ -154,7 +154,7 @@ impl World {
         at_disks.chain(&self.at_locks)
     }
 
-    /// Takes out the jobs of a node that stand still.
+    /// Removes the paused jobs of a node.
     pub(super) fn take_stopped(&mut self, node: u32) -> Vec<Running> {
         let of_node = |event: &Event| matches!(event, Event::Step(running) if running.node == node);
         let keys: Vec<_> =
@@ -170,7 +170,7 @@ impl World {
         stopped
     }
 
-    /// Whoever stands at a lock looks at it again.
+    /// Schedules a retry for each job that is blocked on a lock.
     fn look_at_locks_again(&mut self) {
         for running in std::mem::take(&mut self.at_locks) {
             let delay = self.delay((Duration::ZERO, STEP));
@@ -179,7 +179,7 @@ impl World {
     }
 }
 
-/// The longest that a step takes which is no sync.
+/// The maximum duration of a step other than a sync.
 const STEP: Duration = Duration::from_micros(60);
 
 impl Shared {
@@ -218,7 +218,7 @@ impl Shared {
         }
     }
 
-    /// A task stands before a lock that a job holds: makes the next step of a job now. False if none stands still.
+    /// Runs the next job step now, because a task needs a lock that a job holds. Returns false if no job is paused.
     fn hurry_jobs(&self) -> bool {
         let mut world = self.world();
         let next =
@@ -234,7 +234,7 @@ impl Shared {
         true
     }
 
-    /// A task was polled. What it held while it hurried jobs is free again.
+    /// Called after a task is polled: any locks that it held while running job steps are free again.
     pub(super) fn polled(&self) {
         let mut world = self.world();
         if std::mem::take(&mut world.hurried) {
@@ -242,7 +242,7 @@ impl Shared {
         }
     }
 
-    /// Lets the jobs of a dead node run to their ends: nothing that they still do reaches anybody.
+    /// Runs a crashed node's jobs to completion. Their remaining operations have no effect.
     pub(super) fn run_out(&self, stopped: Vec<Running>) {
         let mut left = VecDeque::from(stopped);
         let mut in_vain = 0;
@@ -264,14 +264,14 @@ impl Shared {
 }
 
 impl SimNode {
-    /// Now and then, a job stands still at a change of the disk.
+    /// Randomly pauses a job at a disk change.
     pub(super) fn pause_at_change(&self) {
         if is_job() && self.chance_of_stop() {
             stop_at_disk(false);
         }
     }
 
-    /// A sync, which takes its time: what is written meanwhile may be part of it or not.
+    /// Pauses a job before or after a sync, so that concurrent writes may or may not be covered by it.
     pub(super) fn pause_at_sync<T>(&self, sync: impl FnOnce() -> T) -> T {
         if !is_job() || !self.has_steps() {
             return sync();
@@ -301,7 +301,7 @@ impl SimNode {
         world.syncing.swap_remove(index);
     }
 
-    /// Takes note of a write, which may meet a sync.
+    /// Counts a write if it overlaps a sync of the same file.
     pub(super) fn write_meets_syncs(&self, file: u64) {
         let mut world = self.shared.world();
         let meets = world.syncing.contains(&file);

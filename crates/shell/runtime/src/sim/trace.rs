@@ -1,6 +1,6 @@
 //! The running hash of everything that happens, and its text form.
 
-/// What kind of event enters the trace. The numbers are part of the hash of a process only, not of any format.
+/// The type of a traced event. The discriminants affect only the in-process hash, not any stored format.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Kind {
     Spawn,

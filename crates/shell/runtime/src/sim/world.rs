@@ -1,4 +1,4 @@
-//! The state of the simulated world behind one lock, and the events that will change it.
+//! The simulation's state, guarded by one lock, and its scheduled events.
 
 use super::executor::ReadyQueue;
 use super::io_pool::Pool;
@@ -24,14 +24,14 @@ const MILLION: u128 = 1_000_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Node(pub(crate) u32);
 
-/// The chances of a simulated world. All ranges are inclusive.
+/// The delays and probabilities of a simulation. All ranges are inclusive.
 #[derive(Clone, Debug)]
 pub struct SimConfig {
     /// One-way delay between two nodes.
     pub network_delay: (Duration, Duration),
     /// One-way delay inside a node.
     pub loopback_delay: (Duration, Duration),
-    /// Bytes that fit between a writer and the reader of the other side.
+    /// The bytes that a connection buffers in each direction.
     pub socket_buffer: usize,
     /// One read or write in this many moves fewer bytes than it could; 0 for never.
     pub short_transfer_one_in: u64,
@@ -41,15 +41,13 @@ pub struct SimConfig {
     pub slow_job_one_in: u64,
     /// The longest that a slow job takes.
     pub slow_job_delay: Duration,
-    /// Jobs of an I/O pool stop at one change of a disk in this many, and at all syncs, so that others come between; 0
-    /// for never: a job is then one moment.
+    /// I/O jobs pause at one in this many disk changes, and at every sync, so that other work interleaves. 0 makes jobs atomic.
     pub step_one_in: u64,
-    /// A bug to be found: what is written to a file while a job syncs it counts as synced from then on, and no later sync
-    /// writes it.
+    /// An injected bug: data written to a file during a sync is marked as synced, and no later sync persists it.
     pub syncs_forget: bool,
-    /// A bug that is planted in the nodes' programs.
+    /// A bug injected into the nodes' code.
     pub planted: PlantedBug,
-    /// One question about the page cache in this many is answered with "cold"; 0 for never.
+    /// One page cache check in this many reports a miss; 0 for never.
     pub cold_read_one_in: u64,
     /// How much a timer may be late.
     pub timer_delay: Duration,
@@ -86,7 +84,7 @@ impl Default for SimConfig {
 pub(crate) struct SimNode {
     pub(crate) shared: Arc<Shared>,
     pub(crate) node: u32,
-    /// Which life of the node this handle belongs to; handles of an ended life do nothing.
+    /// The node incarnation that this handle belongs to. Handles of earlier incarnations do nothing.
     pub(crate) life: u32,
 }
 
@@ -131,9 +129,9 @@ pub(crate) type EventKey = (u64, u64);
 pub(crate) enum Event {
     /// A sleep is over.
     Timer { node: u32, waker: Waker },
-    /// A thread of a pool finishes a job; where jobs have steps, begins one that will take so much time more.
+    /// A pool thread completes a job or, with stepped jobs, starts one that takes another `time_left`.
     Job { pool: u64, job: Job, time_left: u64 },
-    /// A job goes on.
+    /// A paused job resumes.
     Step(Running),
     /// A connection request reaches its target.
     Syn { connection: u64, attempt: u32 },
@@ -141,7 +139,7 @@ pub(crate) enum Event {
     Deliver { connection: u64, end: usize },
 }
 
-/// What is left to do for an event once the world is unlocked.
+/// The work that remains for an event after the simulation's lock is released.
 #[derive(Default)]
 pub(crate) struct Effect {
     pub(crate) wakers: Vec<Waker>,
@@ -153,9 +151,9 @@ pub(crate) struct Effect {
 pub(crate) enum Power {
     /// The process runs.
     Running,
-    /// The process is gone, the machine answers (with refusals and resets).
+    /// The process has exited; the host refuses and resets connections.
     ProcessGone,
-    /// Nothing answers.
+    /// The host does not respond.
     Off,
 }
 
@@ -168,15 +166,15 @@ pub(crate) struct NodeState {
     /// Losses of power so far.
     pub(crate) power_losses: u32,
     pub(crate) power: Power,
-    /// When the present life began: the zero of its monotonic clock.
+    /// The start time of the current incarnation, which is zero on its monotonic clock.
     pub(crate) started_at: u64,
     pub(crate) wall_offset_ms: i64,
-    /// Millionths by which its clocks are faster than the world's.
+    /// The drift of the node's clocks, in parts per million.
     pub(crate) drift_ppm: i32,
-    /// Its I/O jobs take up to so much longer than others.
+    /// The maximum extra delay of the node's I/O jobs.
     pub(crate) job_delay: Duration,
     pub(crate) disks: BTreeMap<PathBuf, MemDisk>,
-    /// Folders locked by the present life.
+    /// Directories locked by the current incarnation.
     pub(crate) locks: Vec<PathBuf>,
     pub(crate) signals: Vec<Signal>,
     pub(crate) signal_wakers: Vec<Waker>,
@@ -184,12 +182,12 @@ pub(crate) struct NodeState {
 }
 
 impl NodeState {
-    /// What its clocks make of a span of the world's time.
+    /// Converts a simulated duration to the node's drifting clock.
     fn own_span(&self, nanos: u64) -> u64 {
         (u128::from(nanos) * self.rate() / MILLION) as u64
     }
 
-    /// The world's time at which its monotonic clock shows `tick`.
+    /// The simulated time at which the node's monotonic clock reads `tick`.
     pub(crate) fn moment_of(&self, tick: Tick) -> u64 {
         let span = (u128::from(tick.0) * MILLION).div_ceil(self.rate());
         u64::try_from(span).unwrap_or(u64::MAX).saturating_add(self.started_at)
@@ -215,9 +213,9 @@ pub(crate) struct World {
     pub(crate) next_pool: u64,
     /// Threads that have no job at present.
     pub(crate) workers: Vec<Worker>,
-    /// Jobs that stand before a lock.
+    /// Jobs that are blocked on a lock.
     pub(crate) at_locks: Vec<Running>,
-    /// The task that is polled has let jobs go on which may want its locks.
+    /// The task being polled has resumed jobs, which may now be blocked on its locks.
     pub(crate) hurried: bool,
     /// Files that are being synced, by their hashes.
     pub(crate) syncing: Vec<u64>,
@@ -225,7 +223,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Plans an event at an absolute time.
+    /// Schedules an event at an absolute time.
     pub(crate) fn schedule(&mut self, time: u64, event: Event) -> EventKey {
         self.sequence += 1;
         let key = (time.max(self.now), self.sequence);
@@ -247,7 +245,7 @@ impl World {
         self.trace.record(self.now, node, kind, subject, size, detail);
     }
 
-    /// Carries out an event that was taken out of the plan.
+    /// Executes an event that was removed from the schedule.
     pub(crate) fn fire(&mut self, event: Event) -> Effect {
         match event {
             Event::Timer { node, waker } => {
@@ -266,7 +264,7 @@ impl World {
 }
 
 impl SimNode {
-    /// The world, if this handle's life still lasts.
+    /// Locks the simulation state, unless this handle's incarnation has ended.
     pub(crate) fn alive(&self) -> Option<MutexGuard<'_, World>> {
         let mut world = self.shared.world();
         (world.node(self.node).life == self.life).then_some(world)

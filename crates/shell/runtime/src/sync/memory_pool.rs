@@ -2,8 +2,8 @@
 
 use super::permits::{Permit, Permits};
 
-/// A budget of bytes. Reservations are granted in FIFO order. One that is larger than the whole pool is granted when
-/// the pool is empty and then holds all of it: the smallest progress is guaranteed, and nothing runs beside it.
+/// A budget of bytes. Reservations are granted in FIFO order. One that exceeds the capacity waits until nothing is reserved and then
+/// holds the whole pool, which guarantees progress.
 #[derive(Clone, Debug)]
 pub struct MemoryPool {
     permits: Permits,
@@ -27,7 +27,7 @@ impl MemoryPool {
         Reservation { permit: self.permits.acquire(bytes).await, bytes }
     }
 
-    /// Takes `bytes` if they are free and nobody waits.
+    /// Reserves `bytes` if they are free and no other reservation is waiting.
     pub fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
         Some(Reservation { permit: self.permits.try_acquire(bytes)?, bytes })
     }
@@ -54,7 +54,7 @@ impl Reservation {
         self.bytes
     }
 
-    /// Gives back everything above `bytes`.
+    /// Shrinks the reservation to `bytes` and releases the rest.
     pub fn shrink(&mut self, bytes: u64) {
         if bytes < self.bytes {
             self.bytes = bytes;

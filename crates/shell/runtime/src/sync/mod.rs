@@ -1,7 +1,7 @@
-//! Channels, gates and waiting, independent of the executor: plain wakers behind short locks.
+//! Executor-independent channels, semaphores and notifications, built from wakers and briefly held locks.
 //!
-//! Everything here is `Send` when its contents are, wakes in FIFO order and never loses a wake-up, and behaves the
-//! same on both grounds. No wake is made while a lock is held, so a waker may call back into the same object.
+//! Every type here is `Send` if its contents are, wakes in FIFO order, never loses a wake-up, and behaves the same on both runtime
+//! backends. No waker is called under a lock, so a waker may call back into the same object.
 
 use crate::sim::steps::give_way;
 use std::sync::TryLockError;
@@ -50,8 +50,8 @@ impl std::error::Error for Closed {}
 
 /// Locks a mutex; a poisoned one means that another thread panicked, which is a bug that ends the process anyway.
 ///
-/// A mutex that a job of an I/O pool holds while it changes or syncs files has to be locked with this, everywhere: on
-/// the simulated ground such a job stands still in the middle, and whoever waits for it lets it go on.
+/// Use this for every access to a mutex that an I/O job holds while it changes or syncs files. In the simulation such a job can be
+/// paused, and this function resumes it.
 pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     let mut again = false;
     loop {

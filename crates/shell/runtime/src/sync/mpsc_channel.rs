@@ -164,7 +164,7 @@ impl<T> Drop for Receiver<T> {
         state.receiver_gone = true;
         let abandoned = std::mem::take(&mut state.queue);
         drop(state);
-        // Returned places let waiting senders run into `receiver_gone`, each returning its place to the next.
+        // Releasing the slots wakes the waiting senders. Each sees `receiver_gone` and passes its slot to the next.
         self.shared.slots.restore(abandoned.len() as u64);
     }
 }

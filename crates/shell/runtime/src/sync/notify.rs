@@ -25,7 +25,7 @@ struct State {
 }
 
 impl Notify {
-    /// A gate without a stored wake-up.
+    /// A `Notify` without a stored wake-up.
     pub fn new() -> Notify {
         Notify::default()
     }
@@ -46,7 +46,7 @@ impl Notify {
         }
     }
 
-    /// Wakes everybody whose wait was begun before this call; stores nothing.
+    /// Wakes all waiters that were created before this call; stores no wake-up.
     pub fn notify_waiters(&self) {
         let mut state = lock(&self.state);
         state.generation += 1;
@@ -63,7 +63,7 @@ impl Notify {
     }
 }
 
-/// The wait of [`Notify::notified`].
+/// The future of [`Notify::notified`].
 pub struct Notified<'a> {
     notify: &'a Notify,
     generation: u64,

@@ -31,7 +31,7 @@ pub fn channel<T>() -> (Sender<T>, Receiver<T>) {
 }
 
 impl<T> Sender<T> {
-    /// Hands the value over; gives it back when nobody waits for it any more.
+    /// Sends the value, or returns it if the receiver was dropped.
     pub fn send(self, value: T) -> Result<(), T> {
         let mut state = lock(&self.shared);
         if state.receiver_gone {

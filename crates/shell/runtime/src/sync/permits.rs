@@ -1,4 +1,4 @@
-//! A counting gate with strict FIFO order, the base of the bounded queues and of the memory pool.
+//! A strictly FIFO semaphore, used by the bounded queues and the memory pool.
 
 use super::{Wakeup, lock, store_waker};
 use std::collections::VecDeque;
@@ -7,7 +7,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
-/// A pool of `capacity` permits. Who comes later never overtakes, however little he asks for.
+/// A pool of `capacity` permits. A later request never overtakes an earlier one, however small it is.
 #[derive(Clone)]
 pub struct Permits {
     shared: Arc<Shared>,
@@ -32,7 +32,7 @@ struct Waiter {
 }
 
 impl State {
-    /// Takes permits for everybody at the head of the queue who can be served; returns whom to wake.
+    /// Grants permits to the waiters at the head of the queue while enough are free; returns their wakers.
     fn grant(&mut self) -> Vec<Wakeup> {
         let mut woken = Vec::new();
         while let Some(front) = self.waiters.front() {
@@ -60,7 +60,7 @@ impl Permits {
         Acquire { pool: self.clone(), need: count.min(self.shared.capacity), id: None, done: false }
     }
 
-    /// Takes `count` permits if they are free and nobody waits.
+    /// Takes `count` permits if they are free and no other request is waiting.
     pub fn try_acquire(&self, count: u64) -> Option<Permit> {
         let need = count.min(self.shared.capacity);
         let mut state = lock(&self.shared.state);
@@ -76,7 +76,7 @@ impl Permits {
         lock(&self.shared.state).available
     }
 
-    /// All permits there are.
+    /// The total number of permits.
     pub fn capacity(&self) -> u64 {
         self.shared.capacity
     }
@@ -117,7 +117,7 @@ impl Permit {
         }
     }
 
-    /// Keeps the permits taken; whoever calls this returns them with [`Permits::restore`].
+    /// Drops the guard without releasing its permits. The caller must release them with [`Permits::restore`].
     pub(crate) fn forget(mut self) {
         self.count = 0;
     }
@@ -138,7 +138,7 @@ impl Drop for Permit {
     }
 }
 
-/// The wait of [`Permits::acquire`]. Dropping it gives up the place in the queue.
+/// The future of [`Permits::acquire`]. Dropping it leaves the queue.
 pub struct Acquire {
     pool: Permits,
     need: u64,

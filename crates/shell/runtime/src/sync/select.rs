@@ -1,4 +1,4 @@
-//! Waiting for the first of several futures, always asked in the order written.
+//! Waits for the first of several futures, always polling them in argument order.
 
 use std::future::{Future, poll_fn};
 use std::pin::pin;

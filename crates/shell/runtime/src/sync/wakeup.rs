@@ -7,12 +7,12 @@ use std::task::Waker;
 /// Wakes a task. Made where the task runs; used anywhere.
 pub(crate) struct Wakeup {
     waker: Waker,
-    /// The real core on which the task waits; `None` on the simulated ground and on foreign threads.
+    /// The core on which the task waits; `None` in the simulation and on threads outside the runtime.
     home: Option<Arc<Mailbox>>,
 }
 
 impl Wakeup {
-    /// Of the task that is polled now.
+    /// A wake-up for the task that is being polled.
     pub(crate) fn new(waker: &Waker) -> Wakeup {
         Wakeup { waker: waker.clone(), home: Mailbox::of_this_thread() }
     }

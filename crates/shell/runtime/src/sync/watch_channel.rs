@@ -25,7 +25,7 @@ pub struct Receiver<T> {
     seen: u64,
 }
 
-/// Makes a place for the latest value. A receiver counts the value it was made with as seen.
+/// Creates a channel that holds the latest value. The receiver treats the initial value as seen.
 pub fn channel<T: Clone>(value: T) -> (Sender<T>, Receiver<T>) {
     let state = State { value, version: 0, senders: 1, next_id: 0, waiters: BTreeMap::new() };
     let shared = Arc::new(Mutex::new(state));
@@ -33,12 +33,12 @@ pub fn channel<T: Clone>(value: T) -> (Sender<T>, Receiver<T>) {
 }
 
 impl<T: Clone> Sender<T> {
-    /// Replaces the value and wakes all who wait.
+    /// Replaces the value and wakes all waiting receivers.
     pub fn send(&self, value: T) {
         self.modify(|old| *old = value);
     }
 
-    /// Changes the value in place under the lock (keep it short) and wakes all who wait.
+    /// Modifies the value under the lock (keep it short) and wakes all waiting receivers.
     pub fn modify(&self, change: impl FnOnce(&mut T)) {
         let mut state = lock(&self.shared);
         change(&mut state.value);
@@ -135,7 +135,7 @@ impl<T: Clone> Receiver<T> {
     }
 }
 
-/// A place among the waiters, given up on drop.
+/// A waiter's registration, removed on drop.
 struct Place<'a, T> {
     shared: &'a Mutex<State<T>>,
     id: Option<u64>,

@@ -1,4 +1,4 @@
-//! Files of both grounds answer alike.
+//! Files behave the same on both runtime backends.
 
 use crate::grounds::{Folder, on_both, on_real, on_sim};
 use crate::played::play;
@@ -49,7 +49,7 @@ fn files_keep_what_is_written_where_it_is_written() {
 }
 
 #[test]
-fn reserved_space_is_no_length() {
+fn reserving_space_does_not_change_the_length() {
     on_both_disks(|disk| {
         let file = disk.open("f", OpenMode::Create).unwrap();
         file.write_at(b"hello", 0).unwrap();
@@ -66,7 +66,7 @@ fn reserved_space_is_no_length() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_cut_gives_back_what_was_reserved() {
+fn truncation_frees_reserved_space() {
     on_real(|runtime: Runtime| async move {
         use std::os::unix::fs::MetadataExt;
         let folder = Folder::new();
@@ -124,7 +124,7 @@ fn names_and_errors() {
 }
 
 #[test]
-fn a_folder_has_one_owner() {
+fn a_directory_lock_is_exclusive() {
     on_both(|runtime| async move {
         let folder = Folder::new();
         let root = folder.path.join("data");
@@ -139,7 +139,7 @@ fn a_folder_has_one_owner() {
 }
 
 #[test]
-fn a_record_lock_as_java_takes_it_finds_the_folder_taken() {
+fn a_directory_lock_excludes_a_java_record_lock() {
     use rustix::fs::{FlockOperation, fcntl_lock};
     let folder = Folder::new();
     let root: PathBuf = folder.path.clone();
@@ -170,7 +170,7 @@ fn the_page_cache_is_asked_before_reading() {
             assert!(runtime.is_cached(&*file, 4095, 2));
             assert!(runtime.is_cached(&*file, 0, 0));
             let mut buffer = vec![0; 10_000];
-            // A file system that cannot tell says `None`.
+            // A file system without non-blocking reads returns `None`.
             if let Some(count) = runtime.read_nowait(&*file, &mut buffer, 295_000).unwrap() {
                 assert_eq!(count, 5_000);
                 assert!(buffer[..count].iter().all(|byte| *byte == 5));
@@ -215,7 +215,7 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             let mut byte = [0; 1];
             let mut look = |position| file.read_at(&mut byte, position).map_err(|error| error.kind());
             let look_at_once = || file.read_cached_at(&mut [0], 4 << 20).map_err(|error| error.kind());
-            // The look starts a read, which may be done before it returns.
+            // The probe starts a read, which may complete before the probe returns.
             let is_cold = |_| real.drop_from_cache() && look_at_once() == Ok(None);
             assert!((0..10).any(is_cold), "and nobody has waited");
             assert_eq!(look(4 << 20), Ok(1), "others wait");
@@ -252,8 +252,8 @@ fn an_uncached_read_leaves_the_page_cache_as_it_is() {
 }
 
 #[test]
-fn what_a_read_at_once_does_not_bring_is_read_with_waiting() {
-    // Linux 5.9 and 5.10 answer 0 where they would have to wait; other systems know no such reads, or stumble over them.
+fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
+    // Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking reads or fail them.
     for errno in [0, libc::EIO, libc::EAGAIN, libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP] {
         play(libc::SYS_preadv2, errno, || {
             let folder = Folder::new();

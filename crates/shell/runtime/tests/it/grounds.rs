@@ -1,4 +1,4 @@
-//! One scenario, two grounds.
+//! Runs one scenario on both runtime backends.
 
 use headwater_runtime::sim::Sim;
 use headwater_runtime::sync::oneshot;
@@ -7,10 +7,10 @@ use std::future::Future;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Seeds that every scenario is run with on the simulated ground.
+/// The number of seeds for each simulated scenario.
 const SEEDS: u64 = 15;
 
-/// Runs a scenario on the real ground with two data cores.
+/// Runs a scenario on the real backend with two data cores.
 pub fn on_real<F: Future>(scenario: impl Fn(Runtime) -> F) -> F::Output {
     RealGround::start(&RealConfig { data_cores: 2 }).unwrap().block_on(scenario)
 }
@@ -32,7 +32,7 @@ where
     (output, sim.trace_hash())
 }
 
-/// Runs a scenario on both grounds, on the simulated one with several seeds.
+/// Runs a scenario on the real backend, and on the simulated one with several seeds.
 pub fn on_both<F>(scenario: impl Fn(Runtime) -> F)
 where
     F: Future<Output = ()> + 'static,
@@ -43,7 +43,7 @@ where
     on_real(scenario);
 }
 
-/// A folder of the real file system that goes away when dropped.
+/// A temporary directory that is removed on drop.
 pub struct Folder {
     pub path: PathBuf,
 }

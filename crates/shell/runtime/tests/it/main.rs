@@ -1,4 +1,4 @@
-//! What every ground must do, asked of both where the question makes sense.
+//! Tests of the runtime's contract, run on both backends where applicable.
 
 #![allow(clippy::unwrap_used)]
 

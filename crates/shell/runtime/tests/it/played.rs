@@ -1,7 +1,7 @@
-//! Answers of systems that are not at hand, played by a seccomp filter.
+//! Emulates other kernels' system call results with a seccomp filter.
 
-/// Runs `scenario` on a thread on which, as on those that it starts, the system answers `call` with the error `errno`
-/// without doing anything; 0 is no error, but the number 0.
+/// Runs `scenario` on a thread where the system call `call` does nothing and fails with `errno`, or returns 0 if `errno` is 0. Child
+/// threads inherit the filter.
 pub fn play(call: libc::c_long, errno: libc::c_int, scenario: impl FnOnce() + Send) {
     std::thread::scope(|scope| {
         let played = scope.spawn(|| {

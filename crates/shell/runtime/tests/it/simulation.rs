@@ -1,4 +1,4 @@
-//! The simulated ground alone: seeds, deaths, cuts.
+//! Tests of the simulated backend: seeds, crashes and network partitions.
 
 use headwater_runtime::sim::{Node, Sim, SimConfig};
 use headwater_runtime::sync::oneshot;
@@ -11,7 +11,7 @@ use std::time::Duration;
 const ROOT: &str = "/data";
 const PORT: u16 = 9092;
 
-/// A server that appends each 8-byte request to a file, syncs it on a pool, and answers with the length.
+/// A server that appends each 8-byte request to a file, syncs it on a pool, and responds with the length.
 async fn serve(runtime: Runtime, address: SocketAddr) {
     let root = Path::new(ROOT);
     runtime.create_root(root).unwrap();
@@ -29,7 +29,7 @@ async fn serve(runtime: Runtime, address: SocketAddr) {
             file.write_at(&request, end).unwrap();
             end += 8;
             let synced = file.clone();
-            // Of a dead node's disk nothing is synced, and nobody is told otherwise.
+            // After a crash, the sync has no effect and no acknowledgement is sent.
             pool.run(move || synced.sync_data()).await.unwrap();
             if stream.write_all(&end.to_le_bytes()).await.is_err() {
                 break;
@@ -50,9 +50,9 @@ fn start_server(sim: &Sim, node: Node) {
     sim.start(node, |runtime| serve(runtime, address));
 }
 
-/// Appends through deaths of the server; every acknowledged value must be found where it was acknowledged.
+/// Appends while the server crashes repeatedly. Every acknowledged value must be at its acknowledged position.
 fn run_deaths(seed: u64, power: bool) -> u64 {
-    // In every second seed the deaths fall into the syncs too.
+    // With every second seed, crashes can also interrupt syncs.
     let step_one_in = seed % 2;
     let sim = Sim::with_config(seed, SimConfig { step_one_in, ..SimConfig::default() });
     let server = sim.add_node("server", 2);
@@ -98,7 +98,7 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
 }
 
 #[test]
-fn what_was_synced_and_acknowledged_survives_deaths() {
+fn synced_and_acknowledged_data_survives_crashes() {
     for seed in 0..60 {
         run_deaths(seed, false);
         run_deaths(seed, true);
@@ -136,7 +136,7 @@ fn what_was_not_synced_is_lost_sometimes() {
 }
 
 #[test]
-fn a_killed_server_resets_and_a_dark_one_is_silent() {
+fn a_kill_resets_connections_and_a_power_loss_does_not() {
     for power in [false, true] {
         let sim = Sim::new(3);
         let server = sim.add_node("server", 1);
@@ -201,7 +201,7 @@ fn a_cut_link_delays_and_a_healed_one_delivers() {
     }
 }
 
-/// What was on the way when a connection broke is gone: a reader never sees bytes behind a hole.
+/// Bytes in transit are lost when a connection breaks, and a reader never sees bytes after a gap.
 #[test]
 fn a_broken_connection_gives_a_prefix_and_then_nothing() {
     for seed in 0..50 {
@@ -241,7 +241,7 @@ fn a_broken_connection_gives_a_prefix_and_then_nothing() {
 }
 
 #[test]
-fn a_new_life_begins_with_new_tasks_clock_and_locks() {
+fn a_restart_resets_tasks_clock_and_locks() {
     let sim = Sim::new(1);
     let node = sim.add_node("node", 1);
     for life in 0..3 {
@@ -266,14 +266,14 @@ fn a_new_life_begins_with_new_tasks_clock_and_locks() {
             sim.power_loss(node)
         }
         assert!(!sim.is_running(node));
-        // The dead write nothing.
+        // A crashed incarnation cannot access its disk.
         assert!(handle.disk(Path::new(ROOT)).is_err());
     }
     assert!(sim.elapsed() >= Duration::from_secs(30));
 }
 
 #[test]
-fn signals_of_one_second_are_one() {
+fn signals_within_one_second_count_as_one() {
     let sim = Sim::new(1);
     let node = sim.add_node("node", 1);
     let (sender, receiver) = oneshot::channel();
@@ -326,7 +326,7 @@ fn endless_waiting_is_named() {
 }
 
 #[test]
-fn a_frozen_process_accepts_and_answers_later_and_a_cut_has_a_direction() {
+fn a_frozen_process_responds_later_and_a_link_can_be_cut_one_way() {
     const SECOND: Duration = Duration::from_secs(1);
     let sim = Sim::new(1);
     let (server, client) = (sim.add_node("server", 1), sim.add_node("client", 1));

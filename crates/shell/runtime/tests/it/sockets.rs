@@ -1,4 +1,4 @@
-//! Sockets of both grounds.
+//! Tests of sockets on both runtime backends.
 
 use crate::grounds::{Folder, on_both, on_real};
 use crate::played::play;
@@ -59,7 +59,7 @@ fn try_operations_never_wait() {
 }
 
 #[test]
-fn a_vector_grows_by_what_is_there_and_not_beyond_the_limit() {
+fn try_read_vec_appends_available_bytes_up_to_the_limit() {
     on_both(|runtime| async move {
         let (client, server) = pair(&runtime).await;
         let message: Vec<u8> = (0..100_000).map(|at| (at / 3) as u8).collect();
@@ -78,7 +78,7 @@ fn a_vector_grows_by_what_is_there_and_not_beyond_the_limit() {
                 Err(error) => {
                     assert_eq!((error.kind(), frame.len()), (io::ErrorKind::WouldBlock, before));
                     waited += 1;
-                    // A reader that has emptied the socket must hear of what comes later.
+                    // A reader that has drained the socket must be woken by later data.
                     runtime.timeout(Duration::from_secs(10), server.readable()).await.unwrap().unwrap();
                 }
             }
@@ -91,7 +91,7 @@ fn a_vector_grows_by_what_is_there_and_not_beyond_the_limit() {
 }
 
 #[test]
-fn a_writer_is_held_back_by_a_reader_who_does_not_read() {
+fn a_stalled_reader_blocks_the_writer() {
     on_both(|runtime| async move {
         let (client, server) = pair(&runtime).await;
         let chunk = vec![7_u8; 64 << 10];
@@ -211,7 +211,7 @@ async fn send_and_check(runtime: Runtime, disk: std::sync::Arc<dyn Disk>, size: 
 #[test]
 fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
     on_both(|runtime| async move {
-        // On the real ground too this is a disk in memory: the copying way.
+        // An in-memory disk exercises the copying path on the real backend too.
         let disk: std::sync::Arc<dyn Disk> = std::sync::Arc::new(headwater_disk::MemDisk::new());
         send_and_check(runtime, disk, 700_000).await;
     });
@@ -224,7 +224,7 @@ fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
 }
 
 #[test]
-fn a_file_that_the_system_does_not_send_is_copied() {
+fn a_file_is_copied_if_sendfile_fails() {
     for errno in [libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP, 0] {
         play(libc::SYS_sendfile, errno, || {
             let folder = Folder::new();

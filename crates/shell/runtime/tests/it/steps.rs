@@ -1,4 +1,4 @@
-//! Jobs that stop in the middle: what comes between, and that the seed alone decides it.
+//! Tests that stepped I/O jobs interleave, in an order that depends only on the seed.
 
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_runtime::sync::lock;
@@ -40,7 +40,7 @@ fn race(seed: u64) -> (Vec<u8>, u64) {
 }
 
 #[test]
-fn jobs_come_between_each_other_as_the_seed_says() {
+fn jobs_interleave_as_determined_by_the_seed() {
     let mixed = |list: &[u8]| list.windows(2).filter(|pair| pair[0] != pair[1]).count() > 1;
     let races: Vec<_> = (0..20).map(race).collect();
     assert!(races.iter().filter(|(list, _)| mixed(list)).count() > 5);
@@ -77,7 +77,7 @@ fn a_kill_may_fall_between_two_changes_of_a_job() {
 
 /// A job holds a lock over its sync; another job and a task want it too.
 #[test]
-fn who_wants_a_lock_of_a_job_that_stands_still_gets_it_when_it_is_free() {
+fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
     let mut met = 0;
     for seed in 0..40 {
         let sim = sim(seed);

@@ -1,4 +1,4 @@
-//! Channels and gates between tasks; the same on both grounds.
+//! Tests of channels, semaphores and notifications on both runtime backends.
 
 use crate::grounds::{on_both, on_real};
 use headwater_runtime::sync::{Closed, MemoryPool, Notify, mpsc, oneshot, watch, yield_now};
@@ -36,7 +36,7 @@ fn an_mpsc_queue_is_bounded_and_fair() {
             runtime.spawn_detached("sender", async move { sender.send(number).await.unwrap() });
             yield_now().await;
         }
-        // Others wait: nobody overtakes, even though a place comes free.
+        // `try_send` does not overtake waiting senders, even when a slot is freed.
         assert_eq!(receiver.recv().await, Some(0));
         assert_eq!(sender.try_send(9), Err(mpsc::TrySendError::Full(9)));
         drop(sender);
@@ -50,7 +50,7 @@ fn an_mpsc_queue_is_bounded_and_fair() {
 }
 
 #[test]
-fn senders_that_wait_hear_of_the_receivers_end() {
+fn dropping_the_receiver_wakes_waiting_senders() {
     on_both(|runtime| async move {
         let (sender, receiver) = mpsc::channel(1);
         sender.send(1).await.unwrap();
@@ -71,7 +71,7 @@ fn senders_that_wait_hear_of_the_receivers_end() {
 }
 
 #[test]
-fn a_receiver_that_waits_hears_of_the_last_senders_end() {
+fn dropping_the_last_sender_wakes_the_receiver() {
     on_both(|runtime| async move {
         let (sender, mut receiver) = mpsc::channel::<u8>(1);
         let second = sender.clone();
@@ -100,7 +100,7 @@ fn a_grant_that_is_not_used_goes_to_the_next() {
         yield_now().await;
         yield_now().await;
         assert_eq!(pool.waiting(), 2);
-        // The first is granted, and dies before it runs again.
+        // The first task gets its reservation, but is aborted before it runs again.
         drop(all);
         tasks[0].abort();
         let [_, second] = <[_; 2]>::try_from(tasks).unwrap();
@@ -131,7 +131,7 @@ fn a_notification_is_kept_for_the_next_and_passed_on_when_unused() {
         }
         yield_now().await;
         yield_now().await;
-        // The first is given the wake-up and dies before it uses it: the second must have it.
+        // The first task is aborted before it uses its wake-up, which must pass to the second.
         notify.notify_one();
         tasks[0].abort();
         runtime.timeout(Duration::from_secs(10), &mut tasks[1]).await.unwrap().unwrap();
@@ -142,7 +142,7 @@ fn a_notification_is_kept_for_the_next_and_passed_on_when_unused() {
 }
 
 #[test]
-fn a_watch_shows_the_latest_value_to_everybody() {
+fn every_watch_receiver_sees_the_latest_value() {
     on_both(|runtime| async move {
         let (sender, receiver) = watch::channel(0);
         let tasks: Vec<_> = (0..3)
@@ -186,7 +186,7 @@ fn e3_an_oversized_reservation_progresses_when_the_pool_is_empty() {
             }));
             yield_now().await;
         }
-        // 40 bytes are free, but whoever came first is huge, and nobody overtakes him.
+        // 40 bytes are free, but the oversized reservation is first in the queue and blocks the others.
         assert!(order.borrow().is_empty());
         assert_eq!(pool.waiting(), 3);
         assert!(pool.try_reserve(1).is_none());
@@ -200,7 +200,7 @@ fn e3_an_oversized_reservation_progresses_when_the_pool_is_empty() {
         let mut reservation = pool.try_reserve(100).unwrap();
         reservation.shrink(30);
         assert_eq!(pool.available(), 70);
-        // A wait that is given up leaves its place to the next.
+        // A cancelled reservation no longer blocks the queue.
         assert!(runtime.timeout(Duration::from_millis(5), pool.reserve(90)).await.is_err());
         assert!(pool.try_reserve(70).is_some());
     });

@@ -32,8 +32,8 @@ fn sleeps_end_in_order_and_not_too_early() {
 }
 
 #[test]
-fn a_sleep_is_over_by_the_clock_that_tells_the_time() {
-    // Two clocks would be apart by how long the thread rested while the ground was made, which is another time for each.
+fn a_sleep_never_ends_before_now_reaches_its_deadline() {
+    // With two clocks, their offset would depend on scheduling during startup, so try many runtimes.
     for _ in 0..100 {
         let ground = RealGround::start(&RealConfig { data_cores: 0 }).unwrap();
         ground.block_on(|runtime| async move {
@@ -45,11 +45,11 @@ fn a_sleep_is_over_by_the_clock_that_tells_the_time() {
 }
 
 #[test]
-fn moments_that_were_given_up_hold_no_other_up() {
+fn cancelled_timers_do_not_delay_others() {
     on_both(|runtime| async move {
         let mut later = Vec::new();
         for wait in (1..500).rev() {
-            // Waited for once, so that it is known, and then given up or not.
+            // Poll each sleep once to register it, then keep or cancel it.
             let mut sleep = Box::pin(runtime.sleep(MS * 5 + Duration::from_micros(100) * wait));
             let waited = runtime.timeout(Duration::ZERO, &mut sleep).await;
             assert!(waited.is_err());
@@ -66,7 +66,7 @@ fn moments_that_were_given_up_hold_no_other_up() {
 }
 
 #[test]
-fn a_thread_that_is_no_core_waits_too() {
+fn sleep_works_on_a_thread_outside_the_runtime() {
     let ground = RealGround::start(&RealConfig { data_cores: 1 }).unwrap();
     let runtime = ground.runtime();
     let begun = runtime.now();
@@ -155,7 +155,7 @@ fn select_prefers_the_earlier() {
 }
 
 #[test]
-fn the_real_ground_drops_all_tasks_of_all_cores_at_its_end() {
+fn the_real_backend_drops_all_tasks_at_shutdown() {
     let flags: Vec<_> = (0..3).map(|_| std::sync::Arc::new(())).collect();
     let held = flags.clone();
     on_real(move |runtime| {
@@ -174,7 +174,7 @@ fn the_real_ground_drops_all_tasks_of_all_cores_at_its_end() {
 }
 
 #[test]
-fn clocks_move_and_chance_differs() {
+fn clocks_advance_and_random_values_differ() {
     on_both(|runtime| async move {
         let (tick, wall) = (runtime.now(), runtime.wall_clock_ms());
         runtime.sleep(MS * 20).await;
@@ -207,7 +207,7 @@ fn a_wake_from_a_foreign_thread_arrives() {
 }
 
 #[test]
-fn a_ground_without_data_cores_works_on_the_control_core() {
+fn a_runtime_without_data_cores_works_on_the_control_core() {
     let ground = RealGround::start(&RealConfig { data_cores: 0 }).unwrap();
     let cores = ground.block_on(|runtime| async move {
         let (sender, receiver) = oneshot::channel();
