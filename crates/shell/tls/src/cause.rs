@@ -1,8 +1,8 @@
-//! Why a handshake has failed: what rustls says, and what can be done about the usual mistakes.
+//! Messages for failed TLS handshakes: the rustls error, with advice for common mistakes.
 
 use rustls::{AlertDescription, CertificateError, Error, InvalidMessage};
 
-/// One sentence for the log of a server.
+/// Describes a handshake failure for the server's log.
 pub(crate) fn told_server(error: &Error) -> String {
     let advice = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
@@ -40,7 +40,7 @@ fn reason(error: &CertificateError) -> String {
     }
 }
 
-/// One sentence for who uses a client.
+/// Describes a handshake failure for the client's user.
 pub(crate) fn told_client(error: &Error) -> String {
     let advice = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
@@ -73,10 +73,10 @@ pub(crate) fn told_client(error: &Error) -> String {
     format!("{advice} ({error})")
 }
 
-/// The same where the client has no certificate, so that none was refused.
+/// Describes a handshake failure of a client that has no certificate.
 pub(crate) fn told_client_without_certificate(error: &Error) -> String {
     match error {
-        // Java calls one that is missing a bad one.
+        // Java sends `bad_certificate` for a missing certificate.
         Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
             format!(
                 "the server asks for a certificate: ssl.keystore.location has to name one, with its key ({error})"

@@ -1,13 +1,13 @@
-//! What a certificate says, also one of X.509 v1, which rustls does not read.
+//! Parses certificates, including X.509 v1, which rustls does not read.
 //!
-//! The name is written as Java does it (`X500Principal.getName`, RFC 2253), since Kafka's principals are made of it. Like Java 17
-//! this takes every kind of text for UTF-8.
+//! Names are formatted as in Java (`X500Principal.getName`, RFC 2253), because Kafka's principals are derived from them. As in Java 17,
+//! every string type is read as UTF-8.
 
 use std::fmt::Write as _;
 
 use crate::der::{BIT_STRING, Element, INTEGER, OBJECT_IDENTIFIER, SEQUENCE, SET};
 
-/// Attributes with a name; the others go by their numbers.
+/// Attribute types that have a keyword; the others are written as OIDs.
 const KEYWORDS: [(&str, &str); 9] = [
     ("2.5.4.3", "CN"),
     ("2.5.4.6", "C"),
@@ -26,27 +26,27 @@ const TEXTS: [u8; 6] = [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e];
 
 /// Parts of a certificate.
 pub(crate) struct Certificate<'a> {
-    /// Whose it is; the content of a `Name`.
+    /// The subject, as the content of a `Name`.
     pub(crate) subject: &'a [u8],
-    /// Who vouches for it; the content of a `Name`.
+    /// The issuer, as the content of a `Name`.
     pub(crate) issuer: &'a [u8],
     /// The public key, as a whole `SubjectPublicKeyInfo`.
     pub(crate) public_key: &'a [u8],
-    /// What the issuer has signed.
+    /// The `TBSCertificate`, which the signature covers.
     pub(crate) signed: &'a [u8],
-    /// By what; the content of an `AlgorithmIdentifier`.
+    /// The signature algorithm, as the content of an `AlgorithmIdentifier`.
     pub(crate) algorithm: &'a [u8],
     /// The issuer's signature.
     pub(crate) signature: &'a [u8],
 }
 
 impl<'a> Certificate<'a> {
-    /// Reads them. `None` when it is no certificate.
+    /// Parses a DER certificate; `None` if it is malformed.
     pub(crate) fn read(mut der: &'a [u8]) -> Option<Self> {
         let mut whole = Element::read(&mut der, SEQUENCE)?.content;
         let signed = Element::read(&mut whole, SEQUENCE)?;
         let algorithm = Element::read(&mut whole, SEQUENCE)?.content;
-        // The first byte says how many bits of the last one do not count: none.
+        // The first byte of the BIT STRING is the number of unused bits, which must be 0.
         let signature = Element::read(&mut whole, BIT_STRING)?.content.strip_prefix(&[0])?;
         let (mut parts, signed) = (signed.content, signed.whole);
         if parts.first() == Some(&VERSION) {
@@ -61,13 +61,13 @@ impl<'a> Certificate<'a> {
         Some(Self { subject, issuer, public_key, signed, algorithm, signature })
     }
 
-    /// Whose it is.
+    /// The subject's distinguished name.
     pub(crate) fn name(&self) -> Option<String> {
         written(self.subject)
     }
 }
 
-/// Writes the content of a `Name` (RFC 5280, 4.1.2.4), the last part first. `None` when it is none.
+/// Formats the content of a `Name` (RFC 5280, 4.1.2.4), last RDN first. `None` if it is malformed.
 fn written(mut name: &[u8]) -> Option<String> {
     let mut parts = Vec::new();
     while !name.is_empty() {
@@ -98,7 +98,7 @@ fn attribute(mut content: &[u8]) -> Option<String> {
     }
 }
 
-/// `AVA.toRFC2253String`: spaces count where the text begins and ends.
+/// Escapes like `AVA.toRFC2253String`: spaces only if they are leading or trailing.
 fn escaped(text: &str) -> String {
     let is_space = |c: char| c == ' ' || c == '\r';
     let begins = text.len() - text.trim_start_matches(is_space).len();
@@ -118,7 +118,7 @@ fn escaped(text: &str) -> String {
     escaped
 }
 
-/// An object identifier with its dots.
+/// Formats an OID in dotted notation.
 pub(crate) fn dotted(bytes: &[u8]) -> Option<String> {
     let (mut text, mut number) = (String::new(), 0_u128);
     for byte in bytes {
@@ -127,7 +127,7 @@ pub(crate) fn dotted(bytes: &[u8]) -> Option<String> {
             continue;
         }
         if text.is_empty() {
-            // The first two numbers share one.
+            // The first two arcs are encoded as one number.
             let first = (number / 40).min(2);
             write!(text, "{first}.{}", number - first * 40).ok()?;
         } else {
@@ -142,7 +142,7 @@ pub(crate) fn dotted(bytes: &[u8]) -> Option<String> {
 mod tests {
     use super::*;
 
-    /// Names, and what Java 17 says: `new X500Principal(bytes).getName()`.
+    /// Encoded names, and the result of Java 17's `new X500Principal(bytes).getName()`.
     const SAID: [(&str, &str); 11] = [
         (
             "310b3009060355040613024445310f300d06035504080c0642617965726e3111300f06035504070c084dc3bc6e6368656e31163014060355040a0c0d4578616d706c652c20496e632e310e300c060355040b0c05612b623d63310e300c06035504030c05616c696365",
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_cut_off_is_no_name() {
+    fn truncated_names_are_rejected() {
         for (hex, _) in SAID {
             let whole = bytes(hex);
             let part = whole.get(1).map_or(0, |length| usize::from(*length) + 2);

@@ -1,4 +1,4 @@
-//! The client's side: which servers are trusted, and what is shown of the client.
+//! The TLS client: server verification and the client certificate.
 
 use std::fmt;
 use std::io::{self, Read, Write};
@@ -17,16 +17,16 @@ use crate::stream::TlsStream;
 use crate::trust::{Role, check_name, tls13_signature, verify_signature};
 use crate::{Authorities, Clock, Identity, Protocols, Validity, cause};
 
-/// What a client asks of servers and shows of itself. All of it is known to be usable.
+/// A client's validated TLS configuration.
 #[derive(Clone, Debug)]
 pub struct ClientTerms {
-    /// Who vouches for servers.
+    /// The trust store for server certificates.
     pub authorities: Authorities,
     /// The client's certificate, if it has one.
     pub identity: Option<Identity>,
-    /// What is spoken.
+    /// The enabled TLS versions and cipher suites.
     pub protocols: Protocols,
-    /// Whether a server's certificate must have the name by which it was asked for.
+    /// Whether to verify the server's host name.
     pub checks_names: bool,
 }
 
@@ -44,7 +44,7 @@ impl fmt::Debug for Connector {
 }
 
 impl Connector {
-    /// A connector on these terms.
+    /// Creates a connector from a configuration.
     #[must_use]
     pub fn new(runtime: &Runtime, terms: &ClientTerms) -> Self {
         Self::with_clock(Arc::new(Clock(runtime.clone())), terms)
@@ -59,7 +59,7 @@ impl Connector {
     /// Encrypts a socket that blocks, for a command without a runtime. Returns when the handshake is done.
     ///
     /// # Errors
-    /// The socket's, and `InvalidData` with the cause where the handshake fails.
+    /// Socket errors, and `InvalidData` with the cause if the handshake fails.
     pub fn connect_blocking<S: Read + Write>(
         terms: &ClientTerms,
         host: &str,
@@ -132,7 +132,7 @@ impl Encryption for Connector {
     }
 }
 
-/// Looks at the certificates of servers.
+/// Verifies server certificates.
 #[derive(Debug)]
 pub(crate) struct Servers {
     pub(crate) authorities: Authorities,

@@ -11,7 +11,7 @@ pub(crate) const SET: u8 = 0x31;
 pub(crate) struct Element<'a> {
     pub(crate) tag: u8,
     pub(crate) content: &'a [u8],
-    /// With its tag and length.
+    /// The whole encoding, including tag and length.
     pub(crate) whole: &'a [u8],
 }
 
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read() {
+    fn elements_round_trip() {
         for len in [0, 1, 127, 128, 255, 256, 70_000] {
             let (first, second) = (vec![7; len / 2], vec![8; len - len / 2]);
             let bytes = element(SEQUENCE, &[&first, &second]);

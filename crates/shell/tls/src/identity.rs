@@ -1,4 +1,4 @@
-//! What a listener or a client shows of itself: its certificates, and the keys that prove that they are its own.
+//! The certificates and private keys of a listener or a client.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::der::{BIT_STRING, Element, INTEGER, OCTET_STRING, SEQUENCE, element};
 use crate::trust::alternative_names;
 use crate::{ReadFile, Unusable, certificates, contents, in_lines, provider, store, unusable};
 
-/// Of several certificates the peer gets the first one whose signatures it understands, as in Java.
+/// Certificates with their keys. As in Java, the peer gets the first one whose signature scheme it supports.
 #[derive(Clone, Debug)]
 pub struct Identity(Arc<Shown>);
 
@@ -27,10 +27,10 @@ pub struct Identity(Arc<Shown>);
 struct Shown(Vec<Arc<CertifiedKey>>);
 
 impl Identity {
-    /// What a configuration names. `read` reads a file.
+    /// Loads the configured key store. `read` reads a file.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If the store cannot be read or has no usable key.
     pub fn load(store: &Store, read: ReadFile<'_>) -> Result<Self, Unusable> {
         let identity = match store {
             Store::PemFile { path, key_password } => {
@@ -48,22 +48,22 @@ impl Identity {
         identity.map_err(|why| unusable(&store.to_string(), &why))
     }
 
-    /// Certificates in PEM, the own one first, and the private key, which may have a password.
+    /// Reads a PEM certificate chain, leaf first, and its private key, which may be encrypted.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If the chain or the key is unusable, or they do not match.
     pub fn pem(chain: &[u8], key: &[u8], key_password: Option<&str>) -> Result<Self, Unusable> {
         let pair = pair(certificates(chain)?, private_key(key, key_password)?)?;
         Ok(Self(Arc::new(Shown(vec![Arc::new(pair)]))))
     }
 
-    /// The private keys of a JKS or PKCS12, with their certificates. They have the password of the store, unless they have their own.
+    /// Reads the private keys and certificate chains of a JKS or PKCS12 store. The key password defaults to the store password.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If the store is corrupt, a password is wrong, or a key is missing or unusable.
     pub fn java(store: &[u8], password: &str, key_password: Option<&str>) -> Result<Self, Unusable> {
         let mut entries = store::read(store, Some(password), Some(key_password.unwrap_or(password)))?.keys;
-        // Java keeps them in a map, which tells their order.
+        // Use the iteration order of Java's hash map of aliases.
         let names: Vec<String> = entries.iter().map(|entry| entry.alias.clone()).collect();
         let mut order: Vec<&str> = names.iter().map(String::as_str).collect();
         hash_set_order(&mut order);
@@ -87,9 +87,9 @@ impl Identity {
 /// The names in a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
-    /// Whose it is.
+    /// The subject's distinguished name.
     pub subject: String,
-    /// Its alternative names.
+    /// The subject alternative names.
     pub alternative: BTreeSet<String>,
 }
 
@@ -121,13 +121,13 @@ impl Validity {
 }
 
 impl Identity {
-    /// The validity of the certificate that expires first, among the own ones and those of their CAs that are sent along.
+    /// The validity of the first certificate to expire, among the leaf and CA certificates that are sent to peers.
     #[must_use]
     pub fn first_to_expire(&self) -> Option<Validity> {
         Validity::first_to_expire(self.0.0.iter().flat_map(|pair| &pair.cert))
     }
 
-    /// The names in each of the own certificates.    /// The names in each of the own certificates.
+    /// The names in each leaf certificate.
     #[must_use]
     pub fn names(&self) -> Vec<Names> {
         let of = |pair: &Arc<CertifiedKey>| Names {
@@ -139,7 +139,7 @@ impl Identity {
 }
 
 impl Shown {
-    /// The first one whose signatures a peer understands that names `schemes`, the one that it likes best first.
+    /// The first key that supports one of the peer's `schemes`, which are in order of preference.
     fn for_schemes(&self, schemes: &[SignatureScheme]) -> Option<&Arc<CertifiedKey>> {
         let signs =
             |scheme: &SignatureScheme| self.0.iter().find(|it| it.key.choose_scheme(&[*scheme]).is_some());
@@ -155,7 +155,7 @@ impl ResolvesServerCert for Identity {
 
 impl ResolvesClientCert for Identity {
     fn resolve(&self, authorities: &[&[u8]], schemes: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
-        // Where there are several, the server's authorities say which one is meant.
+        // Prefer a certificate issued by one of the CAs that the server lists.
         let is_known = |it: &&Arc<CertifiedKey>| {
             let issuer = |certificate: &CertificateDer<'_>| {
                 Certificate::read(certificate).map(|it| element(SEQUENCE, &[it.issuer]))
@@ -187,13 +187,13 @@ fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateKeyDer<'stat
                 .to_owned(),
         ));
     };
-    // The marks do not matter to who reads what is between them.
+    // Relabel the block so that the PEM parser decodes it; the parser does not inspect the content.
     let plain = pem.replace("ENCRYPTED PRIVATE KEY", "PRIVATE KEY");
     let encrypted = PrivateKeyDer::from_pem_slice(plain.as_bytes()).map_err(|_| unreadable())?;
     store::decrypted_key(encrypted.secret_der(), password).map(|key| PrivateKeyDer::Pkcs8(key.into()))
 }
 
-/// A certificate with its key. rustls would refuse one of X.509 v1, which clients on Java take.
+/// Pairs a certificate chain with its key. rustls would reject X.509 v1, which Java clients accept.
 fn pair(
     certificates: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
@@ -218,7 +218,7 @@ fn pair(
     Ok(CertifiedKey::new(certificates, key))
 }
 
-/// Java leaves the public key out of a private key of ECDSA, and ring wants it there. The certificate has it.
+/// Adds the certificate's public key to an ECDSA private key: Java omits it, but `ring` requires it.
 fn with_public_key(key: &PrivateKeyDer<'_>, public: &[u8]) -> Option<Vec<u8>> {
     const PUBLIC_KEY: u8 = 0xa1;
     let PrivateKeyDer::Pkcs8(pkcs8) = key else { return None };

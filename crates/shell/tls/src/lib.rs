@@ -4,10 +4,10 @@
 //! [`Connector`] does so for connections to servers that it trusts. The handshake happens as the connection reads and writes.
 //!
 //! Invariants
-//! - What is taken to be written is either on the socket or accounted for: see [`Encrypted::try_write`].
-//! - Before the handshake is done a peer has sent nothing that anybody sees, and rustls keeps at most 64 KiB of it.
-//! - A peer with a name has proved that it has the key of the certificate with that name, for which an authority vouches.
-//! - So has a server, and the name is the one by which it was asked for, unless the client does not want that checked.
+//! - Bytes accepted for writing are either on the socket or tracked as pending: see [`Encrypted::try_write`].
+//! - No peer data reaches the caller before the handshake completes, and rustls buffers at most 64 KiB of it.
+//! - A peer that has a name has proved possession of the key of a trusted certificate with that name.
+//! - So has every server, and its certificate matches the requested host name unless the client disables that check.
 //! - No error has a part of a key in it.
 //!
 //! What it does not know: listeners, requests, and how files are read.
@@ -60,21 +60,21 @@ impl fmt::Display for Unusable {
 
 impl std::error::Error for Unusable {}
 
-/// Reads a file, of which [`MAX_STORE_BYTES`] are enough.
+/// Reads a file; it need not read more than [`MAX_STORE_BYTES`].
 pub type ReadFile<'a> = &'a dyn Fn(&Path) -> io::Result<Vec<u8>>;
 
-/// The longest store of certificates and keys.
+/// The maximum size of a key store or trust store.
 pub const MAX_STORE_BYTES: u64 = 4 << 20;
 
 fn contents(path: &str, read: ReadFile<'_>) -> Result<Vec<u8>, Unusable> {
     read(Path::new(path)).map_err(|error| unusable(path, &error))
 }
 
-/// What looks at the certificates of clients.
+/// The verifier of client certificates.
 pub struct Clients(Arc<ClientVerifier>);
 
 impl Clients {
-    /// Those for whom these authorities vouch. With `are_required` one without a certificate is sent away.
+    /// Accepts clients that this trust store verifies. With `are_required`, a client without a certificate is rejected.
     #[must_use]
     pub fn new(authorities: &Authorities, are_required: bool) -> Self {
         Self(Arc::new(ClientVerifier::new(authorities, are_required)))
@@ -91,7 +91,7 @@ impl fmt::Debug for Acceptor {
 }
 
 impl Acceptor {
-    /// An acceptor with this identity. Without `clients` nobody is asked for a certificate.
+    /// An acceptor with this identity. Without `clients`, no client certificate is requested.
     #[must_use]
     pub fn new(
         runtime: &Runtime,
@@ -141,7 +141,7 @@ impl Acceptor {
     }
 }
 
-/// Tells rustls the time, by which certificates expire.
+/// Provides rustls with the runtime's wall clock, for certificate expiry.
 struct Clock(Runtime);
 
 impl fmt::Debug for Clock {
@@ -178,12 +178,12 @@ fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// PEM with its marks on lines of their own: in a `.properties` file all of it may stand on one.
+/// Puts PEM boundaries on their own lines, because a `.properties` file may have the whole text on one line.
 fn in_lines(pem: &[u8]) -> Vec<u8> {
     let text = String::from_utf8_lossy(pem);
     let mut lines = String::with_capacity(text.len() + 64);
     for (index, part) in text.split("-----").enumerate() {
-        // Every second part is what a mark says.
+        // Every second part is a BEGIN or END label.
         if index % 2 == 1 {
             lines.extend(["\n-----", part, "-----\n"]);
         } else {

@@ -7,21 +7,21 @@ use rustls::{SupportedCipherSuite, SupportedProtocolVersion};
 
 use crate::{Unusable, provider};
 
-/// What is spoken: at least one version, each with a cipher suite.
+/// The enabled TLS versions and cipher suites: at least one version, each with a suite.
 #[derive(Clone, Debug)]
 pub struct Protocols {
     pub(crate) versions: Vec<&'static SupportedProtocolVersion>,
     pub(crate) provider: Arc<CryptoProvider>,
 }
 
-/// Versions that Java knows and does not speak any more. They may be named beside one that is spoken.
+/// Obsolete versions that Java recognizes but disables. They may be listed together with a supported one.
 const SILENT: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
 
 impl Protocols {
     /// The versions and the cipher suites of these names; all where a list is empty.
     ///
     /// # Errors
-    /// The name of what is not there, or that nothing is left.
+    /// If a name is unknown, or no usable version remains.
     pub fn new(versions: &[String], suites: &[String]) -> Result<Self, Unusable> {
         let mut provider = CryptoProvider::clone(&provider());
         if !suites.is_empty() {
@@ -54,7 +54,7 @@ impl Protocols {
     }
 }
 
-/// Java's name of a cipher suite, that of the registry.
+/// A cipher suite's IANA name, which Java uses.
 fn name(suite: &SupportedCipherSuite) -> String {
     format!("{:?}", suite.suite()).replace("TLS13_", "TLS_")
 }
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_named_is_spoken() {
+    fn configured_versions_and_suites_are_enabled() {
         assert_eq!(of("", ""), Ok((2, 9)));
         assert_eq!(of("TLSv1.2", ""), Ok((1, 9)));
         assert_eq!(of("TLSv1.2,TLSv1.1,TLSv1", ""), Ok((1, 9)), "as old files have it");
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_is_named() {
+    fn unsupported_versions_and_suites_are_named_in_the_error() {
         for (versions, suites, why) in [
             ("TLSv1.1", "", "ssl.enabled.protocols is TLSv1.1, of which nothing"),
             ("TLSv1.2,TLSv9", "", "names TLSv9"),

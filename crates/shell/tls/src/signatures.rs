@@ -86,7 +86,7 @@ const REFUSED: [(&str, &str); 9] = [
 pub(crate) enum SignatureError {
     /// With the algorithm's name.
     UnsupportedAlgorithm(String),
-    /// The key did not make it, or is of a type or size that is not supported.
+    /// The signature does not match the key, or the key's type or size is not supported.
     Invalid,
 }
 

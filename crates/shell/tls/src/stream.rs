@@ -9,19 +9,19 @@ use rustls::{Connection, Error};
 
 use crate::certificate::Certificate;
 
-/// The most that is encrypted at a time.
+/// The maximum number of bytes encrypted at once.
 const CHUNK_BYTES: usize = 48 * 1024;
 
 pub(crate) struct TlsStream {
     stream: Stream,
     connection: Connection,
-    /// Says why a handshake has failed.
+    /// Formats the message for a handshake failure.
     told: fn(&Error) -> String,
-    /// Bytes that were encrypted, and whose caller does not know it yet.
+    /// The number of bytes that are encrypted, but not yet reported to the caller as written.
     owed: usize,
 }
 
-/// The socket as rustls wants it.
+/// Adapts the socket to `Read` and `Write` for rustls.
 struct Socket<'a>(&'a Stream);
 
 impl Read for Socket<'_> {
@@ -49,7 +49,7 @@ impl TlsStream {
         Self { stream, connection, told, owed: 0 }
     }
 
-    /// Puts on the socket what is encrypted.
+    /// Writes the pending TLS records to the socket.
     fn flush(&mut self) -> io::Result<()> {
         while self.connection.wants_write() {
             if self.connection.write_tls(&mut Socket(&self.stream))? == 0 {
@@ -59,7 +59,7 @@ impl TlsStream {
         Ok(())
     }
 
-    /// The same where it can wait: `poll_readable` then waits for the socket.
+    /// Flushes as much as fits. `poll_readable` then waits for the socket to accept the rest.
     fn flush_some(&mut self) -> io::Result<()> {
         match self.flush() {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => Ok(()),
@@ -73,14 +73,14 @@ impl Encrypted for TlsStream {
         loop {
             match self.connection.reader().read(buffer) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
-                // Many clients close the socket without saying so before. What was sent is whole or it is no frame.
+                // Many clients close the socket without `close_notify`. The framing detects any truncation.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(0),
                 read => return read,
             }
             self.flush_some()?;
             self.connection.read_tls(&mut Socket(&self.stream))?;
             if let Err(error) = self.connection.process_new_packets() {
-                // The peer is told why, if the socket takes it.
+                // Try to send the alert to the peer.
                 let _ = self.flush();
                 return Err(io::Error::new(io::ErrorKind::InvalidData, (self.told)(&error)));
             }
@@ -102,7 +102,7 @@ impl Encrypted for TlsStream {
 
     fn poll_readable(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.connection.wants_write() && self.owed == 0 {
-            // An answer of the handshake is stuck: nothing comes before it has left.
+            // A handshake message is still unsent, and the peer sends nothing until it has received it.
             if let Poll::Ready(ready) = self.stream.poll_writable(context) {
                 return Poll::Ready(ready);
             }
@@ -129,7 +129,7 @@ impl Encrypted for TlsStream {
 }
 
 impl Drop for TlsStream {
-    /// Tells the peer that this is the end, if the socket takes it: otherwise it might be somebody's who cut the line.
+    /// Tries to send `close_notify`, so that the peer can distinguish a clean close from a truncation.
     fn drop(&mut self) {
         self.connection.send_close_notify();
         let _ = self.flush();

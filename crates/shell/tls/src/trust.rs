@@ -39,7 +39,7 @@ const OF_SYSTEM: [&str; 4] = [
     "/etc/ssl/cert.pem",
 ];
 
-/// Who vouches for peers.
+/// A trust store.
 #[derive(Clone, Debug)]
 pub struct Authorities {
     /// The trusted CAs.
@@ -55,7 +55,7 @@ struct Anchor {
     certificate: CertificateDer<'static>,
 }
 
-/// What a certificate is used for.
+/// The role that a certificate is verified for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
     Server,
@@ -63,13 +63,13 @@ pub(crate) enum Role {
 }
 
 impl Authorities {
-    /// Those that a configuration names, or that the system trusts. `read` reads a file.
+    /// Loads the configured trust store, or else the system's CA bundle. `read` reads a file.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If the configured store is unreadable or invalid.
     pub fn load(store: Option<&Store>, read: ReadFile<'_>) -> Result<Self, Unusable> {
         let Some(store) = store else {
-            // What can be read of the certificates in the system's file.
+            // Use the first readable system CA bundle.
             let of_system = OF_SYSTEM.iter().find_map(|path| read(Path::new(path)).ok()).unwrap_or_default();
             return Ok(Self::of(certificates(&of_system).unwrap_or_default()));
         };
@@ -81,10 +81,10 @@ impl Authorities {
         authorities.map_err(|why| unusable(&store.to_string(), &why))
     }
 
-    /// Those whose certificates these are, in PEM.
+    /// A trust store of PEM certificates.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If there is no certificate, or one is malformed.
     pub fn pem(pem: &[u8]) -> Result<Self, Unusable> {
         let known = certificates(pem)?;
         if known.iter().any(|it| Parsed::read(it).is_err()) {
@@ -93,10 +93,10 @@ impl Authorities {
         Ok(Self::of(known))
     }
 
-    /// The certificates that a JKS or PKCS12 trusts: those that stand alone, and the own ones of its private keys.
+    /// A trust store from JKS or PKCS12: its trusted certificate entries, and the leaf certificate of each key entry.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// If the store is corrupt, the password is wrong, or no certificate is trusted.
     pub fn java(store: &[u8], password: Option<&str>) -> Result<Self, Unusable> {
         let contents = store::read(store, password, None)?;
         let own = contents.keys.into_iter().filter_map(|entry| entry.certificates.into_iter().next());
@@ -111,7 +111,7 @@ impl Authorities {
         Ok(authorities)
     }
 
-    /// What can be read of some certificates.
+    /// Builds a trust store, skipping certificates that cannot be parsed.
     fn of(certificates: Vec<CertificateDer<'static>>) -> Self {
         let (mut anchors, mut known) = (Vec::new(), Vec::new());
         for certificate in certificates {
@@ -164,7 +164,7 @@ pub(crate) fn alternative_names(certificate: &CertificateDer<'_>) -> BTreeSet<St
     parsed.iter().flat_map(Parsed::alternative_names).map(ToString::to_string).collect()
 }
 
-/// Whether a peer has the key of its certificate, of which `webpki` may not read the rest.
+/// Verifies a handshake signature with the certificate's raw public key, because `webpki` may reject the whole certificate.
 pub(crate) fn verify_signature(
     message: &[u8],
     shown: &CertificateDer<'_>,
@@ -181,12 +181,12 @@ pub(crate) fn verify_signature(
     Err(CertificateError::BadSignature.into())
 }
 
-/// What looks at the certificates of clients.
+/// Verifies client certificates.
 #[derive(Debug)]
 pub(crate) struct ClientVerifier {
     authorities: Authorities,
     are_required: bool,
-    /// The names of all that is trusted: by them clients choose what they show.
+    /// The subjects of all trusted certificates, which clients use to select their certificate.
     hints: Vec<DistinguishedName>,
 }
 
@@ -245,7 +245,7 @@ impl ClientCertVerifier for ClientVerifier {
     }
 }
 
-/// The same in TLS 1.3, where a scheme has one curve.
+/// Verifies a handshake signature in TLS 1.3, where each scheme fixes the curve.
 pub(crate) fn tls13_signature(
     message: &[u8],
     shown: &CertificateDer<'_>,

@@ -14,7 +14,7 @@ const MALLORY: &str = include_str!("../../../broker/testdata/tls/mallory.pem");
 /// A certificate of X.509 v1, as `openssl x509 -req` makes it without extensions.
 const V1: &str = include_str!("../../testdata/v1.pem");
 
-/// What is said of a server that shows `shown` to a client that trusts `trusted`.
+/// The result of verifying the server certificate `shown` against the trust store `trusted`.
 fn told(trusted: &str, shown: &str, host: &str, checks_names: bool) -> Result<(), String> {
     let servers =
         Servers { authorities: Authorities::pem(trusted.as_bytes()).expect("usable"), checks_names };
@@ -25,7 +25,7 @@ fn told(trusted: &str, shown: &str, host: &str, checks_names: bool) -> Result<()
 }
 
 #[test]
-fn a_server_is_trusted_by_its_authority_and_its_name() {
+fn a_server_is_verified_by_its_ca_and_host_name() {
     assert_eq!(told(AUTHORITY, NODE, "localhost", true), Ok(()));
     assert_eq!(told(AUTHORITY, NODE, "example.com", false), Ok(()));
     assert_eq!(told(AUTHORITY, V1, "localhost", true), Ok(()), "by the name in its CN");
@@ -43,10 +43,10 @@ fn a_server_is_trusted_by_its_authority_and_its_name() {
 }
 
 #[test]
-fn a_certificate_that_is_trusted_itself_needs_no_authority() {
+fn a_directly_trusted_certificate_needs_no_ca() {
     assert_eq!(told(AUTHORITY, AUTHORITY, "localhost", false), Ok(()));
     assert_eq!(told(V1, V1, "LOCALHOST", true), Ok(()));
-    // Its name counts all the same.
+    // The host name is still verified.
     assert!(
         told(AUTHORITY, AUTHORITY, "localhost", true)
             .is_err_and(|said| said.contains("does not match the host name"))

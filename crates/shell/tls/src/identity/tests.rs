@@ -1,4 +1,4 @@
-//! Keys and certificates as people have them. `testdata/stores/make` has the commands that made the stores.
+//! Tests of common key and certificate formats. `testdata/stores/make` has the commands that made the stores.
 
 use super::*;
 
@@ -15,7 +15,7 @@ fn of(chain: &str, key: &str, password: Option<&str>) -> Result<Vec<String>, Str
 }
 
 #[test]
-fn a_key_goes_with_its_certificate_in_whatever_lines() {
+fn pem_is_read_regardless_of_line_breaks() {
     let localhost = Ok(vec!["CN=localhost".to_owned()]);
     assert_eq!(of(V1, V1, None), localhost);
     let in_one_line = V1.replace('\n', " ");
@@ -35,7 +35,7 @@ fn a_key_with_a_password_is_opened_by_it() {
 }
 
 #[test]
-fn what_cannot_be_used_says_why() {
+fn unusable_keys_and_certificates_report_the_reason() {
     let why = |chain: &str, key: &str| of(chain, key, None).expect_err("unusable");
     assert_eq!(why(V1, OTHER_KEY), "the first certificate is not that of the private key");
     assert_eq!(why(OTHER_KEY, V1), "there is no certificate in it (BEGIN CERTIFICATE)");
@@ -45,7 +45,7 @@ fn what_cannot_be_used_says_why() {
 }
 
 #[test]
-fn a_key_of_a_kind_that_is_not_there_comes_with_the_command_for_another() {
+fn an_unsupported_key_type_suggests_a_keytool_command() {
     let unknown = "-----BEGIN PRIVATE KEY-----\nMAMCAQA=\n-----END PRIVATE KEY-----\n";
     let said = of(V1, unknown, None).expect_err("no key that can be used");
     assert!(said.contains("keytool -genkeypair -keyalg RSA -keysize 3072"), "{said}");

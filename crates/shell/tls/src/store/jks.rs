@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! magic, version, number of entries: u32 each
-//! entry   tag u32, alias, time i64, then of a key (tag 1) the protected key, the number of certificates and they,
-//!         of a trusted certificate (tag 2) that
-//! digest  of the password, some words, and all before it
+//! entry   tag u32, alias, time i64, then for a key (tag 1) the encrypted key, the chain length and the chain,
+//!         or for a trusted certificate (tag 2) the certificate
+//! digest  of the password, a fixed phrase, and all preceding bytes
 //! ```
 
 use rustls::pki_types::CertificateDer;
@@ -67,7 +67,7 @@ fn entries(reader: &mut Reader<'_>) -> Option<Contents> {
     Some(contents)
 }
 
-/// Takes a private key out of its protection: bytes that follow from the password and a salt lie over it.
+/// Decrypts a private key, which is XORed with a keystream derived from the password and a salt.
 fn unprotected(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
     let mut info = Element::read(&mut protected, SEQUENCE)?.content;
     let _algorithm = Element::read(&mut info, SEQUENCE)?;
@@ -100,7 +100,7 @@ impl<'a> Reader<'a> {
         self.take(4)?.try_into().ok().map(u32::from_be_bytes)
     }
 
-    /// Bytes behind their length.
+    /// Reads length-prefixed bytes.
     fn long(&mut self) -> Option<&'a [u8]> {
         let len = self.number()?;
         self.take(usize::try_from(len).ok()?)

@@ -10,7 +10,7 @@ use crate::{Unusable, unusable};
 
 pub(crate) use pkcs12::decrypted_key;
 
-/// What a store has.
+/// The entries of a store.
 #[derive(Debug, Default)]
 pub(crate) struct Contents {
     /// Private keys with their certificates.
@@ -21,11 +21,11 @@ pub(crate) struct Contents {
 
 /// A private key with its certificates.
 pub(crate) struct KeyEntry {
-    /// Its name in the store.
+    /// The entry's alias.
     pub(crate) alias: String,
-    /// In PKCS#8. Empty where keys were not asked for.
+    /// The private key in PKCS#8; empty if keys were not requested.
     pub(crate) key: Vec<u8>,
-    /// Its own certificate, and those that lead from it to an authority.
+    /// The certificate chain, leaf first.
     pub(crate) certificates: Vec<CertificateDer<'static>>,
 }
 
@@ -38,7 +38,7 @@ impl std::fmt::Debug for KeyEntry {
 const JKS: [u8; 4] = [0xfe, 0xed, 0xfe, 0xed];
 const JCEKS: [u8; 4] = [0xce, 0xce, 0xce, 0xce];
 
-/// Reads a store. Without `key_password` private keys are not looked at; without `password` nothing checks that the store is whole.
+/// Reads a store. Without `key_password`, private keys are skipped; without `password`, the store's integrity is not checked.
 pub(crate) fn read(
     bytes: &[u8],
     password: Option<&str>,
@@ -63,11 +63,11 @@ pub(crate) fn read(
 /// Why something cannot be decrypted.
 #[derive(Debug)]
 enum Failed {
-    /// The password is another one.
+    /// The password is wrong.
     Password,
-    /// It is not what it should be.
+    /// The data is malformed.
     Damaged,
-    /// It was encrypted in a way that is not there, by this object identifier.
+    /// The algorithm with this OID is not supported.
     Cipher(String),
 }
 

@@ -1,4 +1,4 @@
-//! What a password encrypts: in a PKCS12 (RFC 7292, appendices B and C), and by PKCS#5 (RFC 8018).
+//! Password-based encryption of PKCS12 (RFC 7292, appendices B and C) and PKCS#5 (RFC 8018).
 
 use aes::{Aes128, Aes192, Aes256};
 use cbc::Decryptor;
@@ -17,25 +17,25 @@ use super::Failed;
 use crate::certificate::dotted;
 use crate::der::{Element, INTEGER, OBJECT_IDENTIFIER, OCTET_STRING, SEQUENCE};
 
-/// The most rounds by which a password becomes a key. Java takes no more either.
+/// The maximum iteration count for key derivation, as in Java.
 const MAX_ROUNDS: u32 = 5_000_000;
 
 /// A password as it is used in a PKCS12.
 pub(super) struct Password<'a> {
     text: &'a str,
-    /// In two bytes for each character, with two zeros behind them.
+    /// The password in null-terminated UTF-16BE.
     wide: Vec<u8>,
 }
 
 impl<'a> Password<'a> {
-    /// The passwords that a text may stand for: programs do not agree on what an empty one is.
+    /// The possible encodings of a password: tools disagree on how to encode an empty one.
     pub(super) fn all(text: &'a str) -> Vec<Self> {
         let wide = text.encode_utf16().chain([0]).flat_map(u16::to_be_bytes).collect();
         let none = text.is_empty().then_some(Self { text, wide: Vec::new() });
         [Self { text, wide }].into_iter().chain(none).collect()
     }
 
-    /// Decrypts what the content of an `AlgorithmIdentifier` says how to.
+    /// Decrypts `data`. `algorithm` is the content of an `AlgorithmIdentifier`.
     pub(super) fn decrypt(&self, mut algorithm: &[u8], data: &[u8]) -> Result<Vec<u8>, Failed> {
         let name = object(&mut algorithm)?;
         let mut parameters = part(&mut algorithm, SEQUENCE)?;
@@ -64,7 +64,7 @@ impl<'a> Password<'a> {
         let mut by = part(&mut derivation, SEQUENCE)?;
         let (salt, rounds) = salt_and_rounds(&mut by)?;
         if by.first() == Some(&INTEGER) {
-            // The length of the key, which the cipher tells too.
+            // Skip the key length, which the cipher implies.
             part(&mut by, INTEGER)?;
         }
         let hash = match by {
@@ -94,7 +94,7 @@ impl<'a> Password<'a> {
         }
     }
 
-    /// Checks that the password has made a `MacData`, of which this is the content, of some bytes.
+    /// Verifies the MAC of `bytes`. `code` is the content of a `MacData`.
     pub(super) fn check(&self, mut code: &[u8], bytes: &[u8]) -> Result<(), Failed> {
         let mut digest = part(&mut code, SEQUENCE)?;
         let name = object(&mut part(&mut digest, SEQUENCE)?)?;
@@ -118,7 +118,7 @@ impl<'a> Password<'a> {
     }
 }
 
-/// What the bytes that follow from a password are for.
+/// The purpose of derived key material.
 #[derive(Clone, Copy)]
 enum Purpose {
     Key = 1,
@@ -127,7 +127,7 @@ enum Purpose {
     Code = 3,
 }
 
-/// Bytes that follow from a password (RFC 7292, B.2).
+/// Derives key material from a password (RFC 7292, B.2).
 fn derived<D: Digest + BlockSizeUser>(
     password: &[u8],
     salt: &[u8],
@@ -147,7 +147,7 @@ fn derived<D: Digest + BlockSizeUser>(
             digest = D::digest(&digest);
         }
         derived.extend_from_slice(&digest);
-        // Each block of the input, as one number, grows by the digest and one.
+        // Add the digest plus one to each input block, as big-endian integers.
         for number in input.chunks_mut(block) {
             let mut carry = 1;
             for (at, byte) in number.iter_mut().enumerate().rev() {
@@ -167,7 +167,7 @@ fn decrypted<C: BlockCipher + BlockDecryptMut + KeyInit>(
 ) -> Result<Vec<u8>, Failed> {
     let decryptor = Decryptor::<C>::new_from_slices(key, start).map_err(|_| Failed::Damaged)?;
     let mut bytes = data.to_vec();
-    // Another password leaves bytes without an end.
+    // A wrong password yields invalid padding.
     let len = decryptor.decrypt_padded_mut::<Pkcs7>(&mut bytes).map_err(|_| Failed::Password)?.len();
     bytes.truncate(len);
     Ok(bytes)

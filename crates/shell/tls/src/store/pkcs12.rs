@@ -1,7 +1,7 @@
-//! PKCS12 (RFC 7292), of which Java takes what its own tools and others write (`sun.security.pkcs12.PKCS12KeyStore`).
+//! Reads the PKCS12 stores (RFC 7292) that Java accepts (`sun.security.pkcs12.PKCS12KeyStore`).
 //!
 //! ```text
-//! file  version, safes, and a code that only the password makes of them
+//! file  version, safes, and their password-based MAC
 //! safe  bags; all of them together may be encrypted
 //! bag   a private key, which may be encrypted, or a certificate; and attributes
 //! ```
@@ -14,10 +14,10 @@ use crate::Unusable;
 use crate::certificate::Certificate;
 use crate::der::{INTEGER, OCTET_STRING, SEQUENCE, SET};
 
-/// A chain has not more certificates than this.
+/// The maximum length of a certificate chain.
 const MAX_CHAIN: usize = 10;
 
-/// Tags of what is numbered inside of another element.
+/// The context-specific DER tags with number 0.
 const EXPLICIT: u8 = 0xa0;
 const IMPLICIT: u8 = 0x80;
 const BMP_STRING: u8 = 0x1e;
@@ -45,17 +45,17 @@ pub(super) fn read(
         Ok(KeyEntry { alias, key, certificates: safes.chain(attributes) })
     };
     let keys = safes.keys.iter().enumerate().map(entry).collect::<Result<_, _>>()?;
-    // Java trusts what it has marked itself.
+    // Java trusts only the certificates that have its own trust attribute.
     let trusted = safes.certificates.into_iter().filter(|(it, _)| it.is_trusted).map(|(_, it)| it).collect();
     Ok(Contents { keys, trusted })
 }
 
-/// Decrypts a private key that stands alone (`EncryptedPrivateKeyInfo`).
+/// Decrypts a standalone private key (`EncryptedPrivateKeyInfo`).
 pub(crate) fn decrypted_key(encrypted: &[u8], password: &str) -> Result<Vec<u8>, Unusable> {
     Key::Encrypted(encrypted.to_vec()).opened(password).map_err(|failed| failed.told("private key"))
 }
 
-/// The outcome of the first password that a text may stand for and that is right.
+/// Tries each encoding of a password, and returns the first result other than "wrong password".
 fn first_right<T>(text: &str, open: impl Fn(&Password<'_>) -> Result<T, Failed>) -> Result<T, Failed> {
     let mut outcomes = Password::all(text).into_iter().map(|password| open(&password));
     outcomes.find(|outcome| !matches!(outcome, Err(Failed::Password))).unwrap_or(Err(Failed::Password))
@@ -76,19 +76,19 @@ impl Key {
         let (algorithm, data) = (part(&mut info, SEQUENCE)?, part(&mut info, OCTET_STRING)?);
         first_right(password, |password| {
             let key = password.decrypt(algorithm, data)?;
-            // Without a code a wrong password may go unnoticed until here.
+            // Without a MAC, a wrong password may go undetected until here.
             part(&mut &key[..], SEQUENCE).map_err(|_| Failed::Password)?;
             Ok(key)
         })
     }
 }
 
-/// What is said of a key or a certificate.
+/// The bag attributes of a key or a certificate.
 #[derive(Default)]
 struct Attributes {
-    /// In small letters, as Java keeps it.
+    /// The alias, in lower case as in Java.
     name: Option<String>,
-    /// What a key and its certificate have in common.
+    /// The `localKeyId`, which links a key to its certificate.
     id: Option<Vec<u8>>,
     is_trusted: bool,
 }
@@ -120,7 +120,7 @@ impl Attributes {
 struct Safes {
     keys: Vec<(Attributes, Key)>,
     certificates: Vec<(Attributes, CertificateDer<'static>)>,
-    /// Some are encrypted, and there is no password.
+    /// Encrypted safes were skipped because no password was given.
     were_skipped: bool,
 }
 
@@ -173,14 +173,14 @@ impl Safes {
                         self.certificates.push((attributes, CertificateDer::from(der.to_vec())));
                     }
                 }
-                // Lists of what was revoked, and secrets: nobody here asks for them.
+                // CRL bags and secret bags are not needed.
                 _ => {}
             }
         }
         Ok(())
     }
 
-    /// The certificates of a key, its own first.
+    /// A key's certificate chain, leaf first.
     fn chain(&self, key: &Attributes) -> Vec<CertificateDer<'static>> {
         let own = self.certificates.iter().find(|(it, _)| it.id == key.id && !it.is_trusted);
         let mut chain: Vec<_> = own.into_iter().map(|(_, der)| der.clone()).collect();
@@ -199,7 +199,7 @@ impl Safes {
 }
 
 impl Failed {
-    /// One sentence for who has the file.
+    /// The error message for the user.
     fn told(&self, what: &str) -> Unusable {
         match self {
             Self::Password => wrong_password(what),

@@ -46,7 +46,7 @@ fn a_trust_store_has_what_java_trusts() {
 }
 
 #[test]
-fn what_cannot_be_read_says_why() {
+fn unreadable_stores_report_the_reason() {
     let trusted = |bytes: &[u8], password| Authorities::java(bytes, password).expect_err("refused").0;
     for (said, why) in [
         (shown("keytool.jks", "wrong", None).expect_err("refused"), "key store: its password is another one"),
@@ -65,7 +65,7 @@ fn what_cannot_be_read_says_why() {
 }
 
 #[test]
-fn what_is_cut_off_or_damaged_is_no_store() {
+fn truncated_or_corrupt_stores_are_rejected() {
     for name in ["keytool.jks", "keytool.p12"] {
         let whole = store(name);
         for end in (0..whole.len()).step_by(97) {

@@ -20,7 +20,7 @@ pub(super) struct CanonicalName(Vec<Vec<Attribute>>);
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Attribute {
     kind: Vec<u8>,
-    /// The bytes where it is not text.
+    /// The normalized text, or the raw bytes of a value that is not text.
     value: Result<String, Vec<u8>>,
 }
 
@@ -186,7 +186,7 @@ fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// A base with a leading dot stands for its subdomains, any other for one host.
+/// A base with a leading dot matches its subdomains; any other base matches one host.
 fn is_host_within(host: &str, base: &str) -> bool {
     let (host, base) = (host.trim_end_matches('.').to_ascii_lowercase(), base.to_ascii_lowercase());
     if base.starts_with('.') { host.ends_with(&base) } else { host == base }

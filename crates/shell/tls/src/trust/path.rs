@@ -113,7 +113,7 @@ impl<'a> Parsed<'a> {
         Ok(())
     }
 
-    /// What an intermediate CA needs that has `below` other intermediate CAs under it (6.1.4 k to n).
+    /// Checks an intermediate CA that has `below` other intermediate CAs under it (RFC 5280, 6.1.4 k to n).
     fn check_intermediate(&self, below: usize) -> Result<(), Error> {
         if self.x509.version() != X509Version::V3 || !self.x509.is_ca() {
             return Err(self.rejected("has signed another one, but is not that of a CA (basicConstraints)"));

@@ -63,7 +63,7 @@ fn valid<'a>(expected: &Policies<'a>, certificate: &'a Parsed<'_>, any_counts: b
     valid
 }
 
-/// What is expected of the next certificate; `None` if a mapping is illegal.
+/// The policies expected of the next certificate; `None` if a mapping is illegal.
 fn mapped<'a>(
     valid: &Policies<'a>,
     mappings: &'a [PolicyMapping<'_>],

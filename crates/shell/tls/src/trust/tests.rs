@@ -1,4 +1,4 @@
-//! `testdata/trust` has certificates of many kinds, and whom Java believes who trusts one of them.
+//! `testdata/trust` has certificates of many kinds, and the peers that Java accepts with each of them as its trust store.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ fn all() -> BTreeMap<&'static str, CertificateDer<'static>> {
     named.map(|(name, pem)| (name, certificates(pem.as_bytes()).expect("PEM").remove(0))).collect()
 }
 
-/// Who is believed with these certificates, as Java's lines have it.
+/// The roles in which a chain is accepted, in the format of Java's recorded verdicts.
 fn said(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) -> String {
     let authorities = Authorities::of(vec![trusted.clone()]);
     let clients = ClientVerifier::new(&authorities, true);
@@ -38,7 +38,7 @@ const STRICTER: [(&str, &str); 6] = [
 ];
 
 #[test]
-fn who_is_believed_is_believed_by_java() {
+fn every_accepted_peer_is_also_accepted_by_java() {
     let expected: BTreeMap<&str, &str> =
         EXPECTED.lines().map(|line| line.rsplit_once('\t').expect("three columns")).collect();
     let (all, mut believed) = (all(), 0);
@@ -64,7 +64,7 @@ fn who_is_believed_is_believed_by_java() {
 }
 
 #[test]
-fn clients_are_told_all_that_is_trusted() {
+fn all_trusted_subjects_are_sent_to_clients() {
     let all = all();
     let authorities = Authorities::of(vec![all["leaf"].clone(), all["authority"].clone()]);
     assert_eq!((authorities.anchors.len(), authorities.known.len()), (1, 2));
