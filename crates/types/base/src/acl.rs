@@ -10,26 +10,26 @@ use crate::ErrorCode;
 pub use binding::{AccessControlEntry, AclBinding, AclBindingFilter, ResourcePattern, WILDCARD};
 pub use codes::{AclOperation, AclPermissionType, AclResourceType, PatternType};
 
-/// The name under which ACLs know the cluster.
+/// The name of the cluster resource in ACLs.
 pub const CLUSTER_NAME: &str = "kafka-cluster";
 
-/// Who a client is (`org.apache.kafka.common.security.auth.KafkaPrincipal`).
+/// A client's identity (`org.apache.kafka.common.security.auth.KafkaPrincipal`).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Principal {
-    /// `User`, or a type that an authenticator of its own gives.
+    /// The principal type: `User`, or a type from a custom authenticator.
     pub kind: Cow<'static, str>,
     /// The name.
     pub name: Cow<'static, str>,
 }
 
 impl Principal {
-    /// The principal of a client that has not said who it is.
+    /// The principal of an unauthenticated client.
     #[must_use]
     pub const fn anonymous() -> Self {
         Self { kind: Cow::Borrowed("User"), name: Cow::Borrowed("ANONYMOUS") }
     }
 
-    /// A client that has said who it is.
+    /// The principal of an authenticated user.
     #[must_use]
     pub fn user(name: String) -> Self {
         Self { kind: Cow::Borrowed("User"), name: Cow::Owned(name) }
@@ -55,7 +55,7 @@ impl fmt::Display for Principal {
     }
 }
 
-/// A resource that an operation is about. Its name is borrowed: an authorizer is asked for each topic of a request.
+/// The target of an operation. The name is borrowed because the authorizer is called for each topic of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Resource<'a> {
     /// A topic, by name.
@@ -73,7 +73,7 @@ pub enum Resource<'a> {
 }
 
 impl<'a> Resource<'a> {
-    /// Its type, as ACLs name it.
+    /// The ACL resource type.
     #[must_use]
     pub const fn kind(self) -> AclResourceType {
         match self {
@@ -86,7 +86,7 @@ impl<'a> Resource<'a> {
         }
     }
 
-    /// Its name, as ACLs have it.
+    /// The ACL resource name.
     #[must_use]
     pub const fn name(self) -> &'a str {
         match self {
@@ -118,7 +118,7 @@ impl<'a> Resource<'a> {
         }
     }
 
-    /// What a client is answered that may not do what it asked for (`AclEntry.authorizationError`).
+    /// The error code for a denied operation on this resource (`AclEntry.authorizationError`).
     #[must_use]
     pub const fn authorization_error(self) -> ErrorCode {
         match self {
@@ -126,7 +126,7 @@ impl<'a> Resource<'a> {
             Self::Group(_) => ErrorCode::GroupAuthorizationFailed,
             Self::Cluster => ErrorCode::ClusterAuthorizationFailed,
             Self::TransactionalId(_) => ErrorCode::TransactionalIdAuthorizationFailed,
-            // Kafka has no error for users; the requests about them are those for tokens.
+            // Kafka has no error code for user resources, which only delegation token requests use.
             Self::DelegationToken(_) | Self::User(_) => ErrorCode::DelegationTokenAuthorizationFailed,
         }
     }

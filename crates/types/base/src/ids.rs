@@ -51,7 +51,7 @@ id! {
 }
 
 impl Offset {
-    /// The value that stands for "no offset" on the wire (−1).
+    /// The wire value for "no offset" (−1).
     pub const NONE: Offset = Offset(-1);
     /// The first offset of a log.
     pub const ZERO: Offset = Offset(0);
@@ -72,12 +72,12 @@ impl Sub<Offset> for Offset {
 }
 
 impl LeaderEpoch {
-    /// The value that stands for "unknown" on the wire (−1).
+    /// The wire value for an unknown epoch (−1).
     pub const NONE: LeaderEpoch = LeaderEpoch(-1);
 }
 
 impl NodeId {
-    /// The value that stands for "nobody" on the wire (−1).
+    /// The wire value for "no node" (−1).
     pub const NONE: NodeId = NodeId(-1);
 }
 
@@ -91,7 +91,7 @@ impl ProducerEpoch {
     pub const NONE: ProducerEpoch = ProducerEpoch(-1);
 }
 
-/// A partition by its topic's name, as clients and folders on disk name it (`topic-3`).
+/// A partition identified by topic name, as in clients and directory names (`topic-3`).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicPartition {
     /// The topic's name.
@@ -106,7 +106,7 @@ impl fmt::Display for TopicPartition {
     }
 }
 
-/// A partition by its topic's id, which survives deletion and re-creation of the same name as two values.
+/// A partition identified by topic id, which distinguishes a re-created topic from its deleted predecessor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicIdPartition {
     /// The topic's id.

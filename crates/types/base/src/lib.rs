@@ -1,11 +1,11 @@
-//! The words of the house: ids, offsets, epochs, error codes and configuration definitions.
+//! The basic shared types: ids, offsets, epochs, error codes and configuration definitions.
 //!
 //! Everything here is a plain value without behaviour that depends on time, files or threads. Every other crate may
 //! use it; it knows none of them.
 //!
 //! Names are Kafka's. `last_…` is inclusive, `end_…` and `next_…` are exclusive.
 
-// Other people build on this crate.
+// This crate is public API.
 #![warn(missing_docs)]
 
 pub mod acl;

@@ -1,10 +1,10 @@
-//! Bugs that the simulation plants in the product, to see that its invariants find them.
+//! Bugs that the simulation injects into the product, to verify that its invariants detect them.
 
-/// A planted bug. The simulated ground says which one there is (`Runtime::planted`), and hands it on in the configurations of
-/// pure machines; on the real ground it is always [`PlantedBug::Nothing`].
+/// An injected bug. The simulated runtime backend selects it (`Runtime::planted`), and pure state machines receive it in their
+/// configuration. On the real backend it is always [`PlantedBug::Nothing`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PlantedBug {
-    /// None.
+    /// No bug.
     #[default]
     Nothing,
     /// A voter forgets its vote when it starts again.
@@ -13,21 +13,21 @@ pub enum PlantedBug {
     VotesTwice,
     /// A voter compares the lengths of logs, and not their last epochs.
     VoteByOffsetAlone,
-    /// A node with a new disk is asked for the vote of its old one.
+    /// A node with a new disk can vote in place of its old directory id.
     NewDiskVotes,
-    /// The quorum's leader goes on in its epoch when it starts again.
+    /// The quorum leader resumes leading in the same epoch after a restart.
     LeaderContinuesEpoch,
     /// The quorum's leader counts itself for records that it has not synced.
     LeaderCountsUnsynced,
     /// The quorum's leader commits records of an earlier epoch because a majority has them.
     CommitsEarlierEpoch,
-    /// The quorum's leader counts a voter whose log parts from its own.
+    /// The quorum leader counts a voter whose log has diverged from its own.
     DivergedVoterCounts,
     /// The quorum's leader stays although no majority fetches from it.
     NoCheckQuorum,
-    /// A voter fetches on before what came is on disk.
+    /// A voter sends its next fetch before the fetched records are synced.
     VoterFetchesBeforeSync,
-    /// A voter whose log parts from the leader's cuts it at its own high watermark.
+    /// A voter whose log has diverged from the leader's truncates to its own high watermark.
     VoterTruncatesToWatermark,
     /// A change of the voters begins before the last one is committed.
     TwoVoterChanges,
@@ -35,17 +35,17 @@ pub enum PlantedBug {
     VotersSurviveTruncation,
     /// A snapshot has the voters of the log's end, and not those of its own offset.
     SnapshotWithLatestVoters,
-    /// Markers leave before the decision is committed that they tell of.
+    /// Transaction markers are sent before the commit or abort decision is committed.
     MarkersBeforeDecision,
-    /// EndTxn is answered before its decision is committed.
+    /// The EndTxn response is sent before the decision is committed.
     AnswersBeforeDecision,
-    /// The offsets of a transaction count at once.
+    /// Transactional offset commits take effect before the transaction commits.
     OffsetsAtOnce,
     /// A producer that begins to use a transactional id does not get the next epoch.
     EpochNotRaised,
-    /// A transaction that took too long aborts, and its producer may go on.
+    /// A timed-out transaction is aborted without fencing its producer.
     TimeoutWithoutFence,
-    /// EndTxn decides anew on a transaction that is decided.
+    /// EndTxn changes the outcome of a transaction that is already decided.
     DecidesAnew,
     /// A coordinator that has loaded prepared transactions does not write their markers again.
     PreparedForgotten,
@@ -75,11 +75,11 @@ pub enum PlantedBug {
     EligibleUnderOtherMinimum,
     /// A replica that a reassignment has taken away is eligible.
     EligibleWithoutLog,
-    /// The controller takes a broker into an ISR that has started anew since it caught up.
+    /// The controller adds a broker to an ISR although it has restarted since it caught up.
     IsrOfOldIncarnation,
-    /// The controller takes an ISR that was asked for before the partition's last change.
+    /// The controller accepts an AlterPartition request with a stale partition epoch.
     IsrOfOldPartitionEpoch,
-    /// A new active controller has sessions only for the brokers that it hears.
+    /// A new active controller creates sessions only for the brokers that send it a heartbeat.
     FailoverWithoutSessions,
     /// A new active controller does not abort the transaction that the old one has left in the metadata log.
     MetadataTransactionLeftOpen,
@@ -89,13 +89,13 @@ pub enum PlantedBug {
     CommitsByCount,
     /// The high watermark moves while fewer replicas are in sync than `min.insync.replicas`.
     CommitsUnderMinIsr,
-    /// A leader commits what its followers have on disk, and itself has not.
+    /// A leader commits records that its followers have synced but it has not.
     CommitsUnheld,
-    /// A replica counts for the high watermark only when the leader has heard that it is in sync.
+    /// A joining replica counts for the high watermark only once the controller has confirmed the ISR expansion.
     JoiningNotCounted,
     /// A replica in sync counts for the high watermark only when it has fetched in this epoch.
     UnheardNotCounted,
-    /// A replica joins the ISR for what an earlier process of its broker had.
+    /// A replica joins the ISR based on its progress in an earlier broker epoch.
     JoinsWithoutBrokerEpoch,
     /// A replica joins the ISR without the records of earlier epochs.
     JoinsBeforeEpochStart,
@@ -109,29 +109,29 @@ pub enum PlantedBug {
     EmptyReplicaStaysInSync,
     /// A leader takes replicas out of the ISR before the controller has.
     ShrinksAlone,
-    /// A proposal without an answer counts as refused.
+    /// An AlterPartition request without a response is treated as rejected.
     UnansweredForgotten,
-    /// A proposal counts as refused when its repetition is.
+    /// An AlterPartition request is treated as rejected if its retry is rejected.
     OutdatedForgotten,
-    /// Metadata that are older than the controller's answer replace it.
+    /// Stale metadata overwrites the newer state from an AlterPartition response.
     OlderRegistrationTaken,
-    /// A leader makes a proposal while another is under way.
+    /// A leader proposes an ISR change while another is in flight.
     TwoProposals,
     /// A replica that does not fetch stays in sync.
     LaggardsStay,
-    /// A replica that starts cuts its log at its own high watermark, as before KIP-101.
+    /// A restarting replica truncates to its own high watermark, as before KIP-101.
     TruncatesToWatermark,
-    /// A log knows the sequences of batches that were cut off.
+    /// Producer state keeps the sequence numbers of truncated batches.
     ProducersOutliveTruncation,
-    /// A replica that starts takes all of its log for committed.
+    /// A restarting replica treats its whole log as committed.
     RestartCommitsAll,
-    /// A new leader takes all of its log for committed.
+    /// A new leader treats its whole log as committed.
     ElectionCommitsAll,
-    /// A follower takes all that it holds for committed.
+    /// A follower treats its whole log as committed.
     FollowerCommitsAlone,
-    /// A leader that becomes a follower acknowledges what producers wait for.
+    /// A leader that becomes a follower acknowledges its pending produce requests.
     DeposedAcknowledges,
-    /// A replica that is reassigned to another broker leaves its log behind.
+    /// A broker keeps the log of a replica that was reassigned to another broker.
     ReassignedStays,
     /// In memory mode the sync that `flush.messages` asks for ends the wait for the other replicas.
     FlushForCommit,
@@ -141,9 +141,9 @@ pub enum PlantedBug {
     UnprovenRecordsKept,
     /// A replica on a full disk keeps its leadership and stays in the ISR.
     FullDiskStaysInIsr,
-    /// A follower fetches on before what came is on disk.
+    /// A follower sends its next fetch before the fetched records are synced.
     FetchesBeforeSync,
-    /// A follower does not say of which epoch its last record is, so nobody sees that its log parts from the leader's.
+    /// A follower omits its last fetched epoch, so the leader cannot detect that its log has diverged.
     EpochUnsaid,
     /// A log has no manifest, so a missing segment looks like retention or compaction, and a transaction index has no checksum.
     NoManifest,

@@ -1,14 +1,14 @@
 //! Java's `.properties` text (`java.util.Properties.load` and `store`): parsed and written.
 //!
-//! Knows comments (`#`, `!`), the three separators (`=`, `:`, blanks), lines continued by a backslash, and the escapes
-//! `\t \n \r \f \uXXXX`; any other escaped character stands for itself. What the bytes of a file mean says [`crate::text`].
+//! Supports comments (`#`, `!`), the three separators (`=`, `:`, whitespace), backslash line continuation, and the escapes
+//! `\t \n \r \f \uXXXX`; any other escaped character is taken literally. [`crate::text`] detects a file's encoding.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::text::{self, NotText};
 
-/// An escape that is none.
+/// A malformed `\u` escape.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MalformedEscape {
     /// Line of the text, from 1, on which the entry begins.
@@ -23,12 +23,12 @@ impl fmt::Display for MalformedEscape {
 
 impl std::error::Error for MalformedEscape {}
 
-/// Why a file holds no properties.
+/// Why a properties file cannot be parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unreadable {
-    /// It is no text.
+    /// The file is not text.
     NotText(NotText),
-    /// An escape is none.
+    /// An escape is malformed.
     Escape(MalformedEscape),
 }
 
@@ -198,12 +198,12 @@ mod tests {
     }
 
     #[test]
-    fn the_last_of_two_counts() {
+    fn the_last_duplicate_wins() {
         assert_eq!(one("k=1\nk=2\n").1, "2");
     }
 
     #[test]
-    fn what_is_written_is_read_back() {
+    fn written_properties_round_trip() {
         let entries = [
             ("plain.key", "value"),
             ("a key:=#!\\", " lead\ttab\nline\r\x0c"),

@@ -1,21 +1,21 @@
-//! The letters of a file that a person saved, whatever wrote it.
+//! Decodes a user's text file, detecting its encoding.
 //!
 //! | The file | is |
 //! |---|---|
-//! | begins with a byte-order mark | what the mark says, UTF-8 or UTF-16; the mark is no part of the text |
+//! | begins with a byte-order mark | UTF-8 or UTF-16, according to the mark, which is removed |
 //! | is valid UTF-8 | UTF-8 |
 //! | is anything else | Latin-1, as Java reads `.properties` |
 
 use std::fmt;
 
-/// Why bytes are no text.
+/// Why bytes cannot be decoded as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NotText {
-    /// The mark says UTF-16, and what follows is none.
+    /// A UTF-16 byte-order mark is followed by invalid UTF-16.
     Utf16,
-    /// The mark says UTF-32.
+    /// The file has a UTF-32 byte-order mark.
     Utf32,
-    /// There are zero bytes, which no letter of a text is.
+    /// The file contains NUL characters.
     Zeros,
 }
 
@@ -50,7 +50,7 @@ pub fn decode(bytes: &[u8]) -> Result<String, NotText> {
     if text.contains('\0') { Err(NotText::Zeros) } else { Ok(text) }
 }
 
-/// Each byte as the letter that has its number.
+/// Decodes Latin-1.
 #[must_use]
 pub fn latin1(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| char::from(*byte)).collect()
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn however_a_file_was_saved_its_letters_are_the_same() {
+    fn all_supported_encodings_decode_to_the_same_text() {
         let text = "# Größe\r\nk=ü\n";
         let units: Vec<u16> = text.encode_utf16().collect();
         let little = units.iter().flat_map(|unit| unit.to_le_bytes());
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_refused_with_its_cause() {
+    fn undecodable_files_report_the_cause() {
         let cases: [(&[u8], NotText); 5] = [
             (b"\xFF\xFEa", NotText::Utf16),
             (b"\xFF\xFE\x00\xD8", NotText::Utf16),

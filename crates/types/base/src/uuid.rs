@@ -66,7 +66,7 @@ impl fmt::Debug for Uuid {
     }
 }
 
-/// Why a text is no identifier.
+/// A string that is not a valid UUID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParseUuidError(pub String);
 

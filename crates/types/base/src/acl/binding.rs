@@ -1,33 +1,33 @@
-//! An ACL, and what selects some of them (`AclBinding`, `AclBindingFilter`).
+//! ACLs and ACL filters (`AclBinding`, `AclBindingFilter`).
 
 use std::fmt;
 
 use super::codes::{AclOperation, AclPermissionType, AclResourceType, PatternType};
 
-/// The name that stands for every resource, and the host that stands for every host.
+/// The wildcard that matches every resource name or host.
 pub const WILDCARD: &str = "*";
 
-/// The resources that an ACL is about.
+/// The resources that an ACL applies to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ResourcePattern {
-    /// Their type.
+    /// The resource type.
     pub resource_type: AclResourceType,
-    /// Their name, the beginning of their names, or [`WILDCARD`].
+    /// The resource name, a prefix, or [`WILDCARD`].
     pub name: String,
-    /// Which of the two it is.
+    /// Whether `name` is a literal or a prefix.
     pub pattern_type: PatternType,
 }
 
-/// Who may or may not do what.
+/// Allows or denies an operation to a principal on a host.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AccessControlEntry {
     /// A principal, written as `User:name`.
     pub principal: String,
-    /// Address from which he asks, or [`WILDCARD`].
+    /// The client's address, or [`WILDCARD`].
     pub host: String,
-    /// What he does.
+    /// The operation.
     pub operation: AclOperation,
-    /// Whether he may.
+    /// Allow or deny.
     pub permission_type: AclPermissionType,
 }
 
@@ -40,14 +40,14 @@ pub struct AclBinding {
     pub entry: AccessControlEntry,
 }
 
-/// Selects ACLs. `None` and `Any` take everything.
+/// An ACL filter. `None` and `Any` match everything.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AclBindingFilter {
     /// Type of the resources.
     pub resource_type: AclResourceType,
     /// Name of the resources.
     pub name: Option<String>,
-    /// How the name is compared; `Match` takes every ACL that holds for the resource of this name.
+    /// How the name is compared; `Match` selects every ACL that applies to the named resource.
     pub pattern_type: PatternType,
     /// The principal.
     pub principal: Option<String>,
@@ -60,7 +60,7 @@ pub struct AclBindingFilter {
 }
 
 impl AclBindingFilter {
-    /// Whether it takes an ACL.
+    /// Whether the filter matches an ACL.
     #[must_use]
     pub fn matches(&self, acl: &AclBinding) -> bool {
         let is = |wanted: &Option<String>, value: &String| wanted.as_ref().is_none_or(|it| it == value);
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_filter_takes_what_kafka_says() {
+    fn filters_match_as_in_kafka() {
         let acl = |name: &str, pattern_type| AclBinding {
             pattern: ResourcePattern {
                 resource_type: AclResourceType::Topic,

@@ -1,4 +1,4 @@
-//! The words of ACLs with Kafka's numbers. A number that nobody knows is `Unknown`, as in the reference.
+//! The ACL enums with Kafka's wire codes. An unrecognized code maps to `Unknown`, as in Kafka.
 
 macro_rules! codes {
     ($(#[$about:meta])* $name:ident { $($variant:ident = $code:literal $text:literal,)* }) => {
@@ -11,10 +11,10 @@ macro_rules! codes {
         }
 
         impl $name {
-            /// Every word, by its number.
+            /// All variants, in the order of their codes.
             pub const ALL: &[Self] = &[$(Self::$variant,)*];
 
-            /// The word of a number.
+            /// The variant for a wire code.
             #[must_use]
             pub const fn of(code: i8) -> Self {
                 match code {
@@ -54,7 +54,7 @@ macro_rules! codes {
 }
 
 codes! {
-    /// What can be done with a resource.
+    /// An operation on a resource.
     AclOperation {
         Unknown = 0 "UNKNOWN",
         Any = 1 "ANY",
@@ -76,7 +76,7 @@ codes! {
 }
 
 codes! {
-    /// What an ACL is about (`org.apache.kafka.common.resource.ResourceType`).
+    /// The resource type of an ACL (`org.apache.kafka.common.resource.ResourceType`).
     AclResourceType {
         Unknown = 0 "UNKNOWN",
         Any = 1 "ANY",
@@ -101,7 +101,7 @@ codes! {
 }
 
 codes! {
-    /// What an ACL does to those whom it is about.
+    /// Whether an ACL allows or denies.
     AclPermissionType {
         Unknown = 0 "UNKNOWN",
         Any = 1 "ANY",

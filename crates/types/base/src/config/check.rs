@@ -1,11 +1,11 @@
-//! The rules that values must obey, with the reference's messages (`ConfigDef.Validator` and its kin).
+//! Validators of setting values, with Kafka's error messages (`ConfigDef.Validator` and its implementations).
 
 use super::definition::{Check, Definition};
 use super::host_port;
 use super::iso_duration;
 use super::value::{ConfigError, Value, double_text};
 
-/// Applies a key's rule to a parsed value.
+/// Applies a setting's validator to a parsed value.
 pub(super) fn check(definition: &Definition, value: &Value) -> Result<(), ConfigError> {
     let name = definition.name;
     let invalid = |what: String| Err(ConfigError::invalid(name, value.in_message(), what));
@@ -52,14 +52,14 @@ fn entries(value: &Value) -> &[String] {
 }
 
 fn range(name: &str, value: &Value, least: f64, most: f64) -> Result<(), ConfigError> {
-    // The reference compares as doubles too.
+    // Kafka also compares as doubles.
     #[allow(clippy::cast_precision_loss)]
     let number = match value {
         Value::Integer(number) => *number as f64,
         Value::Double(number) => *number,
         _ => return Err(ConfigError::invalid(name, value.in_message(), "Value must be non-null")),
     };
-    // A NaN passes both comparisons there, and here.
+    // NaN passes both comparisons, as in Kafka.
     if number < least {
         Err(ConfigError::invalid(
             name,

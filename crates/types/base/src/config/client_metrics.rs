@@ -16,12 +16,12 @@ const ATTRIBUTES: &[&str] = &[
     "client_source_port",
 ];
 
-/// All keys.
+/// All client metrics settings.
 pub fn definitions() -> impl Iterator<Item = &'static Definition> {
     rows::client_metrics()
 }
 
-/// The row of a key.
+/// Looks up a setting's definition.
 #[must_use]
 pub fn definition(name: &str) -> Option<&'static Definition> {
     rows::client_metrics().find(|row| row.name == name)
@@ -39,7 +39,7 @@ pub enum Refusal {
 /// Checks everything that is set on a subscription.
 ///
 /// # Errors
-/// The reference's message.
+/// Kafka's error message.
 pub fn validate_all(subscription: &str, configs: &BTreeMap<String, String>) -> Result<(), Refusal> {
     if subscription.is_empty() {
         return Err(Refusal::Request("Subscription name can't be empty".to_owned()));
@@ -73,7 +73,7 @@ fn matching(pattern: &str) -> Result<(), Refusal> {
     if valid { Ok(()) } else { Err(Refusal::Config(format!("Illegal client matching pattern: {pattern}"))) }
 }
 
-/// Whether a text can be a regular expression: brackets and parentheses close, nothing is repeated that is not there.
+/// A rough regex syntax check: brackets and parentheses are balanced, and every quantifier has an operand.
 fn is_expression(text: &str) -> bool {
     let (mut groups, mut classes, mut repeatable) = (0_usize, 0_usize, false);
     let mut chars = text.chars();

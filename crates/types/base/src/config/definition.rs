@@ -1,6 +1,6 @@
-//! What a configuration key is: one row of a table (`org.apache.kafka.common.config.ConfigDef.ConfigKey`).
+//! The definition of a setting (`org.apache.kafka.common.config.ConfigDef.ConfigKey`).
 
-/// The type of a key's values (`ConfigDef.Type`).
+/// The type of a setting (`ConfigDef.Type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// `true` or `false`, in any case.
@@ -13,9 +13,9 @@ pub enum Kind {
     Long,
     /// 64-bit floating point.
     Double,
-    /// Text without blanks at its ends.
+    /// A string, trimmed of surrounding whitespace.
     Text,
-    /// Texts between commas.
+    /// Comma-separated strings.
     List,
     /// Name of a Java class.
     Class,
@@ -41,14 +41,14 @@ impl Kind {
     }
 }
 
-/// What holds when a key is not set.
+/// A setting's default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fallback {
-    /// There is none: the key must be set.
+    /// No default: the setting is required.
     Required,
-    /// The key then has no value.
+    /// The default is null.
     Null,
-    /// This text, parsed like a set one.
+    /// The default as text, parsed like a configured value.
     Text(&'static str),
 }
 
@@ -67,16 +67,16 @@ pub enum Check {
     OneOf(&'static [&'static str]),
     /// One of these texts, in any case.
     OneOfAnyCase(&'static [&'static str]),
-    /// A list; what is named twice counts once.
+    /// A list; duplicates are ignored.
     ListOf {
-        /// What an entry may be; everything when empty.
+        /// The allowed entries; any entry is allowed if this is empty.
         of: &'static [&'static str],
         /// Whether the list may have no entry.
         may_be_empty: bool,
     },
-    /// A text that is not empty, or no value.
+    /// A non-empty string, or null.
     NotEmpty,
-    /// Any value but none.
+    /// Any value except null.
     NotNull,
     /// `partition:broker` pairs, or `*` alone.
     ThrottledReplicas,
@@ -88,25 +88,25 @@ pub enum Check {
     OffsetReset,
 }
 
-/// How much a key matters to an operator (`ConfigDef.Importance`).
+/// A setting's importance to operators (`ConfigDef.Importance`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Importance {
-    /// Look at it first.
+    /// Should be reviewed first.
     High,
-    /// Look at it when tuning.
+    /// Relevant for tuning.
     Medium,
-    /// Leave it alone.
+    /// Rarely needs changing.
     Low,
 }
 
-/// Where and when a key can be set (`DynamicBrokerConfig.dynamicConfigUpdateModes`).
+/// Where and when a setting can be changed (`DynamicBrokerConfig.dynamicConfigUpdateModes`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// In the node's file only.
+    /// Only in the node's properties file.
     ReadOnly,
-    /// While it runs, for one broker.
+    /// Dynamically, for one broker.
     PerBroker,
-    /// While it runs, for one broker or for all.
+    /// Dynamically, for one broker or cluster-wide.
     ClusterWide,
     /// On a topic.
     Topic,
@@ -116,30 +116,29 @@ pub enum Scope {
     ClientMetrics,
 }
 
-/// What this build does with a key.
+/// How this build supports a setting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Support {
-    /// It has the effect that Kafka documents.
+    /// The setting has the effect that Kafka documents.
     Used,
     /// Known, without effect; setting it draws a warning.
     Ignored,
-    /// Known, without effect, and meant to restrict something: setting it to anything but its default is an error, so
-    /// that nobody believes in a protection that is not there.
+    /// An unimplemented restriction. A non-default value is an error, so that operators do not rely on protection that is missing.
     Restricts,
 }
 
-/// One configuration key.
+/// The definition of one setting.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Definition {
-    /// The key.
+    /// The setting's name.
     pub name: &'static str,
     /// Type of its values.
     pub kind: Kind,
-    /// What holds when it is not set.
+    /// The default value.
     pub default: Fallback,
-    /// The rule for values.
+    /// The validator.
     pub check: Check,
-    /// How much it matters.
+    /// The importance to operators.
     pub importance: Importance,
     /// Where and when it can be set.
     pub scope: Scope,
@@ -147,11 +146,11 @@ pub struct Definition {
     pub internal: bool,
     /// Apache Kafka 4.3.1 does not have the setting. It is documented, but DescribeConfigs lists it only where it is set.
     pub extension: bool,
-    /// It cannot be set in the node's file, only while the node runs, and is not shown before (`QuotaConfig`).
+    /// The setting can only be set dynamically, and is not listed until it is set (`QuotaConfig`).
     pub dynamic_only: bool,
-    /// What we do with it.
+    /// Whether the setting is implemented.
     pub support: Support,
-    /// What it is for, in one sentence.
+    /// A one-sentence description.
     pub documentation: &'static str,
 }
 
@@ -178,39 +177,39 @@ impl Definition {
         }
     }
 
-    /// With this rule for values.
+    /// Sets the validator.
     #[must_use]
     pub const fn check(mut self, check: Check) -> Self {
         self.check = check;
         self
     }
-    /// With numbers not below this.
+    /// Sets the minimum value.
     #[must_use]
     pub const fn at_least(self, least: f64) -> Self {
         self.check(Check::AtLeast(least))
     }
-    /// With numbers between the two.
+    /// Sets the inclusive range of values.
     #[must_use]
     pub const fn between(self, least: f64, most: f64) -> Self {
         self.check(Check::Between(least, most))
     }
-    /// With entries out of these, at least one.
+    /// Requires a non-empty list of the given entries.
     #[must_use]
     pub const fn list_of(self, of: &'static [&'static str]) -> Self {
         self.check(Check::ListOf { of, may_be_empty: false })
     }
-    /// With entries out of these.
+    /// Requires a list of the given entries, which may be empty.
     #[must_use]
     pub const fn maybe_empty_list_of(self, of: &'static [&'static str]) -> Self {
         self.check(Check::ListOf { of, may_be_empty: true })
     }
-    /// Of high importance.
+    /// Sets high importance.
     #[must_use]
     pub const fn high(mut self) -> Self {
         self.importance = Importance::High;
         self
     }
-    /// Of low importance.
+    /// Sets low importance.
     #[must_use]
     pub const fn low(mut self) -> Self {
         self.importance = Importance::Low;
@@ -265,19 +264,19 @@ impl Definition {
         self.dynamic_only = true;
         self
     }
-    /// With the effect that Kafka documents.
+    /// Marks the setting as implemented.
     #[must_use]
     pub const fn used(mut self) -> Self {
         self.support = Support::Used;
         self
     }
-    /// An error when set, as it would restrict something.
+    /// Marks the setting as an unimplemented restriction, so that a non-default value is an error.
     #[must_use]
     pub const fn restricts(mut self) -> Self {
         self.support = Support::Restricts;
         self
     }
-    /// With this sentence.
+    /// Sets the description.
     #[must_use]
     pub const fn doc(mut self, documentation: &'static str) -> Self {
         self.documentation = documentation;
@@ -285,56 +284,56 @@ impl Definition {
     }
 }
 
-/// In a row: the key has no default and must be set.
+/// Shorthand for a required setting without a default.
 pub const REQUIRED: Fallback = Fallback::Required;
-/// In a row: the key has no value unless it is set.
+/// Shorthand for a null default.
 pub const NULL: Fallback = Fallback::Null;
-/// In a row: the default's text.
+/// Shorthand for a default given as text.
 pub const fn is(text: &'static str) -> Fallback {
     Fallback::Text(text)
 }
 
-/// A row of a boolean key.
+/// Defines a boolean setting.
 #[must_use]
 pub const fn boolean(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Boolean, name, default)
 }
-/// A row of a 16-bit key.
+/// Defines a 16-bit integer setting.
 #[must_use]
 pub const fn short(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Short, name, default)
 }
-/// A row of a 32-bit key.
+/// Defines a 32-bit integer setting.
 #[must_use]
 pub const fn int(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Int, name, default)
 }
-/// A row of a 64-bit key.
+/// Defines a 64-bit integer setting.
 #[must_use]
 pub const fn long(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Long, name, default)
 }
-/// A row of a floating point key.
+/// Defines a floating-point setting.
 #[must_use]
 pub const fn double(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Double, name, default)
 }
-/// A row of a text key.
+/// Defines a string setting.
 #[must_use]
 pub const fn text(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Text, name, default)
 }
-/// A row of a list key.
+/// Defines a list setting.
 #[must_use]
 pub const fn list(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::List, name, default)
 }
-/// A row of a class key.
+/// Defines a class name setting.
 #[must_use]
 pub const fn class(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Class, name, default)
 }
-/// A row of a secret key.
+/// Defines a password setting.
 #[must_use]
 pub const fn password(name: &'static str, default: Fallback) -> Definition {
     Definition::of(Kind::Password, name, default)

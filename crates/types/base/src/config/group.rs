@@ -9,31 +9,31 @@ use super::value::Value;
 
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
-/// All keys.
+/// All group settings.
 pub fn definitions() -> impl Iterator<Item = &'static Definition> {
     rows::group()
 }
 
-/// The row of a key.
+/// Looks up a setting's definition.
 #[must_use]
 pub fn definition(name: &str) -> Option<&'static Definition> {
     rows::group().find(|row| row.name == name)
 }
 
-/// The node key that gives a group key its default, if there is one.
+/// The node setting that provides a group setting's default, if any.
 #[must_use]
 pub fn synonym(name: &str) -> Option<&'static Definition> {
     node::definitions().find(|row| row.name.strip_prefix("group.") == Some(name))
 }
 
-/// The value of a key that is not set on the group; `node` gives the value of a node key, its default included.
+/// The default of a group setting. `node` returns the effective value of a node setting.
 #[must_use]
 pub fn default(row: &Definition, node: &dyn Fn(&str) -> Value) -> Value {
     synonym(row.name).map_or_else(|| row.default_value(), |synonym| node(synonym.name))
 }
 
-/// Keys whose value the node bounds, in the order of the reference: the key, and what its bounds are called between
-/// `group.` and the rest.
+/// Group settings that node settings bound, in Kafka's validation order: the group type, the setting, and the name of its bounds after
+/// `group.TYPE.min.` and `group.TYPE.max.`.
 const BOUNDED: &[(&str, &str, &str)] = &[
     ("consumer", "heartbeat.interval.ms", "heartbeat.interval.ms"),
     ("consumer", "session.timeout.ms", "session.timeout.ms"),
@@ -50,10 +50,10 @@ const BOUNDED: &[(&str, &str, &str)] = &[
     ("streams", "assignment.interval.ms", "assignment.interval.ms"),
 ];
 
-/// Checks everything that is set on a group; `node` gives the value of a node key, its default included.
+/// Validates a group's configuration. `node` returns the effective value of a node setting.
 ///
 /// # Errors
-/// The reference's message (error code `INVALID_CONFIG`).
+/// Kafka's error message (error code `INVALID_CONFIG`).
 pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> Value) -> Result<(), String> {
     if let Some(name) = configs.keys().find(|name| definition(name).is_none()) {
         return Err(format!("Unknown group config name: {name}"));
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn every_bound_is_a_key_of_the_nodes() {
+    fn every_bound_is_a_node_setting() {
         for (kind, key, bound) in BOUNDED {
             assert!(definition(&format!("{kind}.{key}")).is_some(), "{kind}.{key}");
             let most = format!("group.{kind}.max.{bound}");

@@ -4,7 +4,7 @@
 use super::value::ConfigError;
 use crate::NodeId;
 
-/// A host and a port. The host may be empty, which means every interface or the local host, as the key says.
+/// A host and a port. An empty host means all interfaces or the local host, depending on the setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostPort {
     /// Name or address, without the brackets of an IPv6 address.
@@ -27,11 +27,10 @@ fn is_host_character(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-%._:".contains(c)
 }
 
-/// Splits `[scheme://][[]host[]]:port`. `Err` carries false when not even the form is right and true when only the
-/// port is no port.
+/// Splits `[scheme://][[]host[]]:port`.
 ///
 /// # Errors
-/// See above.
+/// `Err(false)` if the syntax is invalid, and `Err(true)` if only the port number is.
 pub fn split(text: &str) -> Result<HostPort, bool> {
     let rest = match text.split_once("://") {
         Some((scheme, rest)) if scheme.chars().all(|c| is_host_character(c) && c != ':') => rest,

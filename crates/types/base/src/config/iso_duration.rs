@@ -3,14 +3,14 @@
 
 const NANOSECONDS: i128 = 1_000_000_000;
 
-/// The length of the duration; `None` for a text that is none or too long for Java's type.
+/// Parses a duration; `None` if it is invalid or overflows Java's `Duration`.
 #[must_use]
 pub fn nanoseconds(text: &str) -> Option<i128> {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = signed(&upper);
     let rest = rest.strip_prefix('P')?;
     let (date, time) = match rest.split_once('T') {
-        // Behind the T something must follow.
+        // `T` must be followed by a time component.
         Some((_, "")) => return None,
         Some((date, time)) => (date, time),
         None => (rest, ""),

@@ -30,10 +30,10 @@ impl fmt::Debug for LoginModule {
     }
 }
 
-/// Reads the one login module of a key's value.
+/// Parses a `sasl.jaas.config` value, which must have exactly one login module.
 ///
 /// # Errors
-/// The reference's words. They name no value, and no word that may be a piece of one.
+/// Kafka's error message, without option values or any token that could be part of one.
 pub fn parse(text: &str) -> Result<LoginModule, ConfigError> {
     let mut tokens = Tokens(text.chars().peekable());
     let mut modules = Vec::new();
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_module_is_refused_in_kafkas_words() {
+    fn invalid_modules_are_rejected_with_kafkas_messages() {
         for (text, message) in [
             ("", "Login module not specified in JAAS config"),
             ("a.B", "Login module control flag not specified in JAAS config"),

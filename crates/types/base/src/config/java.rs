@@ -1,6 +1,6 @@
-//! Orders that follow from Java's collections and that messages show.
+//! The iteration order of Java's hash collections, which is visible in Kafka's messages.
 
-/// Puts texts into the order in which a `java.util.HashSet` made of them shows them, and a `HashMap` with them for keys.
+/// Sorts strings into the iteration order of a `java.util.HashSet`, or of a `HashMap`'s keys.
 pub fn hash_set_order(texts: &mut [&str]) {
     let buckets = (texts.len() * 4 / 3 + 1).next_power_of_two().max(16) as u32;
     texts.sort_by_key(|text| spread(text) & (buckets - 1));

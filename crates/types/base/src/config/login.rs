@@ -1,4 +1,4 @@
-//! As whom a client logs in, or a node at another one: what `sasl.jaas.config` and the keys beside it say.
+//! The SASL credentials of a client, or of a node that connects to another, from `sasl.jaas.config` and related settings.
 
 use std::fmt;
 
@@ -16,33 +16,33 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// See the module.
+/// The client-side SASL configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Login {
-    /// By PLAIN or SCRAM.
+    /// PLAIN or SCRAM.
     Password(PasswordLogin),
-    /// By OAUTHBEARER.
+    /// OAUTHBEARER.
     Bearer(Box<BearerLogin>),
 }
 
-/// A login by PLAIN or SCRAM.
+/// Credentials for PLAIN or SCRAM.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PasswordLogin {
-    /// By what.
+    /// The SASL mechanism.
     pub mechanism: SaslMechanism,
     /// The user.
     pub user: String,
     /// The user's password.
     pub password: Secret,
-    /// `tokenauth`: the two are the id and the HMAC of a delegation token.
+    /// `tokenauth`: the user and the password are the id and the HMAC of a delegation token.
     pub is_delegation_token: bool,
 }
 
 impl Login {
-    /// Reads the login by a mechanism.
+    /// Reads the client-side configuration of a mechanism.
     ///
     /// # Errors
-    /// What is missing or cannot be done. No secret is in it.
+    /// If a setting is missing or unsupported. The message contains no secret.
     pub fn read(mechanism: SaslMechanism, settings: &Settings<'_>) -> Result<Self, ConfigError> {
         if mechanism == SaslMechanism::OAuthBearer {
             return Ok(Self::Bearer(Box::new(BearerLogin::read(settings)?)));

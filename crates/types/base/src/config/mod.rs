@@ -1,7 +1,7 @@
-//! Kafka's configuration: every key of 4.3.1 as a row of a table, values as the reference parses, checks and shows them.
+//! Kafka's configuration: a table of every 4.3.1 setting, with values parsed, validated and formatted as in Kafka.
 //!
-//! A new key is one row in `rows/`. [`node`] has the keys of a node's file and of dynamic broker configuration,
-//! [`topic`], [`group`] and [`client_metrics`] those of such resources. Nothing here reads files: [`crate::properties`] parses text that others have read.
+//! A new setting is one row in `rows/`. [`node`] has the static and dynamic node settings; [`topic`], [`group`] and [`client_metrics`]
+//! have those of their resources. Nothing here reads files: [`crate::properties`] parses the caller's text.
 
 mod check;
 pub mod client_metrics;

@@ -15,7 +15,7 @@ pub enum Store {
         /// `ssl.key.password`.
         key_password: Option<String>,
     },
-    /// Texts in PEM.
+    /// Inline PEM text.
     PemTexts {
         /// The certificates.
         certificates: String,
@@ -24,19 +24,19 @@ pub enum Store {
         /// `ssl.key.password`.
         key_password: Option<String>,
     },
-    /// A JKS or PKCS12; Java looks which of the two it is, whatever its type says.
+    /// A JKS or PKCS12 file. As in Java, the format is detected regardless of the configured type.
     Java {
         /// Its path.
         path: String,
-        /// Its password. Without one nothing checks that a trust store is whole.
+        /// The store password. Without it, a trust store's integrity is not checked.
         password: Option<String>,
-        /// `ssl.key.password`, where private keys have another one.
+        /// `ssl.key.password`, if it differs from the store password.
         key_password: Option<String>,
     },
 }
 
 impl Store {
-    /// The file, where it is one.
+    /// The path, if the store is a file.
     #[must_use]
     pub fn path(&self) -> Option<&str> {
         match self {
@@ -46,7 +46,7 @@ impl Store {
     }
 }
 
-/// Says where it is, and no secret.
+/// Prints the store's path or setting name, never a secret.
 impl fmt::Display for Store {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -63,7 +63,7 @@ impl fmt::Debug for Store {
     }
 }
 
-/// Gives the text of a key, if it has one.
+/// Returns a setting's value, if it is set.
 type Texts<'a> = &'a dyn Fn(&str) -> Option<String>;
 
 fn refused<T>(why: &str) -> Result<T, ConfigError> {
@@ -84,10 +84,10 @@ fn is_pem(texts: Texts<'_>, kind: &str) -> Result<bool, ConfigError> {
     }
 }
 
-/// The store with the own certificates, if there is one.
+/// The configured key store, if any.
 ///
 /// # Errors
-/// What does not go together, mostly in the reference's words.
+/// If the settings conflict; most messages are Kafka's.
 pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let set = |key: &str| texts(key).filter(|text| !text.is_empty());
     let (key, certificates) = (set("ssl.keystore.key"), set("ssl.keystore.certificate.chain"));
@@ -130,10 +130,10 @@ pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     }
 }
 
-/// The store with the certificates of authorities, if there is one.
+/// The configured trust store, if any.
 ///
 /// # Errors
-/// What does not go together, mostly in the reference's words.
+/// If the settings conflict; most messages are Kafka's.
 pub fn trust_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let set = |key: &str| texts(key).filter(|text| !text.is_empty());
     let (certificates, path) = (set("ssl.truststore.certificates"), set("ssl.truststore.location"));

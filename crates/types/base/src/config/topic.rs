@@ -1,5 +1,4 @@
-//! Topic configuration: which keys exist, which values are valid, what holds for a topic
-//! (`org.apache.kafka.storage.internals.log.LogConfig`).
+//! Topic settings: definitions, validation and defaults (`org.apache.kafka.storage.internals.log.LogConfig`).
 
 use std::collections::BTreeMap;
 
@@ -7,23 +6,23 @@ use super::definition::Definition;
 use super::rows;
 use super::value::{ConfigError, Value};
 
-/// All topic keys.
+/// All topic settings.
 pub fn definitions() -> impl Iterator<Item = &'static Definition> {
     rows::topic()
 }
 
-/// The row of a topic key.
+/// Looks up a topic setting's definition.
 #[must_use]
 pub fn definition(name: &str) -> Option<&'static Definition> {
     rows::topic().find(|row| row.name == name)
 }
 
-/// Where a topic key takes its default from.
+/// A node setting that provides a topic setting's default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
-    /// The node key.
+    /// The node setting's name.
     pub name: &'static str,
-    /// What its value is multiplied with (hours and minutes become milliseconds).
+    /// The factor that converts its value to the topic setting's unit, such as hours to milliseconds.
     pub factor: i64,
 }
 
@@ -34,8 +33,8 @@ const fn same(name: &'static str) -> Synonym {
 const HOUR_MS: i64 = 3_600_000;
 const MINUTE_MS: i64 = 60_000;
 
-/// The node keys that give a topic key its default, the first that has a value wins
-/// (`ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS`). Keys that are not listed have their row's default.
+/// The node settings that provide each topic setting's default; the first that has a value wins
+/// (`ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS`). Unlisted settings use the default of their definition.
 const SYNONYMS: &[(&str, &[Synonym])] = &[
     ("cleanup.policy", &[same("log.cleanup.policy")]),
     ("compression.gzip.level", &[same("compression.gzip.level")]),
@@ -78,16 +77,16 @@ const SYNONYMS: &[(&str, &[Synonym])] = &[
     ("unclean.leader.election.enable", &[same("unclean.leader.election.enable")]),
 ];
 
-/// The node keys behind a topic key, the strongest first.
+/// The node-level synonyms of a topic setting, in order of precedence.
 #[must_use]
 pub fn synonyms(name: &str) -> &'static [Synonym] {
     SYNONYMS.iter().find(|(key, _)| *key == name).map_or(&[], |(_, synonyms)| synonyms)
 }
 
-/// Checks one key and its value.
+/// Validates one topic setting.
 ///
 /// # Errors
-/// The reference's message (error code `INVALID_CONFIG`) when the key is unknown or the value invalid.
+/// Kafka's error message (error code `INVALID_CONFIG`) if the setting is unknown or the value invalid.
 pub fn validate(name: &str, value: &str) -> Result<(), String> {
     parse(name, value).map(|_| ()).map_err(|error| error.0)
 }
@@ -97,11 +96,11 @@ fn parse(name: &str, value: &str) -> Result<Value, ConfigError> {
     row.parse(value)
 }
 
-/// Checks everything that is set on a topic together, as `CreateTopics` and changes of configuration do. `None` is a
-/// null on the wire; `defaults` holds the values that the node gives to keys which are not set (`NodeConfig`).
+/// Validates a topic's whole configuration, for `CreateTopics` and configuration changes. `None` is a null on the wire; `defaults`
+/// supplies the node's values for settings that are not set (`NodeConfig`).
 ///
 /// # Errors
-/// The reference's message (error code `INVALID_CONFIG`).
+/// Kafka's error message (error code `INVALID_CONFIG`).
 pub fn validate_all(
     overrides: &BTreeMap<String, Option<String>>,
     defaults: &dyn Fn(&str) -> Value,
@@ -138,8 +137,8 @@ pub fn validate_all(
     Ok(())
 }
 
-/// The value of a key that is not set on the topic: the first synonym that has one, else the row's default. `node`
-/// gives the value of a node key, its default included.
+/// A topic setting's default: the first synonym that has a value, or else the definition's default. `node` returns the effective value
+/// of a node setting.
 #[must_use]
 pub fn default(name: &str, node: &dyn Fn(&str) -> Value) -> Value {
     for synonym in synonyms(name) {

@@ -1,4 +1,4 @@
-//! What holds for one topic (`LogConfig`): its own configuration over the node's defaults.
+//! A topic's effective configuration (`LogConfig`): its overrides, then the node's defaults.
 
 use std::collections::BTreeMap;
 
@@ -23,12 +23,12 @@ pub enum CompressionType {
     Zstd(i32),
 }
 
-/// Whose clock a record's timestamp comes from.
+/// The source of a record's timestamp.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimestampType {
-    /// The producer's.
+    /// The producer's clock.
     CreateTime,
-    /// The broker's.
+    /// The broker's clock.
     LogAppendTime,
 }
 
@@ -81,14 +81,14 @@ impl ThrottledReplicas {
         Self { all: entries == ["*"], pairs: entries.iter().filter_map(pair).collect() }
     }
 
-    /// Whether the replica on a broker is one of them.
+    /// Whether a partition's replica on `broker` is throttled.
     #[must_use]
     pub fn has(&self, partition: PartitionIndex, broker: NodeId) -> bool {
         self.all || self.pairs.contains(&(partition.0, broker.0))
     }
 }
 
-/// The effective configuration of a topic. Times in milliseconds, sizes in bytes; names are the keys'.
+/// The effective configuration of a topic. Times are in milliseconds and sizes in bytes; fields are named after the settings.
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs)] // Each field is explained by its row.
 pub struct TopicConfigValues {
@@ -124,8 +124,8 @@ pub struct TopicConfigValues {
 }
 
 impl TopicConfigValues {
-    /// The values for a topic that sets `overrides`; `node` gives the value of a node key, its default included. An
-    /// override that is unknown or invalid counts as not set: it was valid when it was written.
+    /// The configuration of a topic with `overrides`. `node` returns the effective value of a node setting. An unknown or invalid
+    /// override is ignored instead of rejected, because it was valid when it was written.
     #[must_use]
     pub fn of(overrides: &BTreeMap<String, String>, node: &dyn Fn(&str) -> Value) -> Self {
         let it = Effective { overrides, node };

@@ -1,4 +1,4 @@
-//! Values of configuration keys: parsed from text and shown as text exactly as `ConfigDef` does.
+//! Setting values, parsed and formatted exactly as `ConfigDef` does.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -11,19 +11,19 @@ use super::definition::{Check, Definition, Fallback, Kind};
 pub enum Value {
     /// No value.
     Null,
-    /// Of a boolean key.
+    /// A boolean.
     Boolean(bool),
-    /// Of a short, int or long key.
+    /// A short, int or long.
     Integer(i64),
-    /// Of a double key.
+    /// A double.
     Double(f64),
-    /// Of a text, class or password key.
+    /// A string, class name or password.
     Text(String),
-    /// Of a list key.
+    /// A list.
     List(Vec<String>),
 }
 
-/// Kafka's text about a value that is refused (`ConfigException.getMessage`).
+/// Kafka's error message for an invalid configuration (`ConfigException.getMessage`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfigError(pub String);
 
@@ -36,7 +36,7 @@ impl fmt::Display for ConfigError {
 impl std::error::Error for ConfigError {}
 
 impl ConfigError {
-    /// The usual form: which value, which key, what is wrong.
+    /// Kafka's standard "Invalid value … for configuration …" message.
     pub(super) fn invalid(name: &str, value: impl fmt::Display, what: impl fmt::Display) -> Self {
         Self(format!("Invalid value {value} for configuration {name}: {what}"))
     }
@@ -46,11 +46,11 @@ impl Definition {
     /// Parses and checks one value.
     ///
     /// # Errors
-    /// When the text is no value of the key's type or breaks its rule; the error is the reference's message.
+    /// Kafka's error message if the value has the wrong type or fails validation.
     pub fn parse(&self, text: &str) -> Result<Value, ConfigError> {
         let mut value = parse_kind(self.name, text, self.kind)?;
         if let (Check::ListOf { .. }, Value::List(entries)) = (self.check, &mut value) {
-            // The reference drops what is named twice, with a warning, before it looks at a list that has a rule.
+            // Kafka drops duplicates, with a warning, before it validates a list.
             let mut seen = BTreeSet::new();
             entries.retain(|entry| seen.insert(entry.clone()));
         }
@@ -58,7 +58,7 @@ impl Definition {
         Ok(value)
     }
 
-    /// The value that holds when the key is not set; `Null` also for a required key.
+    /// The setting's default; `Null` for a required setting.
     #[must_use]
     pub fn default_value(&self) -> Value {
         match self.default {
@@ -70,7 +70,7 @@ impl Definition {
 }
 
 fn parse_kind(name: &str, raw: &str, kind: Kind) -> Result<Value, ConfigError> {
-    // Java trims what is not above the blank, control characters included.
+    // Java's `trim` removes all characters up to U+0020, including control characters.
     let trimmed = raw.trim_matches(|c: char| c <= ' ');
     let not_a_number =
         || ConfigError::invalid(name, raw, format_args!("Not a number of type {}", kind.name()));
@@ -89,7 +89,7 @@ fn parse_kind(name: &str, raw: &str, kind: Kind) -> Result<Value, ConfigError> {
     })
 }
 
-/// Commas separate, blanks around them do not count; an empty text is an empty list.
+/// Splits at commas and trims each entry. An empty string is an empty list.
 fn split_list(trimmed: &str) -> Vec<String> {
     if trimmed.is_empty() {
         return Vec::new();
@@ -144,7 +144,7 @@ impl fmt::Display for Value {
 }
 
 impl Value {
-    /// As Java's `toString` shows it inside a message.
+    /// Formats the value like Java's `toString`, for error messages.
     pub(super) fn in_message(&self) -> String {
         match self {
             Value::Null => "null".to_owned(),

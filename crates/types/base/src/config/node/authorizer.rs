@@ -1,4 +1,4 @@
-//! Who decides who may do what (`StandardAuthorizer.configure`).
+//! The authorizer's settings (`StandardAuthorizer.configure`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,21 +6,21 @@ use super::Values;
 use crate::Principal;
 use crate::config::value::ConfigError;
 
-/// The key that names the class.
+/// The setting that selects the authorizer.
 pub(super) const CLASS: &str = "authorizer.class.name";
-/// The only class whose rules are here.
+/// The only supported authorizer class.
 const STANDARD: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 const SUPER_USERS: &str = "super.users";
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
-/// The authorizer's own keys, which Kafka's table does not have.
+/// The authorizer's own settings, which are not in Kafka's `ConfigDef`.
 pub(super) const KEYS: [&str; 2] = [SUPER_USERS, ALLOW_EVERYONE];
 
-/// What the file says about the authorizer. The ACLs are in the metadata.
+/// The authorizer's static configuration. The ACLs are in the metadata log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuthorizerConfig {
     /// `super.users`: they may do everything.
     pub super_users: BTreeSet<Principal>,
-    /// `allow.everyone.if.no.acl.found`: what holds for a resource without ACLs.
+    /// `allow.everyone.if.no.acl.found`: whether a resource without ACLs is open to all principals.
     pub allow_everyone_if_no_acl_found: bool,
 }
 

@@ -1,29 +1,29 @@
-//! How compaction works on this node (`CleanerConfig`).
+//! The log cleaner's settings (`CleanerConfig`).
 
 use super::NodeConfig;
 use crate::config::value::Value;
 
-/// See the module. Sizes in bytes.
+/// The log cleaner's configuration. Sizes are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct CleanerConfig {
     /// `log.cleaner.enable`.
     pub enable: bool,
-    /// Logs that are compacted side by side.
+    /// The number of logs compacted in parallel.
     pub threads: usize,
-    /// Memory for keys, of all of them together.
+    /// The total offset map memory of all cleaner threads.
     pub dedupe_buffer_size: u64,
-    /// How full the map of keys may get, 0 to 1.
+    /// The maximum load factor of the offset map, from 0 to 1.
     pub load_factor: f64,
-    /// Memory for reading and writing, of all of them together.
+    /// The total I/O buffer memory of all cleaner threads.
     pub io_buffer_size: u64,
-    /// Most bytes read and written in a second, of all of them together.
+    /// The maximum bytes per second that all cleaner threads together read and write.
     pub io_max_bytes_per_second: f64,
     /// Pause when there is nothing to compact, in milliseconds.
     pub backoff_ms: u64,
 }
 
 impl NodeConfig {
-    /// How compaction works.
+    /// The log cleaner's configuration.
     #[must_use]
     pub fn cleaner(&self) -> CleanerConfig {
         let double = |name: &str| match self.values.value(name) {

@@ -1,4 +1,4 @@
-//! What the metadata log lays over a node's file (`kafka.server.DynamicBrokerConfig`).
+//! Dynamic broker configuration from the metadata log, which overrides the static one (`kafka.server.DynamicBrokerConfig`).
 
 use std::collections::BTreeMap;
 
@@ -7,14 +7,14 @@ use super::{
 };
 use crate::config::definition::{Definition, Scope, Support};
 
-/// Node keys that say the same in different units: one that is set takes the place of the others.
+/// Synonyms that differ only in their unit. Setting one overrides the others.
 const SAME: &[&[&str]] = &[
     &["log.roll.ms", "log.roll.hours"],
     &["log.roll.jitter.ms", "log.roll.jitter.hours"],
     &["log.retention.ms", "log.retention.minutes", "log.retention.hours"],
 ];
 
-/// Keys that come behind a listener's name and a login mechanism's.
+/// Settings that can have both a listener prefix and a SASL mechanism prefix.
 const OF_MECHANISMS: &[&str] = &[
     "sasl.jaas.config",
     "sasl.login.callback.handler.class",
@@ -23,13 +23,13 @@ const OF_MECHANISMS: &[&str] = &[
     "connections.max.reauth.ms",
 ];
 
-/// The node keys that say the same as this one, itself among them, the finest unit first. Empty for a key that is alone.
+/// A setting's synonyms in all units, including itself, finest unit first. Empty if it has none.
 #[must_use]
 pub fn same_keys(name: &str) -> &'static [&'static str] {
     SAME.iter().find(|keys| keys.contains(&name)).copied().unwrap_or(&[])
 }
 
-/// What follows `listener.name.NAME.` and, for keys of a login mechanism, the mechanism's name.
+/// A setting's name without the prefix `listener.name.NAME.` and any SASL mechanism prefix.
 #[must_use]
 pub fn base_name(name: &str) -> Option<&str> {
     let (_, rest) = name.strip_prefix("listener.name.")?.split_once('.')?;
@@ -41,8 +41,8 @@ pub fn base_name(name: &str) -> Option<&str> {
     )
 }
 
-/// Of the entries of a resource those that count: of all brokers or, with `of_one`, of one. Keys that nobody knows do,
-/// but have no effect; keys that cannot change while a node runs and values that are none do not.
+/// The valid dynamic entries of the cluster default or, with `of_one`, of one broker. Unknown settings are kept but have no effect;
+/// read-only settings and invalid values are dropped.
 #[must_use]
 pub fn dynamic_entries(entries: &BTreeMap<String, String>, of_one: bool) -> BTreeMap<String, String> {
     let counts = |name: &str, text: &str| match definition(name) {
@@ -54,10 +54,9 @@ pub fn dynamic_entries(entries: &BTreeMap<String, String>, of_one: bool) -> BTre
 }
 
 impl NodeConfig {
-    /// The same node with dynamic configuration over it: `all` is that of all brokers, `own` that of this one, which
-    /// wins. Keys that cannot change while a node runs stay as they are, except the defaults that
-    /// [`cluster_level_defaults`](super::cluster_level_defaults) writes. Returns one sentence for each entry that was
-    /// passed over; when the values contradict each other, all are.
+    /// Applies dynamic configuration: `all` is the cluster default, and `own`, which takes precedence, is this broker's. Read-only
+    /// settings are unchanged, except the defaults that [`cluster_level_defaults`](super::cluster_level_defaults) writes. Also returns
+    /// a warning for each ignored entry; if the values conflict, all are ignored.
     #[must_use]
     pub fn with_dynamic(
         &self,
@@ -135,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_behind_a_listener_are_known() {
+    fn listener_prefixes_are_stripped() {
         assert_eq!(base_name("listener.name.a.max.connections"), Some("max.connections"));
         assert_eq!(base_name("listener.name.a.plain.sasl.jaas.config"), Some("sasl.jaas.config"));
         assert_eq!(base_name("listener.name.a"), None);

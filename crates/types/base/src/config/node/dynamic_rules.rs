@@ -1,5 +1,5 @@
-//! Whether a broker's configuration may change while it runs, and to what (`DynamicBrokerConfig.validate`, with the
-//! reconfigurable parts' own rules). The broker that a request reached decides this; the controller takes its word.
+//! Validates dynamic broker configuration changes (`DynamicBrokerConfig.validate` and each reconfigurable component's rules). The
+//! broker that receives the request validates it; the controller does not repeat the checks.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::config::value::ConfigError;
 
 type Entries = BTreeMap<String, String>;
 
-/// Keys of TLS that can be set for one listener only (`SslConfigs.RECONFIGURABLE_CONFIGS`).
+/// TLS settings that can be updated only with a listener prefix (`SslConfigs.RECONFIGURABLE_CONFIGS`).
 const FOR_ONE_LISTENER: &[&str] = &[
     "ssl.key.password",
     "ssl.keystore.certificate.chain",
@@ -25,7 +25,7 @@ const FOR_ONE_LISTENER: &[&str] = &[
     "ssl.truststore.type",
 ];
 
-/// Keys behind a listener's name that can be set for all brokers.
+/// Listener-prefixed settings that can be set cluster-wide.
 const FOR_ALL_BROKERS: &[&str] = &["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
 /// Numbers of threads, which may not change by more than a factor of two at a time.
@@ -41,25 +41,25 @@ const THREADS: &[&str] = &[
     "remote.log.manager.follower.thread.pool.size",
 ];
 
-/// What is asked of [`check_broker_change`].
+/// The arguments of [`check_broker_change`].
 #[derive(Clone, Copy, Debug)]
 pub struct BrokerChange<'a> {
-    /// What the node was started with.
+    /// The node's static configuration.
     pub file: &'a NodeConfig,
-    /// What holds now.
+    /// The current effective configuration.
     pub current: &'a NodeConfig,
-    /// Everything that the resource would set.
+    /// All entries of the resource after the change.
     pub entries: &'a Entries,
     /// Whether the resource is one broker, not all.
     pub of_one: bool,
-    /// What counts of the other resource: of all brokers when the change is one broker's, else of this broker.
+    /// The valid entries of the other level: the cluster default for a per-broker change, otherwise this broker's.
     pub other: &'a Entries,
 }
 
 /// Checks a change of dynamic broker configuration.
 ///
 /// # Errors
-/// The reference's message (error code `INVALID_REQUEST`), and ours for what this build cannot change or restrict.
+/// Kafka's error message (error code `INVALID_REQUEST`), or ours for a change or restriction that this build does not support.
 pub fn check_broker_change(change: &BrokerChange<'_>) -> Result<(), String> {
     check_names(change)?;
     let values = resulting(change)?;
@@ -91,7 +91,7 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), String> {
         named(&|name| FOR_ONE_LISTENER.contains(&name)),
     )?;
     for (name, text) in change.entries {
-        // Behind the prefix of a listener a mechanism's name stays part of the key: such a key has no type.
+        // Only the listener prefix is stripped, so a setting with a mechanism prefix is not type-checked.
         let key = match name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.')) {
             Some((_, rest)) => rest,
             None => name,
@@ -108,7 +108,7 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), String> {
     refuse("Cannot update these configs at default cluster level, broker id must be specified", wrong)
 }
 
-/// The values that would hold.
+/// The effective values after the change.
 fn resulting(change: &BrokerChange<'_>) -> Result<Values, String> {
     let mut values = change.file.values.clone();
     let (all, own) =
@@ -121,7 +121,7 @@ fn resulting(change: &BrokerChange<'_>) -> Result<Values, String> {
     Ok(values)
 }
 
-/// The rules about several keys, with the words in which the reference's constructor puts them.
+/// Checks the rules that span several settings, with the messages of `KafkaConfig`'s constructor.
 fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError> {
     let requirement = |error: ConfigError| ConfigError(format!("requirement failed: {error}"));
     if values.long("log.cleaner.threads") == 0 {
@@ -143,7 +143,7 @@ fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError>
     rules::cordoned_log_dirs(values, &file.log_dirs).map_err(requirement)
 }
 
-/// The rules of the parts that would be changed.
+/// Checks the rules of the components that would be reconfigured.
 fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), String> {
     let old = &change.current.values;
     let differs = |key: &str| values.value(key) != old.value(key);
@@ -182,7 +182,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Stri
     Ok(())
 }
 
-/// The numbers that entries set for single listeners.
+/// The per-listener values of a numeric setting.
 fn for_listeners(entries: &Entries, key: &str) -> Vec<i64> {
     let of_listeners = entries.iter().filter(|(name, _)| base_name(name) == Some(key));
     of_listeners.filter_map(|(_, text)| text.trim().parse().ok()).collect()
@@ -220,7 +220,7 @@ fn local_retention(values: &Values, unit: &str, retention: i64) -> Result<(), St
     }
 }
 
-/// What this build cannot do: nobody shall believe in a limit or a protection that is not there.
+/// Rejects changes that this build cannot apply, so that operators do not rely on a limit or protection that is missing.
 fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), String> {
     let before = &change.current.values;
     if ["listeners", "listener.security.protocol.map"]

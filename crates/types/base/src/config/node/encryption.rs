@@ -1,5 +1,5 @@
-//! How a listener's connections are encrypted: the keys of TLS, which hold for all listeners or, behind `listener.name.NAME.`, for
-//! one (`org.apache.kafka.common.security.ssl.DefaultSslEngineFactory`).
+//! The TLS settings, which apply to all listeners or, with the prefix `listener.name.NAME.`, to one
+//! (`org.apache.kafka.common.security.ssl.DefaultSslEngineFactory`).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use super::{Values, definition, support};
 use crate::config::stores::{Store, key_store, trust_store};
 use crate::config::value::{ConfigError, Value};
 
-/// The encryption of one listener.
+/// The TLS configuration of one listener.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListenerEncryption {
     /// The node's certificates and their keys.
@@ -18,7 +18,7 @@ pub struct ListenerEncryption {
     pub versions: Vec<String>,
     /// `ssl.cipher.suites`; all when empty.
     pub cipher_suites: Vec<String>,
-    /// What clients have to show, if anything.
+    /// Client certificate authentication, if enabled.
     pub clients: Option<ClientCertificates>,
     /// `ssl.principal.mapping.rules`.
     pub principal_rules: String,
@@ -31,9 +31,9 @@ pub struct ListenerEncryption {
 /// `ssl.client.auth`, where it is not `none`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientCertificates {
-    /// Who vouches for clients.
+    /// The trust store for client certificates.
     pub trust_store: Store,
-    /// Whether a client without a certificate is sent away.
+    /// Whether a client without a certificate is rejected.
     pub are_required: bool,
 }
 
@@ -42,26 +42,26 @@ pub struct ClientCertificates {
 pub struct LinkEncryption {
     /// The node's certificate, for listeners that ask for one.
     pub key_store: Option<Store>,
-    /// Who vouches for the other nodes; the system's authorities where nothing is said.
+    /// The trust store for other nodes' certificates; the system's CAs if unset.
     pub trust_store: Option<Store>,
     /// `ssl.enabled.protocols`.
     pub versions: Vec<String>,
     /// `ssl.cipher.suites`; all when empty.
     pub cipher_suites: Vec<String>,
-    /// `ssl.endpoint.identification.algorithm`: whether a certificate must have the name by which the node was asked for.
+    /// `ssl.endpoint.identification.algorithm`: whether to verify the other node's host name.
     pub checks_names: bool,
 }
 
-/// What the endpoint for metrics is called among the listeners. Their names are in capitals, so none has this one.
+/// The listener name of the metrics endpoint. Other listener names are upper case, so it cannot collide.
 pub const METRICS_LISTENER: &str = "metrics";
 
-/// By the listeners' names.
+/// TLS configurations by listener name.
 pub(super) type Encryptions = BTreeMap<String, Arc<ListenerEncryption>>;
 
 const CLIENT_AUTH: &str = "ssl.client.auth";
 const ENDPOINT_IDENTIFICATION: &str = "ssl.endpoint.identification.algorithm";
 
-/// The keys that are read here, also behind a listener's name.
+/// The supported TLS settings, with or without a listener prefix.
 const KEYS: [&str; 17] = [
     CLIENT_AUTH,
     "ssl.allow.dn.changes",
@@ -82,12 +82,12 @@ const KEYS: [&str; 17] = [
     "ssl.truststore.type",
 ];
 
-/// Whether what follows `listener.name.NAME.` is read here.
+/// Whether `key`, given without its listener prefix, is a supported TLS setting.
 pub(super) fn obeys(key: &str) -> bool {
     KEYS.contains(&key)
 }
 
-/// The encryption of every listener that asks for it.
+/// Reads the TLS configuration of every encrypted listener.
 pub(super) fn read(
     values: &Values,
     texts: &BTreeMap<String, String>,
@@ -95,7 +95,7 @@ pub(super) fn read(
 ) -> Result<Encryptions, ConfigError> {
     let encrypted = listeners.bound.iter().filter(|it| it.protocol.is_encrypted());
     let encrypted = encrypted.map(|it| (it.name.as_str(), it.protocol.has_logins()));
-    // Its token counts as a login: only its own key makes it ask for certificates.
+    // The metrics token is treated like SASL: only a listener-prefixed `ssl.client.auth` enables client certificates.
     let has_https = values.maybe_text("headwater.metrics.security.protocol").is_some_and(|it| it == "SSL");
     let read = |(name, has_logins): (&str, bool)| {
         let prefix = format!("listener.name.{}.", name.to_lowercase());
@@ -106,7 +106,7 @@ pub(super) fn read(
     encrypted.chain(has_https.then_some((METRICS_LISTENER, true))).map(read).collect()
 }
 
-/// How connections are encrypted to listeners of a name on other nodes.
+/// The TLS configuration for connections to the named listener of other nodes.
 pub(super) fn of_link(
     values: &Values,
     texts: &BTreeMap<String, String>,
@@ -132,8 +132,8 @@ pub(super) fn of_link(
     })
 }
 
-/// One sentence for each key that is set for listeners without encryption, or with a login, where it has no effect. `linked` is an
-/// encrypted listener of other nodes.
+/// A warning for each TLS setting that has no effect because its listener is unencrypted or uses SASL. `linked` is an encrypted
+/// listener of other nodes.
 pub(super) fn without_effect(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
@@ -167,7 +167,7 @@ pub(super) fn without_effect(
     warnings
 }
 
-/// What is set for one listener.
+/// The settings of one listener.
 struct Keys<'a> {
     values: &'a Values,
     texts: &'a BTreeMap<String, String>,
@@ -200,7 +200,7 @@ impl Keys<'_> {
         })
     }
 
-    /// A text of a store. An empty password is one.
+    /// A key store or trust store setting. An empty password counts as set.
     fn store_text(&self, key: &str) -> Option<String> {
         match self.value(key) {
             Ok(Value::Text(text)) => Some(text),
@@ -217,7 +217,7 @@ impl Keys<'_> {
                     .to_owned(),
             ));
         };
-        // The reference asks for certificates beside a login only where the listener's own key says so.
+        // On a SASL listener, Kafka honors only the listener-prefixed `ssl.client.auth`.
         let client_auth = match self.text(CLIENT_AUTH)? {
             Some(text) if !has_logins || self.own(CLIENT_AUTH).is_some() => text,
             _ => "none".to_owned(),

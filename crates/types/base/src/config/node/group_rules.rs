@@ -1,13 +1,12 @@
-//! Rules about groups that span several keys (`GroupCoordinatorConfig`'s and `ShareGroupConfig`'s constructors), in the
-//! order in which the reference applies them.
+//! Rules that span several group settings (`GroupCoordinatorConfig`'s and `ShareGroupConfig`'s constructors), in Kafka's order.
 
 use super::Values;
 use crate::config::value::ConfigError;
 
-/// Assignors of consumer groups. Others would be classes of Java.
+/// The built-in consumer group assignors. Custom Java classes are not supported.
 const CONSUMER_ASSIGNORS: [&str; 2] = ["uniform", "range"];
 
-/// Checks what is set for groups.
+/// Validates the group settings.
 pub(super) fn check(values: &Values) -> Result<(), ConfigError> {
     if let Some(other) = values
         .list("group.consumer.assignors")
@@ -21,7 +20,7 @@ pub(super) fn check(values: &Values) -> Result<(), ConfigError> {
     at_most(values, standby, most)
 }
 
-/// The bounds of one protocol's times.
+/// Checks one group protocol's intervals and timeouts against their bounds.
 fn bounds(values: &Values, kind: &str) -> Result<(), ConfigError> {
     let keys = |what: &str| ["", "min.", "max."].map(|middle| format!("group.{kind}.{middle}{what}.ms"));
     let [heartbeat, least_heartbeat, most_heartbeat] = keys("heartbeat.interval");
@@ -55,7 +54,7 @@ fn at_most(values: &Values, key: &str, most: &str) -> Result<(), ConfigError> {
     Err(ConfigError(format!("{key} must be less than or equal to {most}")))
 }
 
-/// Classic groups are always served; the reference says so when it is started.
+/// As in Kafka, the classic protocol cannot be disabled.
 pub(super) fn check_protocols(values: &Values) -> Result<(), ConfigError> {
     if values
         .list("group.coordinator.rebalance.protocols")

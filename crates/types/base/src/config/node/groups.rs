@@ -1,8 +1,8 @@
-//! What the configuration says about groups and their offsets.
+//! The settings of groups and committed offsets.
 
 use super::NodeConfig;
 
-/// Limits and times of group coordinators, as they hold now.
+/// The group coordinator's current limits and timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GroupValues {
     /// `group.min.session.timeout.ms`.
@@ -25,18 +25,18 @@ pub struct GroupValues {
     pub offsets_load_buffer: usize,
 }
 
-/// A value for all groups, and the bounds of a value of one group.
+/// A default for all groups, and the bounds of a per-group override.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BoundedValue {
     /// For groups without a value of their own.
     pub default: i32,
-    /// The least that a group may set.
+    /// The minimum that a group may set.
     pub min: i32,
-    /// The most that a group may set.
+    /// The maximum that a group may set.
     pub max: i32,
 }
 
-/// What holds for groups of the consumer protocol: `group.consumer.*`.
+/// The settings of groups that use the consumer protocol: `group.consumer.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerGroupValues {
     /// `session.timeout.ms`.
@@ -72,7 +72,7 @@ pub struct StreamsGroupValues {
     pub max_size: usize,
 }
 
-/// The topic `__consumer_offsets`, as it is made when it is first needed.
+/// The settings with which `__consumer_offsets` is created on first use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OffsetsTopic {
     /// `offsets.topic.num.partitions`.
@@ -86,7 +86,7 @@ pub struct OffsetsTopic {
 }
 
 impl NodeConfig {
-    /// What holds for groups.
+    /// The group coordinator's settings.
     #[must_use]
     pub fn groups(&self) -> GroupValues {
         let values = &self.values;
@@ -107,7 +107,7 @@ impl NodeConfig {
         }
     }
 
-    /// What holds for groups of the consumer protocol.
+    /// The settings of groups that use the consumer protocol.
     #[must_use]
     pub fn consumer_groups(&self) -> ConsumerGroupValues {
         let values = &self.values;
@@ -153,7 +153,7 @@ impl NodeConfig {
         }
     }
 
-    /// How `__consumer_offsets` is made.
+    /// The settings for creating `__consumer_offsets`.
     #[must_use]
     pub fn offsets_topic(&self) -> OffsetsTopic {
         let values = &self.values;

@@ -1,4 +1,4 @@
-//! How a node connects to other nodes: by the protocol and the keys of the listener at which they listen
+//! The security of connections to other nodes, which follows the protocol and settings of the target listener
 //! (`ChannelBuilders.clientChannelBuilder`, `JaasContext.loadServerContext`).
 
 use std::collections::BTreeMap;
@@ -10,25 +10,25 @@ use super::{Quorum, Roles, Values};
 use crate::config::login::Login;
 use crate::config::value::ConfigError;
 
-/// What is asked of connections to the listeners of one name on other nodes.
+/// The security settings for connections to one listener of other nodes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeLink {
-    /// How they are encrypted, if they are.
+    /// The TLS configuration, if the listener is encrypted.
     pub encryption: Option<LinkEncryption>,
-    /// As whom this node logs in, if it has to.
+    /// This node's SASL credentials, if the listener requires them.
     pub login: Option<Login>,
 }
 
-/// Where a node connects to.
+/// The security settings of a node's outgoing connections.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeLinks {
-    /// The other brokers.
+    /// For connections to other brokers.
     pub brokers: NodeLink,
-    /// The controllers.
+    /// For connections to controllers.
     pub controllers: NodeLink,
 }
 
-/// Reads them. A controller that knows of no other one may be alone, and then it need not be able to log in anywhere.
+/// Reads the settings of outgoing connections. A controller that knows of no other may be a single node, so it needs no credentials.
 pub(super) fn read(
     values: &Values,
     texts: &BTreeMap<String, String>,
@@ -77,7 +77,7 @@ mod tests {
     use crate::config::stores::Store;
     use crate::properties;
 
-    /// A broker in a cluster where nodes log in at each other over TLS.
+    /// A broker in a cluster that uses SASL_SSL between nodes.
     fn broker(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
         let texts = properties::parse(&format!(
             "process.roles=broker\nnode.id=5\ncontroller.quorum.voters=1@a:9093\ncontroller.listener.names=CONTROLLER\n\
@@ -95,7 +95,7 @@ mod tests {
         org.apache.kafka.common.security.plain.PlainLoginModule required username=\"node\" password=\"node-secret\";\n";
 
     #[test]
-    fn a_broker_connects_by_the_keys_of_others_listeners() {
+    fn a_broker_connects_with_the_target_listeners_settings() {
         let more = format!(
             "{OF_BROKERS}{OF_CONTROLLERS}listener.name.controller.ssl.truststore.location=/controllers.jks\n\
              listener.name.controller.ssl.endpoint.identification.algorithm="
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_for_a_login_is_named() {
+    fn missing_sasl_settings_are_named() {
         for (more, why) in [
             (OF_CONTROLLERS.to_owned(), "internal.scram-sha-512.sasl.jaas.config is not set"),
             (

@@ -1,5 +1,4 @@
-//! Where a node listens and what it tells others about it (`AbstractKafkaConfig.listenerListToEndPoints`,
-//! `KafkaConfig.validateValues`).
+//! A node's listeners and advertised listeners (`AbstractKafkaConfig.listenerListToEndPoints`, `KafkaConfig.validateValues`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,13 +10,13 @@ use crate::config::value::ConfigError;
 /// How a listener's connections are protected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SecurityProtocol {
-    /// Nothing.
+    /// No encryption or authentication.
     Plaintext,
     /// TLS.
     Ssl,
-    /// A login without encryption.
+    /// SASL without encryption.
     SaslPlaintext,
-    /// A login over TLS.
+    /// SASL over TLS.
     SaslSsl,
 }
 
@@ -44,13 +43,13 @@ impl SecurityProtocol {
         }
     }
 
-    /// Whether everything is encrypted.
+    /// Whether the protocol uses TLS.
     #[must_use]
     pub fn is_encrypted(self) -> bool {
         matches!(self, Self::Ssl | Self::SaslSsl)
     }
 
-    /// Whether clients have to log in.
+    /// Whether the protocol uses SASL.
     #[must_use]
     pub fn has_logins(self) -> bool {
         matches!(self, Self::SaslPlaintext | Self::SaslSsl)
@@ -68,14 +67,14 @@ impl SecurityProtocol {
     }
 }
 
-/// One listener: its name in capitals, where it is, how it is protected.
+/// A listener's name, address and security protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listener {
     /// Name, in capitals.
     pub name: String,
     /// Host and port; an empty host is every interface.
     pub address: HostPort,
-    /// Protection.
+    /// The security protocol.
     pub protocol: SecurityProtocol,
 }
 
@@ -90,9 +89,9 @@ impl fmt::Display for Listener {
 pub struct Listeners {
     /// Everything the node binds, in the order of the configuration.
     pub bound: Vec<Listener>,
-    /// What clients and brokers are told; an empty host is the node's own name.
+    /// The listeners advertised to clients and brokers; an empty host means the node's host name.
     pub advertised: Vec<Listener>,
-    /// What other nodes are told about the controller's listeners.
+    /// The controller listeners advertised to other nodes.
     pub advertised_controller: Vec<Listener>,
     /// Names of the controller's listeners, in capitals, the preferred one first.
     pub controller_names: Vec<String>,
@@ -128,7 +127,7 @@ pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigErr
         let told = told.filter(|_| !values.is_null("advertised.listeners"));
         if let Some(listener) = told.or_else(|| bound.iter().find(|it| it.name == *name)) {
             let mut listener = listener.clone();
-            // Every interface is no address to tell, but nobody has said that it is to be told.
+            // A wildcard address cannot be advertised, so use `localhost` unless `0.0.0.0` was advertised explicitly.
             if listener.address.host.is_empty() || told.is_none() && listener.address.host == "0.0.0.0" {
                 "localhost".clone_into(&mut listener.address.host);
             }
@@ -142,8 +141,7 @@ pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigErr
     Ok(listeners)
 }
 
-/// The protocol of each listener name. Controller listeners that nobody maps are plaintext as long as nothing else in
-/// use is protected.
+/// The security protocol of each listener name. Unmapped controller listeners default to PLAINTEXT unless SSL or SASL is in use.
 fn protocols(values: &Values, controller_names: &[String]) -> Result<Protocols, ConfigError> {
     const KEY: &str = "listener.security.protocol.map";
     let mut protocols = Protocols::new();

@@ -1,5 +1,5 @@
-//! What clients need in order to log in at a listener: SASL's keys, which hold for all listeners or, behind `listener.name.NAME.`,
-//! for one (`AbstractConfig.valuesWithPrefixOverride`, `JaasContext.loadServerContext`).
+//! The server-side SASL settings, which apply to all listeners or, with the prefix `listener.name.NAME.`, to one
+//! (`AbstractConfig.valuesWithPrefixOverride`, `JaasContext.loadServerContext`).
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,14 +11,14 @@ use crate::config::java;
 use crate::config::oauth::{self, LOGIN_HANDLER, SERVER_HANDLER, Settings, Validation};
 use crate::config::value::{ConfigError, Value};
 
-/// A way to log in that is implemented.
+/// A supported SASL mechanism.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SaslMechanism {
-    /// User and password as they are.
+    /// PLAIN: user name and password in clear text.
     Plain,
-    /// A proof of the password, with SHA-256.
+    /// SCRAM with SHA-256.
     ScramSha256,
-    /// A proof of the password, with SHA-512.
+    /// SCRAM with SHA-512.
     ScramSha512,
     /// A token of an identity provider.
     OAuthBearer,
@@ -71,16 +71,16 @@ impl SaslMechanism {
     }
 }
 
-/// The logins of one listener.
+/// The SASL configuration of one listener.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ListenerLogins {
-    /// `sasl.enabled.mechanisms`, in the order in which the reference tells them.
+    /// `sasl.enabled.mechanisms`, in the order in which Kafka reports them.
     pub mechanisms: Vec<SaslMechanism>,
     /// `sasl.server.max.receive.size`.
     pub max_receive_bytes: i32,
     /// `connections.max.reauth.ms` of each mechanism that has one.
     pub max_reauth_ms: BTreeMap<SaslMechanism, u64>,
-    /// Which tokens are taken, where OAUTHBEARER is enabled.
+    /// Token validation, if OAUTHBEARER is enabled.
     pub bearer: Option<Validation>,
     /// Passwords of PLAIN's users.
     passwords: BTreeMap<String, String>,
@@ -100,16 +100,16 @@ impl ListenerLogins {
     }
 }
 
-/// By the listeners' names in capitals.
+/// SASL configurations by upper-case listener name.
 pub(super) type Logins = BTreeMap<String, Arc<ListenerLogins>>;
 
-/// Keys that may stand behind a listener's name.
+/// Settings that can have a listener prefix.
 const OF_LISTENER: [&str; 3] =
     ["connections.max.reauth.ms", "sasl.enabled.mechanisms", "sasl.server.max.receive.size"];
-/// Keys that may stand behind a listener's name and a mechanism's.
+/// Settings that can have a listener prefix and a mechanism prefix.
 const OF_MECHANISM: [&str; 2] = ["sasl.jaas.config", "connections.max.reauth.ms"];
 
-/// Whether what follows `listener.name.NAME.` is obeyed here.
+/// Whether `key`, given without its listener prefix, is a supported SASL setting.
 pub(super) fn obeys(key: &str) -> bool {
     let of_mechanism = |base: &&str| {
         let mechanism = key.strip_suffix(*base).and_then(|rest| rest.strip_suffix('.'));
@@ -119,12 +119,12 @@ pub(super) fn obeys(key: &str) -> bool {
     OF_LISTENER.contains(&key) || OF_MECHANISM.iter().any(of_mechanism) || of_bearers
 }
 
-/// Whether it names a class of OAUTHBEARER. No other mechanism can have one.
+/// Whether `key` sets an OAUTHBEARER callback handler. Other mechanisms' handlers are not configurable.
 pub(super) fn names_handler(key: &str) -> bool {
     matches!(key.strip_prefix("oauthbearer."), Some(LOGIN_HANDLER | SERVER_HANDLER))
 }
 
-/// Whether a key of a file names the class that Kafka has for PLAIN or SCRAM anyway. What it does is done here.
+/// Whether a setting names Kafka's default callback handler for PLAIN or SCRAM, whose behavior is built in.
 pub(super) fn is_built_in_handler(name: &str, class: &str) -> bool {
     let key =
         name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.')).map_or(name, |it| it.1);
@@ -138,7 +138,7 @@ pub(super) fn is_built_in_handler(name: &str, class: &str) -> bool {
     )
 }
 
-/// What is set for a mechanism of a listener: behind both names, behind that of the listener, or for all.
+/// A listener's settings for a mechanism, looked up with both prefixes, then with the listener prefix, then without a prefix.
 pub(super) fn settings<'a>(
     values: &'a Values,
     texts: &'a BTreeMap<String, String>,
@@ -150,7 +150,7 @@ pub(super) fn settings<'a>(
     Settings::new(mechanism, of_mechanism.clone(), move |key| {
         let own = texts.get(&format!("{of_mechanism}{key}"));
         match (own.or_else(|| texts.get(&format!("{of_listener}{key}"))), definition(key)) {
-            // A login module is that of one mechanism.
+            // `sasl.jaas.config` applies only with a mechanism prefix.
             _ if key == "sasl.jaas.config" && own.is_none() => Ok(Value::Null),
             (Some(text), Some(row)) => row.parse(text),
             _ => Ok(values.value(key)),
@@ -158,7 +158,7 @@ pub(super) fn settings<'a>(
     })
 }
 
-/// The logins of every listener that asks for them.
+/// Reads the SASL configuration of every SASL listener.
 pub(super) fn read(
     values: &Values,
     texts: &BTreeMap<String, String>,
@@ -235,7 +235,7 @@ fn enable(
     Ok(())
 }
 
-/// The rules about the logins of brokers among each other.
+/// Validates the inter-broker SASL settings.
 pub(super) fn check_nodes(
     values: &Values,
     texts: &BTreeMap<String, String>,

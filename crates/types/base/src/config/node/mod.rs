@@ -1,4 +1,4 @@
-//! Node configuration: the keys of a node's file and what they amount to (`AbstractKafkaConfig`, `KafkaConfig`).
+//! Node configuration: the settings of brokers and controllers (`AbstractKafkaConfig`, `KafkaConfig`).
 //!
 //! [`NodeConfig::parse`] turns key and value texts into a checked [`NodeConfig`]. Values come from the file (or from
 //! `headwater start`), then from dynamic configuration in the metadata log ([`NodeConfig::with_dynamic`]).
@@ -47,18 +47,18 @@ use super::topic_values::TopicConfigValues;
 use super::value::{ConfigError, Value};
 use crate::NodeId;
 
-/// All node keys.
+/// All node settings.
 pub fn definitions() -> impl Iterator<Item = &'static Definition> {
     rows::node()
 }
 
-/// The row of a node key.
+/// Looks up a node setting's definition.
 #[must_use]
 pub fn definition(name: &str) -> Option<&'static Definition> {
     rows::node().find(|row| row.name == name)
 }
 
-/// What a node is; at least one of the two.
+/// `process.roles`; at least one role is set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Roles {
     /// Serves clients.
@@ -78,21 +78,21 @@ pub struct NetworkConfig {
     pub socket_receive_buffer_bytes: Option<usize>,
     /// Connections that may wait to be accepted.
     pub socket_listen_backlog_size: i32,
-    /// Memory for requests that were read and not answered; always bounded, see [`DEFAULT_QUEUED_MAX_REQUEST_BYTES`].
+    /// Memory for requests that await a response; always bounded, see [`DEFAULT_QUEUED_MAX_REQUEST_BYTES`].
     pub queued_max_request_bytes: usize,
-    /// Most connections of the node.
+    /// The maximum number of connections to the node.
     pub max_connections: usize,
-    /// Most new connections in a second.
+    /// The maximum number of new connections per second.
     pub max_connection_creation_rate: usize,
-    /// Most connections from one address.
+    /// The maximum number of connections from one address.
     pub max_connections_per_ip: usize,
-    /// Other limits for single addresses or names.
+    /// Connection limit overrides by address or host name.
     pub max_connections_per_ip_overrides: Vec<(String, u32)>,
     /// Idle time after which a connection is closed; `None` never.
     pub connections_max_idle_ms: Option<u64>,
-    /// Most bytes in one Fetch answer.
+    /// The maximum size of a Fetch response.
     pub fetch_max_bytes: usize,
-    /// Fetch sessions that are remembered.
+    /// The maximum number of cached fetch sessions.
     pub max_incremental_fetch_session_cache_slots: usize,
 }
 
@@ -106,26 +106,26 @@ pub struct MetadataLogConfig {
     pub segment_bytes: i32,
     /// Age at which a segment is closed.
     pub segment_ms: i64,
-    /// Bytes of new records that call for a snapshot.
+    /// The size of new records that triggers a snapshot.
     pub max_record_bytes_between_snapshots: i64,
-    /// Age of changes that calls for a snapshot; 0 never does.
+    /// The age of changes that triggers a snapshot; 0 disables this.
     pub max_snapshot_interval_ms: i64,
-    /// Size from which old segments and snapshots go; negative keeps all.
+    /// The size above which old segments and snapshots are deleted; negative keeps all.
     pub retention_bytes: i64,
-    /// Age from which old segments and snapshots go; negative keeps all.
+    /// The age after which old segments and snapshots are deleted; negative keeps all.
     pub retention_ms: i64,
 }
 
 /// A node's configuration, checked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeConfig {
-    /// The node's number.
+    /// `node.id`.
     pub node_id: NodeId,
-    /// What it is.
+    /// `process.roles`.
     pub roles: Roles,
-    /// Its rack.
+    /// `broker.rack`.
     pub rack: Option<String>,
-    /// Where it listens.
+    /// The bound and advertised listeners.
     pub listeners: Listeners,
     /// The quorum's members.
     pub quorum: Quorum,
@@ -137,22 +137,22 @@ pub struct NodeConfig {
     pub network: NetworkConfig,
     /// The metadata log.
     pub metadata_log: MetadataLogConfig,
-    /// Where metrics are asked for; `None` nowhere.
+    /// The address of the metrics endpoint; `None` if it is disabled.
     pub metrics_listener: Option<HostPort>,
-    /// What is set for single listeners.
+    /// Per-listener connection limits.
     listener_limits: BTreeMap<String, ListenerLimits>,
-    /// Who decides who may do what; `None` lets everybody do everything.
+    /// The authorizer's configuration; `None` allows every operation.
     pub authorizer: Option<AuthorizerConfig>,
-    /// How it connects to other nodes.
+    /// The security settings of connections to other nodes.
     pub links: NodeLinks,
     logins: logins::Logins,
     encryptions: encryption::Encryptions,
     values: Values,
-    /// What it was given, as it was written.
+    /// The original, unparsed properties.
     texts: Texts,
 }
 
-/// Keys and their texts. Some are secrets, so that only the keys are shown.
+/// Unparsed properties. `Debug` prints only the names, because some values are secrets.
 #[derive(Clone, PartialEq)]
 struct Texts(BTreeMap<String, String>);
 
@@ -177,11 +177,10 @@ impl ListenerLimits {
 }
 
 impl NodeConfig {
-    /// Reads and checks a configuration. Returns it with one sentence for each key that has no effect.
+    /// Parses and validates a configuration. Also returns a warning for each setting that has no effect.
     ///
     /// # Errors
-    /// The reference's message for what the reference refuses, and ours for what would restrict something that this
-    /// build cannot restrict.
+    /// Kafka's error message if Kafka would reject the configuration, or ours for a restriction that this build cannot enforce.
     pub fn parse(texts: &BTreeMap<String, String>) -> Result<(Self, Vec<String>), ConfigError> {
         let values = Values::parse(texts)?;
         group_rules::check(&values)?;
@@ -195,7 +194,7 @@ impl NodeConfig {
         rules::check_early_start(&values, &known)?;
         let network = network(&values)?;
         support::check_prefixes(texts, &listeners)?;
-        // First, since it knows the way out for keys that go with other kinds of key stores.
+        // Read TLS first, because its errors name the remedy for settings of other key store types.
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;
         let mut warnings = support::check(texts)?;
@@ -236,32 +235,31 @@ impl NodeConfig {
         Ok((config, warnings))
     }
 
-    /// The value of any node key, its default included; `Null` for unknown keys.
+    /// The effective value of a node setting; `Null` for an unknown name.
     #[must_use]
     pub fn value(&self, name: &str) -> Value {
         self.values.value(name)
     }
 
-    /// Every key that was given a value, as text.
+    /// All explicitly configured settings, as text.
     #[must_use]
     pub fn texts(&self) -> BTreeMap<String, String> {
         self.values.texts()
     }
 
-    /// Every key that the file sets, known or not, with its text as it was written. `node.id` and `broker.id` are both
-    /// there when one of them is.
+    /// All entries of the properties file, known or not, unparsed. If `node.id` or `broker.id` is set, both are present.
     #[must_use]
     pub fn file_texts(&self) -> &BTreeMap<String, String> {
         &self.texts.0
     }
 
-    /// True when the key was given a value, here or at cluster level.
+    /// Whether a setting is explicitly configured, on this node or cluster-wide.
     #[must_use]
     pub fn is_set(&self, name: &str) -> bool {
         self.values.is_set(name)
     }
 
-    /// What holds for a topic that sets `overrides`. Values that are no longer valid count as not set.
+    /// The effective configuration of a topic with `overrides`. Values that are no longer valid are ignored.
     #[must_use]
     pub fn topic_values(&self, overrides: &BTreeMap<String, String>) -> TopicConfigValues {
         TopicConfigValues::of(overrides, &|name| self.value(name))
@@ -273,7 +271,7 @@ impl NodeConfig {
         self.listener_limits.get(&listener.to_lowercase()).copied().unwrap_or(ListenerLimits::NONE)
     }
 
-    /// What clients need in order to log in at a listener; `None` where nobody is asked who he is.
+    /// A listener's SASL configuration; `None` if it does not use SASL.
     #[must_use]
     pub fn logins(&self, listener: &str) -> Option<&Arc<ListenerLogins>> {
         self.logins.get(listener)
@@ -285,31 +283,31 @@ impl NodeConfig {
         self.encryptions.get(listener)
     }
 
-    /// What signs delegation tokens; `None` where there are none.
+    /// The secret that signs delegation tokens; `None` if they are disabled.
     #[must_use]
     pub fn delegation_token_secret_key(&self) -> Option<String> {
         self.values.maybe_text("delegation.token.secret.key").filter(|key| !key.is_empty())
     }
 
-    /// Time between two looks for delegation tokens that have expired.
+    /// The interval between checks for expired delegation tokens.
     #[must_use]
     pub fn delegation_token_expiry_check_interval_ms(&self) -> u64 {
         u64::try_from(self.values.long("delegation.token.expiry.check.interval.ms")).unwrap_or(1)
     }
 
-    /// How long the answer to a failed login is held back.
+    /// The delay of the response to a failed authentication.
     #[must_use]
     pub fn connection_failed_authentication_delay_ms(&self) -> u64 {
         u64::try_from(self.values.int("connection.failed.authentication.delay.ms")).unwrap_or(0)
     }
 
-    /// Partitions of a topic that is created without a number.
+    /// The default partition count of new topics.
     #[must_use]
     pub fn num_partitions(&self) -> i32 {
         self.values.int("num.partitions")
     }
 
-    /// Replicas of a topic that is created without a number.
+    /// The default replication factor of new topics.
     #[must_use]
     pub fn default_replication_factor(&self) -> i16 {
         i16::try_from(self.values.int("default.replication.factor")).unwrap_or(i16::MAX)
@@ -339,7 +337,7 @@ impl NodeConfig {
         self.values.size("headwater.cores")
     }
 
-    /// Faults on demand, one rule each.
+    /// The fault injection rules.
     #[must_use]
     pub fn faults(&self) -> Vec<String> {
         self.values.list("headwater.faults")
@@ -351,26 +349,26 @@ impl NodeConfig {
         self.values.list("headwater.lower.features")
     }
 
-    /// Restrictions of the metadata without whose enforcement the node may start.
+    /// The restrictions in the cluster metadata that the node may leave unenforced and still start.
     #[must_use]
     pub fn not_enforced(&self) -> Vec<String> {
         self.values.list("headwater.not.enforced")
     }
 
-    /// Over how many windows rates of clients are measured, and how many seconds each of them has.
+    /// The number of client quota windows, and the length of each in seconds.
     #[must_use]
     pub fn quota_windows(&self) -> (u32, u32) {
         let number = |key| u32::try_from(self.values.int(key)).unwrap_or(1);
         (number("quota.window.num"), number("quota.window.size.seconds"))
     }
 
-    /// What readers of the metrics have to show, if anything.
+    /// The token that the metrics endpoint requires, if any.
     #[must_use]
     pub fn metrics_token(&self) -> Option<String> {
         self.values.maybe_text("headwater.metrics.token").filter(|token| !token.is_empty())
     }
 
-    /// Topics and partitions that have metrics of their own.
+    /// The maximum number of topics and partitions that get their own metrics.
     #[must_use]
     pub fn metrics_partitions_max(&self) -> usize {
         self.values.size("headwater.metrics.partitions.max")
@@ -383,7 +381,7 @@ impl NodeConfig {
         (limit < i64::MAX).then_some(limit as f64)
     }
 
-    /// Most partitions in one answer to DescribeTopicPartitions.
+    /// The maximum number of partitions in a DescribeTopicPartitions response.
     #[must_use]
     pub fn max_request_partition_size_limit(&self) -> usize {
         self.values.size("max.request.partition.size.limit").max(1)
@@ -410,7 +408,7 @@ impl NodeConfig {
         self.values.list("cordoned.log.dirs").iter().any(|path| path == "*" || path == log_dir)
     }
 
-    /// Bytes of each log directory's file system that records leave free; `None` takes a part of the file system.
+    /// The free space that appends must leave on each log directory's file system; `None` reserves a fraction of its size.
     #[must_use]
     pub fn log_dir_reserve_bytes(&self) -> Option<u64> {
         u64::try_from(self.values.long("headwater.log.dir.reserve.bytes")).ok()
@@ -434,7 +432,7 @@ impl NodeConfig {
         self.values.long("producer.id.expiration.ms")
     }
 
-    /// Time between two looks for producers that have been silent for too long.
+    /// The interval between checks for expired producer ids.
     #[must_use]
     pub fn producer_id_expiration_check_interval_ms(&self) -> u64 {
         u64::try_from(self.values.int("producer.id.expiration.check.interval.ms")).unwrap_or(0)
@@ -458,13 +456,13 @@ impl NodeConfig {
         u64::try_from(self.values.int("log.flush.start.offset.checkpoint.interval.ms")).unwrap_or(0)
     }
 
-    /// Time between two looks for records that have to be synced.
+    /// The interval between checks for logs that need flushing.
     #[must_use]
     pub fn log_flush_scheduler_interval_ms(&self) -> u64 {
         u64::try_from(self.values.long("log.flush.scheduler.interval.ms")).unwrap_or(1).max(1)
     }
 
-    /// Time between two looks for segments that may go.
+    /// The interval between retention checks.
     #[must_use]
     pub fn log_retention_check_interval_ms(&self) -> u64 {
         u64::try_from(self.values.long("log.retention.check.interval.ms")).unwrap_or(1)
@@ -499,7 +497,7 @@ impl NodeConfig {
         u64::try_from(self.values.int("initial.broker.registration.timeout.ms")).unwrap_or(0)
     }
 
-    /// Silence after which the controller fences a broker.
+    /// The time without a heartbeat after which the controller fences a broker.
     #[must_use]
     pub fn broker_session_timeout_ms(&self) -> i64 {
         self.values.long("broker.session.timeout.ms")
@@ -520,7 +518,7 @@ fn roles(values: &Values) -> Roles {
     Roles { broker: has("broker"), controller: has("controller") }
 }
 
-/// Limits that are set for single listeners, by their names in small letters.
+/// Per-listener connection limits, by lower-case listener name.
 fn listener_limits(
     texts: &BTreeMap<String, String>,
 ) -> Result<BTreeMap<String, ListenerLimits>, ConfigError> {
@@ -540,8 +538,8 @@ fn listener_limits(
     Ok(found)
 }
 
-/// What Kafka gives the buffers of a socket when nobody says anything. Here that leaves them to the system, which lets
-/// them grow with the traffic: large requests and answers then take a fifth less processor time.
+/// Kafka's default socket buffer size. Here this value leaves the buffers to the kernel's auto-tuning, which saves a fifth of the CPU
+/// time for large requests and responses.
 const UNSAID_SOCKET_BUFFER_BYTES: i32 = 102_400;
 
 fn socket_buffer(bytes: i32) -> Option<usize> {

@@ -1,10 +1,10 @@
-//! What the configuration says about fetching from the leaders of partitions.
+//! The replication settings.
 
 use std::time::Duration;
 
 use super::NodeConfig;
 
-/// How a replica fetches, as it holds now.
+/// The replica fetchers' current settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReplicaFetchValues {
     /// `num.replica.fetchers`: connections to each leader.
@@ -23,7 +23,7 @@ pub struct ReplicaFetchValues {
     pub socket_timeout: Duration,
 }
 
-/// What throttled replicas may copy, as it holds now.
+/// The current replication quotas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReplicationQuotaValues {
     /// `leader.replication.throttled.rate`: bytes a second to other brokers.
@@ -46,7 +46,7 @@ impl NodeConfig {
         self.values.text("replica.selector.class") == RACK_AWARE
     }
 
-    /// How long another broker may take to answer.
+    /// The timeout of requests to other brokers.
     #[must_use]
     pub fn request_timeout(&self) -> Duration {
         Duration::from_millis(u64::try_from(self.values.int("request.timeout.ms")).unwrap_or(0))

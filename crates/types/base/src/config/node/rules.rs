@@ -1,4 +1,4 @@
-//! Rules that span several keys (`KafkaConfig.validateValues`), in the order in which the reference applies them.
+//! Rules that span several settings (`KafkaConfig.validateValues`), in Kafka's order.
 
 use std::collections::BTreeSet;
 
@@ -10,19 +10,19 @@ use crate::config::value::{ConfigError, Value};
 /// Members of the quorum, as far as the configuration names them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Quorum {
-    /// The fixed members, when the quorum is a fixed one.
+    /// The voters of a static quorum.
     pub voters: Vec<(NodeId, HostPort)>,
     /// Where members of a dynamic quorum can be found.
     pub bootstrap_servers: Vec<HostPort>,
     /// `controller.quorum.auto.join.enable`: a controller asks by itself to become a voter.
     pub auto_join: bool,
-    /// `controller.quorum.fetch.timeout.ms`: silence of the leader after which a voter stands for election.
+    /// `controller.quorum.fetch.timeout.ms`: time without a response from the leader before a voter starts an election.
     pub fetch_timeout_ms: u64,
     /// `controller.quorum.election.timeout.ms`: how long an election may take.
     pub election_timeout_ms: u64,
     /// `controller.quorum.election.backoff.max.ms`: longest pause between two elections.
     pub election_backoff_max_ms: u64,
-    /// `controller.quorum.request.timeout.ms`: wait for an answer of another member.
+    /// `controller.quorum.request.timeout.ms`: the timeout of requests to other members.
     pub request_timeout_ms: u64,
     /// `controller.quorum.retry.backoff.ms`: pause before a request is repeated.
     pub retry_backoff_ms: u64,
@@ -130,7 +130,7 @@ pub(super) fn quorum(values: &Values, roles: Roles, node_id: NodeId) -> Result<Q
     })
 }
 
-/// Where metrics are asked for.
+/// The address of the metrics endpoint.
 pub(super) fn metrics_listener(values: &Values) -> Result<Option<HostPort>, ConfigError> {
     const KEY: &str = "headwater.metrics.listener";
     let text = values.text(KEY);
@@ -183,7 +183,7 @@ pub(super) fn overrides(values: &Values) -> Result<Vec<(String, u32)>, ConfigErr
         let number: i32 = count.parse().map_err(|_| ConfigError(format!("For input string: \"{count}\"")))?;
         let valid = host.chars().all(|c| c.is_ascii_alphanumeric() || "-%._:".contains(c));
         require(valid, format!("{OVERRIDES} contains invalid addresses : {host}"))?;
-        // A negative limit lets nobody in.
+        // A negative limit allows no connections.
         overrides.push((host.to_owned(), u32::try_from(number).unwrap_or(0)));
     }
     Ok(overrides)
@@ -204,7 +204,7 @@ pub(super) fn check_early_start(values: &Values, known: &[&str]) -> Result<(), C
     Ok(())
 }
 
-/// What is cordoned must be one of the directories, or all of them.
+/// `cordoned.log.dirs` must list configured log directories, or be `*`.
 pub(super) fn cordoned_log_dirs(values: &Values, log_dirs: &[String]) -> Result<(), ConfigError> {
     let cordoned = values.list("cordoned.log.dirs");
     if cordoned.iter().any(|path| path == "*") {

@@ -1,9 +1,9 @@
-//! What `headwater start` configures by itself.
+//! The configuration that `headwater start` generates.
 
 use std::collections::BTreeMap;
 
-/// Keys that cannot change while a node of Kafka's runs and that [`cluster_level_defaults`] writes all the same: the
-/// cluster's own defaults belong to the cluster, not into a file on every node.
+/// Settings that are read-only in Kafka, but that [`cluster_level_defaults`] writes anyway, so that cluster-wide defaults need not be
+/// repeated in every node's properties file.
 pub(super) const AT_BOOTSTRAP: &[&str] = &[
     "default.replication.factor",
     "group.initial.rebalance.delay.ms",
@@ -14,9 +14,8 @@ pub(super) const AT_BOOTSTRAP: &[&str] = &[
     "transaction.state.log.replication.factor",
 ];
 
-/// What a cluster of `nodes` brokers that was made by `headwater start` has at cluster level from its first record on:
-/// up to three replicas of everything, two of them in sync where there are two, and no wait for a group's first
-/// members. Only what differs from Kafka's defaults.
+/// The initial cluster-wide configuration that `headwater start` writes for `nodes` brokers: replication factors of up to 3, a minimum
+/// ISR of up to 2, and no initial rebalance delay. Values equal to Kafka's defaults are omitted.
 #[must_use]
 pub fn cluster_level_defaults(nodes: usize) -> BTreeMap<String, String> {
     let replicas = nodes.clamp(1, 3).to_string();

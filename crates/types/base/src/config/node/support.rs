@@ -1,5 +1,5 @@
-//! What becomes of keys that are set and have no effect: a warning, or an error where the key was meant to restrict
-//! something. Nobody shall believe in a protection that is not there.
+//! Handles configured settings that have no effect: a warning, or an error if the setting is a restriction, so that operators do not
+//! rely on protection that is missing.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::config::value::ConfigError;
 
 /// Checks what is set against what is implemented.
 ///
-/// Returns one sentence for each key that has no effect.
+/// Returns a warning for each setting that has no effect.
 pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, ConfigError> {
     let mut warnings = Vec::new();
     for (name, text) in texts {
@@ -43,7 +43,7 @@ pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, Con
                     warnings.push(format!("{name} has no effect without {}", authorizer::CLASS));
                 }
             }
-            // Read before, by whoever has the file.
+            // Config providers were already resolved when the file was loaded.
             None if name.starts_with("config.providers.") => {}
             None => warnings.push(format!("{name} is not a setting of Apache Kafka or Headwater")),
         }
@@ -51,8 +51,7 @@ pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, Con
     Ok(warnings)
 }
 
-/// Refuses keys of TLS and of logins behind a prefix with capitals. They are looked for in small letters, so the listener would
-/// run without them.
+/// Rejects TLS and SASL settings whose prefix has upper-case letters. Lookups use lower case, so the listener would run without them.
 pub(super) fn check_prefixes(
     texts: &BTreeMap<String, String>,
     listeners: &Listeners,
@@ -104,15 +103,14 @@ pub(super) fn is_default(row: &Definition, text: &str) -> bool {
     }
 }
 
-/// The listener, in small letters, and the key, for keys that hold for a single listener where they are set for it.
+/// Splits a per-listener connection limit's name into the lower-case listener name and the setting.
 pub(super) fn of_listener(name: &str) -> Option<(&str, &str)> {
     let (listener, key) = name.strip_prefix("listener.name.")?.split_once('.')?;
     matches!(key, "max.connections" | "max.connection.creation.rate").then_some((listener, key))
 }
 
-/// The key behind `listener.name.NAME.` and a login mechanism's name, as in
-/// `listener.name.internal.plain.sasl.jaas.config`, with what is done about it: but for those of [`of_listener`] and of logins
-/// nothing is set for one listener alone.
+/// The definition and support level of a listener-prefixed setting such as `listener.name.internal.plain.sasl.jaas.config`. Only the
+/// settings of [`of_listener`], SASL and TLS take effect per listener.
 pub(super) fn behind_prefix(name: &str) -> Option<(&'static Definition, Support)> {
     let rest = name.strip_prefix("listener.name.")?;
     let row = definitions().find(|row| {

@@ -7,7 +7,7 @@ use crate::properties;
 
 const CASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/node_config.txt");
 
-/// Outcomes of the cases are the reference's own (`xtask`, module `config`, asks it again).
+/// The expected outcomes were recorded from Apache Kafka (`xtask`, module `config`, checks them again).
 #[test]
 fn cases_end_as_in_the_reference() {
     let file = std::fs::read_to_string(CASES).expect("the case file is there");
@@ -73,7 +73,7 @@ fn every_default_is_valid_and_every_key_unique_and_explained() {
 }
 
 #[test]
-fn what_restricts_and_is_not_there_is_an_error() {
+fn an_unimplemented_restriction_is_an_error() {
     for text in [
         "ssl.provider=BCFIPS",
         "listener.name.plaintext.ssl.engine.factory.class=X",
@@ -86,7 +86,7 @@ fn what_restricts_and_is_not_there_is_an_error() {
         assert!(error.0.contains("restricts"), "{text}: {error}");
         assert!(error.0.starts_with(text.split('=').next().expect("a key")), "{error}");
     }
-    // The same keys at their defaults restrict nothing.
+    // The same settings are accepted with their default values.
     for text in [
         "authorizer.class.name=",
         "sasl.enabled.mechanisms=GSSAPI",
@@ -98,7 +98,7 @@ fn what_restricts_and_is_not_there_is_an_error() {
 }
 
 #[test]
-fn only_the_authorizer_that_is_there_can_be_named() {
+fn only_the_standard_authorizer_is_accepted() {
     let standard = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     let read = |more: &str| {
         let (config, warnings) = combined(&format!("{standard}\n{more}"))?;
@@ -121,7 +121,7 @@ fn only_the_authorizer_that_is_there_can_be_named() {
     );
 }
 
-/// A node with a listener of TLS, and one with logins too.
+/// A node with an SSL listener and a SASL_SSL listener.
 fn with_tls(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
     combined(&format!(
         "listeners=TLS://:9092,BOTH://:9094,CONTROLLER://:9093\ninter.broker.listener.name=TLS\n\
@@ -164,7 +164,7 @@ fn encryption_is_read_for_each_listener() {
 }
 
 #[test]
-fn encryption_that_is_not_there_is_an_error_that_names_the_cause() {
+fn invalid_tls_settings_are_errors_that_name_the_cause() {
     const PEM: &str = "ssl.keystore.type=PEM\nssl.keystore.location=/x";
     for (more, why) in [
         ("ssl.keystore.location=/x", "SSL key store is specified, but key store password is not specified"),
@@ -209,7 +209,7 @@ fn controllers_connect_to_each_other_as_their_listener_asks() {
     assert!(error.0.contains("sasl.mechanism.controller.protocol is GSSAPI"), "{error}");
 }
 
-/// A node with a listener of logins, which brokers use too.
+/// A node whose inter-broker listener uses SASL.
 fn with_logins(more: &str) -> Result<(NodeConfig, Vec<String>), ConfigError> {
     combined(&format!(
         "listeners=SASL_PLAINTEXT://:9092,CONTROLLER://:9093\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n\
@@ -222,7 +222,7 @@ const PLAIN: &str = "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\nsasl.mechanism
                      org.apache.kafka.common.security.plain.PlainLoginModule required user_alice=\"alice-secret\";\n";
 
 #[test]
-fn logins_are_read_for_each_listener() {
+fn sasl_settings_are_read_for_each_listener() {
     let (node, warnings) = with_logins(PLAIN).expect("valid");
     assert_eq!(warnings, Vec::<String>::new());
     let logins = node.logins("SASL_PLAINTEXT").expect("it asks for logins");
@@ -241,7 +241,7 @@ fn logins_are_read_for_each_listener() {
 }
 
 #[test]
-fn logins_change_while_the_node_runs() {
+fn sasl_settings_change_dynamically() {
     let (node, _) = with_logins(PLAIN).expect("valid");
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule required user_bob=b;";
     let own = texts(&[("listener.name.sasl_plaintext.plain.sasl.jaas.config", module)]);
@@ -252,7 +252,7 @@ fn logins_change_while_the_node_runs() {
 }
 
 #[test]
-fn logins_that_nobody_could_use_or_that_are_not_there_are_errors() {
+fn unusable_or_unsupported_sasl_settings_are_errors() {
     for (more, why) in [
         ("sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol must be included"),
         ("", "enables the mechanism GSSAPI, which is not implemented"),
@@ -269,7 +269,7 @@ fn logins_that_nobody_could_use_or_that_are_not_there_are_errors() {
 }
 
 #[test]
-fn what_has_no_effect_draws_a_warning() {
+fn a_setting_without_effect_causes_a_warning() {
     let (_, warnings) = combined("group.coordinator.threads=5\nnum.partitions=3\nmy.own=1").expect("valid");
     assert_eq!(warnings.len(), 2, "{warnings:?}");
     assert!(
@@ -320,7 +320,7 @@ fn a_topic_takes_what_it_does_not_set_from_the_node() {
 }
 
 #[test]
-fn cluster_level_lies_over_the_file() {
+fn cluster_defaults_override_the_static_configuration() {
     let (node, _) = combined("min.insync.replicas=1\nmessage.max.bytes=5000").expect("valid");
     let entries = cluster_level_defaults(3);
     assert_eq!(entries.get("default.replication.factor").map(String::as_str), Some("3"));
@@ -340,7 +340,7 @@ fn texts(entries: &[(&str, &str)]) -> BTreeMap<String, String> {
 }
 
 #[test]
-fn a_brokers_own_entries_win_over_those_of_all() {
+fn per_broker_entries_override_cluster_defaults() {
     let (node, _) =
         combined("log.roll.ms=7200000\nmax.connections=7\nmessage.max.bytes=5000").expect("valid");
     let all = texts(&[("message.max.bytes", "6000"), ("log.retention.ms", "1000"), ("max.connections", "8")]);
@@ -369,7 +369,7 @@ fn one_node_needs_no_second_replica() {
 }
 
 #[test]
-fn a_controller_may_listen_everywhere_and_not_say_so() {
+fn a_controller_may_bind_but_not_advertise_the_wildcard_address() {
     let listeners =
         "listeners=PLAINTEXT://0.0.0.0:1,CONTROLLER://0.0.0.0:2\nadvertised.listeners=PLAINTEXT://host:1";
     let (config, _) = combined(listeners).expect("as Testcontainers has it");
@@ -399,7 +399,7 @@ fn key_stores_of_java_are_read_as_the_reference_has_them() {
 }
 
 #[test]
-fn keys_of_security_behind_capitals_are_refused_with_the_right_key() {
+fn security_settings_with_an_upper_case_prefix_are_rejected_with_the_correct_name() {
     let store = "ssl.keystore.type=PEM\nssl.keystore.location=/node.pem";
     for (key, value) in [
         ("listener.name.TLS.ssl.client.auth", "required"),
@@ -409,13 +409,13 @@ fn keys_of_security_behind_capitals_are_refused_with_the_right_key() {
         let error = with_tls(&format!("{store}\n{key}={value}")).expect_err(key).0;
         assert!(error.starts_with(key) && error.ends_with(&key.to_lowercase()), "{error}");
     }
-    // Such a listener has no use for it in any spelling.
+    // A PLAINTEXT listener ignores TLS settings, whatever the case of the prefix.
     let (_, warnings) = combined("listener.name.PLAINTEXT.ssl.keystore.type=PEM").expect("it starts");
     assert_eq!(warnings.len(), 1, "{warnings:?}");
 }
 
 #[test]
-fn handlers_that_kafka_has_anyway_can_be_named_and_others_are_refused_by_name() {
+fn default_callback_handlers_are_accepted_and_others_rejected() {
     let plain = "org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler";
     let scram = "org.apache.kafka.common.security.scram.internals.ScramServerCallbackHandler";
     let named = |mechanism: &str, class: &str| {

@@ -1,8 +1,8 @@
-//! What the configuration says about transactions.
+//! The transaction settings.
 
 use super::NodeConfig;
 
-/// Limits and times of transaction coordinators, as they hold now.
+/// The transaction coordinator's current limits and timeouts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionValues {
     /// `transaction.max.timeout.ms`.
@@ -21,7 +21,7 @@ pub struct TransactionValues {
     pub retry_max_ms: u64,
 }
 
-/// The topic `__transaction_state`, as it is made when it is first needed.
+/// The settings with which `__transaction_state` is created on first use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionTopic {
     /// `transaction.state.log.num.partitions`.
@@ -35,7 +35,7 @@ pub struct TransactionTopic {
 }
 
 impl NodeConfig {
-    /// What holds for transactions.
+    /// The transaction coordinator's settings.
     #[must_use]
     pub fn transactions(&self) -> TransactionValues {
         let values = &self.values;
@@ -52,7 +52,7 @@ impl NodeConfig {
         }
     }
 
-    /// How `__transaction_state` is made.
+    /// The settings for creating `__transaction_state`.
     #[must_use]
     pub fn transaction_topic(&self) -> TransactionTopic {
         let values = &self.values;

@@ -1,4 +1,4 @@
-//! Parsed values of node keys, with their defaults behind them.
+//! Parsed node settings, with fallback to their defaults.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,7 +8,7 @@ use crate::config::definition::{Definition, Fallback, Kind};
 use crate::config::topic;
 use crate::config::value::{ConfigError, Value};
 
-/// What is set, parsed; a key that is not set has its default.
+/// The configured values. Other settings have their defaults.
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct Values {
     set: BTreeMap<&'static str, Value>,
@@ -25,7 +25,7 @@ impl fmt::Debug for Values {
 }
 
 impl Values {
-    /// Parses every key that the table knows; the first bad value is the error.
+    /// Parses every known setting, and fails at the first invalid value.
     pub(super) fn parse(texts: &BTreeMap<String, String>) -> Result<Self, ConfigError> {
         let mut set = BTreeMap::new();
         for row in super::definitions().filter(|row| !row.dynamic_only) {
@@ -55,17 +55,17 @@ impl Values {
         self.set.insert(row.name, value);
     }
 
-    /// Takes a value away, so that the default holds.
+    /// Removes a value, so that the default applies.
     pub(super) fn forget(&mut self, name: &str) {
         self.set.remove(name);
     }
 
-    /// True when the key was given a value.
+    /// Whether a setting is explicitly configured.
     pub(super) fn is_set(&self, name: &str) -> bool {
         self.set.contains_key(name)
     }
 
-    /// The value of a key, its default included; `Null` for unknown keys.
+    /// A setting's effective value; `Null` for an unknown name.
     pub(super) fn value(&self, name: &str) -> Value {
         match self.set.get(name) {
             Some(value) => value.clone(),
@@ -93,17 +93,17 @@ impl Values {
         i32::try_from(self.long(name)).expect("the value of an int key was parsed as 32 bits")
     }
 
-    /// A count or size that the table keeps from being negative.
+    /// A count or size whose validator excludes negative values.
     pub(super) fn size(&self, name: &str) -> usize {
         usize::try_from(self.long(name)).expect("the key's rule allows no negative value")
     }
 
-    /// A text, empty when there is none.
+    /// A string setting; empty if it is null.
     pub(super) fn text(&self, name: &str) -> String {
         self.value(name).to_string()
     }
 
-    /// A text, if there is one.
+    /// A string setting, unless it is null or empty.
     pub(super) fn maybe_text(&self, name: &str) -> Option<String> {
         Some(self.text(name)).filter(|text| !text.is_empty())
     }
@@ -115,7 +115,7 @@ impl Values {
         }
     }
 
-    /// What topics get for a numeric topic key that they do not set.
+    /// The node's default for a numeric topic setting.
     pub(super) fn topic_long(&self, name: &str) -> i64 {
         match topic::default(name, &|name| self.value(name)) {
             Value::Integer(value) => value,
@@ -124,7 +124,7 @@ impl Values {
     }
 }
 
-/// `node.id` and `broker.id` stand in for each other.
+/// `node.id` and `broker.id` default to each other.
 fn text_of<'a>(name: &'a str, texts: &BTreeMap<String, String>) -> &'a str {
     match name {
         "node.id" if !texts.contains_key(name) => "broker.id",

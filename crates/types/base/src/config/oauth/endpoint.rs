@@ -1,4 +1,4 @@
-//! Where keys and tokens come from.
+//! The JWKS and token endpoints.
 
 use std::fmt;
 
@@ -6,10 +6,10 @@ use super::Settings;
 use crate::config::stores::{Store, key_store, trust_store};
 use crate::config::value::ConfigError;
 
-/// How long a connection and an answer may take where nothing is said. Kafka waits for ever.
+/// The default connect and read timeout. Kafka has none.
 const TIMEOUT_MS: u64 = 10_000;
 
-/// What a URL names.
+/// The target of an endpoint URL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Endpoint {
     /// A file, by its path.
@@ -18,14 +18,14 @@ pub enum Endpoint {
     Http(Box<HttpEndpoint>),
 }
 
-/// How an identity provider is asked.
+/// The HTTP client settings for an identity provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpEndpoint {
     /// Begins with `http://` or `https://`.
     pub url: String,
-    /// Who vouches for it, from the options of the login module; the system's authorities where nothing is said.
+    /// The trust store from the login module's options; the system's CAs if unset.
     pub trust_store: Option<Store>,
-    /// The certificate that it is shown, from the same options.
+    /// The client certificate from the login module's options.
     pub key_store: Option<Store>,
     /// `sasl.login.connect.timeout.ms`.
     pub connect_timeout_ms: u64,
@@ -33,7 +33,7 @@ pub struct HttpEndpoint {
     pub read_timeout_ms: u64,
     /// The pause after the first failure; it doubles.
     pub backoff_ms: u64,
-    /// For how long it is asked again.
+    /// The total time allowed for retries.
     pub retry_ms: u64,
 }
 
@@ -41,14 +41,14 @@ impl fmt::Display for Endpoint {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::File(path) => f.write_str(path),
-            // A query may have a secret.
+            // The query string may contain a secret.
             Self::Http(http) => f.write_str(http.url.split('?').next().unwrap_or_default()),
         }
     }
 }
 
 impl Endpoint {
-    /// What the URL of `key` names. The keys of its retries begin with `retries`.
+    /// Reads the endpoint whose URL is in the setting `key`. `retries` is the prefix of its retry settings.
     pub(super) fn read(settings: &Settings<'_>, key: &str, retries: &str) -> Result<Self, ConfigError> {
         let url = settings.required(key)?;
         let refused = |why: &str| Err(ConfigError(format!("{} {why}", settings.name(key))));

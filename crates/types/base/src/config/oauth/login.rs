@@ -16,36 +16,36 @@ pub(super) const RETRIEVERS: &[&str] =
 const URL: &str = "sasl.oauthbearer.token.endpoint.url";
 const ASSERTION: &str = "sasl.oauthbearer.assertion.file";
 
-/// A login by OAUTHBEARER.
+/// The client-side OAUTHBEARER configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BearerLogin {
     /// Where tokens come from.
     pub source: TokenSource,
-    /// What is said beside the token (KIP-342).
+    /// The SASL extensions sent with the token (KIP-342).
     pub extensions: BTreeMap<String, String>,
-    /// When a provider is asked for the next one.
+    /// When tokens are refreshed.
     pub refresh: Refresh,
 }
 
 /// Where tokens come from.
 #[derive(Clone, Debug, PartialEq)]
 pub enum TokenSource {
-    /// The client makes them, and nobody signs them.
+    /// The client creates unsigned tokens.
     Unsecured {
-        /// What they say, beside their times.
+        /// The claims other than `iat` and `exp`.
         claims: BTreeMap<String, Claim>,
-        /// How long each holds.
+        /// The token lifetime in seconds.
         lifetime_s: i64,
     },
-    /// Somebody keeps a valid one in the file with this path.
+    /// The path of a token file that another process keeps up to date.
     File(String),
-    /// An identity provider gives them.
+    /// An identity provider issues the tokens.
     Provider {
-        /// Where it is.
+        /// The token endpoint.
         endpoint: Endpoint,
-        /// What it is shown.
+        /// The grant type and credentials.
         grant: Grant,
-        /// What is asked for.
+        /// The requested scope.
         scope: Option<String>,
     },
 }
@@ -61,7 +61,7 @@ pub enum Claim {
     List(Vec<String>),
 }
 
-/// What an identity provider is shown.
+/// The grant type and credentials of a token request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Grant {
     /// `client_credentials` with a secret (RFC 6749, section 4.4).
@@ -87,13 +87,13 @@ pub enum Grant {
 /// `sasl.login.refresh.*`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Refresh {
-    /// The part of a token's life for which it is used.
+    /// The fraction of a token's lifetime after which it is refreshed.
     pub window_factor: f64,
-    /// The most that chance adds to it.
+    /// The maximum random jitter added to `window_factor`.
     pub window_jitter: f64,
-    /// For how long it is used at least.
+    /// The minimum time before a token is refreshed.
     pub min_period_ms: u64,
-    /// How much of its life is left at least.
+    /// The minimum lifetime that must remain when a token is refreshed.
     pub buffer_ms: u64,
 }
 
@@ -133,7 +133,7 @@ fn retrieved(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         Endpoint::File(path) => return Ok(TokenSource::File(path)),
         endpoint @ Endpoint::Http(_) => endpoint,
     };
-    // Before Kafka 4.1 there were only the options.
+    // Before Kafka 4.1, these could only be set as JAAS options.
     let either = |key, option| settings.text(key).map(|text| text.or_else(|| settings.option(option)));
     let required = |key, option| either(key, option)?.map_or_else(|| settings.required(key), Ok);
     let grant = match settings.text(ASSERTION)? {
@@ -156,7 +156,7 @@ fn unsecured(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         claims.extend(number.map(|number| (name, Claim::Number(number))));
     }
     for (name, text) in settings.options("unsecuredLoginListClaim_") {
-        // The first letter is what separates.
+        // The first character is the delimiter.
         let items = text.chars().next().into_iter().flat_map(|mark| text.split_terminator(mark).skip(1));
         claims.insert(name, Claim::List(items.map(str::to_owned).collect()));
     }

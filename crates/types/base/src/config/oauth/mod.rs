@@ -1,6 +1,6 @@
-//! The keys of OAUTHBEARER (KIP-255, KIP-768): where a client gets its tokens, and which tokens a listener takes.
+//! The OAUTHBEARER settings (KIP-255, KIP-768): where a client gets its tokens, and which tokens a listener accepts.
 //!
-//! Kafka chooses among its ways by the names of Java classes. Those that come with it are understood, and others refused by name.
+//! Kafka selects implementations by Java class name. Its built-in classes are recognized; others are rejected by name.
 
 mod endpoint;
 mod login;
@@ -14,15 +14,15 @@ pub use login::{BearerLogin, Claim, Grant, Refresh, TokenSource};
 pub use settings::Settings;
 pub use validation::{SignedClaims, UnsecuredClaims, Validation};
 
-/// Names the class that gets tokens.
+/// The setting for the handler that obtains tokens.
 pub(super) const LOGIN_HANDLER: &str = "sasl.login.callback.handler.class";
-/// Names the class that checks them.
+/// The setting for the handler that validates tokens.
 pub(super) const SERVER_HANDLER: &str = "sasl.server.callback.handler.class";
 
-/// Where Kafka's classes are.
+/// The Java package of Kafka's OAUTHBEARER classes.
 const PACKAGE: &str = "org.apache.kafka.common.security.oauthbearer.";
 
-/// Whether a key says nothing to other mechanisms.
+/// Whether a setting applies only to OAUTHBEARER.
 #[must_use]
 pub fn is_own_key(key: &str) -> bool {
     let of_login =

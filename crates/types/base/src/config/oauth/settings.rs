@@ -1,4 +1,4 @@
-//! The keys and the login module of one mechanism (`ConfigurationUtils`, `JaasOptionsUtils`).
+//! The settings and the JAAS login module of one SASL mechanism (`ConfigurationUtils`, `JaasOptionsUtils`).
 
 use std::str::FromStr;
 
@@ -7,10 +7,10 @@ use crate::config::jaas::{self, LoginModule};
 use crate::config::node::SaslMechanism;
 use crate::config::value::{ConfigError, Value};
 
-/// Gives the value of a key, or its default.
+/// Returns a setting's value, or its default.
 type Values<'a> = Box<dyn Fn(&str) -> Result<Value, ConfigError> + 'a>;
 
-/// See the module.
+/// The settings of one SASL mechanism.
 pub struct Settings<'a> {
     prefix: String,
     values: Values<'a>,
@@ -18,7 +18,7 @@ pub struct Settings<'a> {
 }
 
 impl<'a> Settings<'a> {
-    /// The settings that `values` gives. Errors name keys with `prefix` before them.
+    /// Reads settings through `values`. Error messages prepend `prefix` to setting names.
     ///
     /// # Errors
     /// A login module that cannot be read, or is not that of the mechanism.
@@ -39,7 +39,7 @@ impl<'a> Settings<'a> {
         Ok(settings)
     }
 
-    /// A key as it is written.
+    /// A setting's full name, including the prefix.
     pub(in crate::config) fn name(&self, key: &str) -> String {
         format!("{}{key}", self.prefix)
     }
@@ -61,13 +61,13 @@ impl<'a> Settings<'a> {
         self.text(key)?.ok_or_else(|| ConfigError(format!("{} is not set", self.name(key))))
     }
 
-    /// A number; 0 where there is none, or a negative one.
+    /// A numeric setting; 0 if it is unset or negative.
     pub(in crate::config) fn unsigned(&self, key: &str) -> Result<u64, ConfigError> {
         let Value::Integer(number) = self.value(key)? else { return Ok(0) };
         Ok(u64::try_from(number).unwrap_or(0))
     }
 
-    /// Which of Kafka's own classes a key names, if it names any.
+    /// The built-in Kafka class that a setting names, if it is set.
     pub(in crate::config) fn class(
         &self,
         key: &str,
@@ -92,7 +92,7 @@ impl<'a> Settings<'a> {
         number.map_err(|_| self.wrong_module(&format!("{name} is no number that it can be")))
     }
 
-    /// The options whose names begin so, by the rest of their names.
+    /// The login module's options that start with `prefix`, with the prefix removed.
     pub(in crate::config) fn options(&self, prefix: &str) -> impl Iterator<Item = (String, String)> {
         let all = self.module.iter().flat_map(|module| &module.options);
         all.filter_map(move |(name, value)| Some((name.strip_prefix(prefix)?.to_owned(), value.clone())))

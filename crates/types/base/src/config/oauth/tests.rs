@@ -1,4 +1,4 @@
-//! Files as Kafka's documentation shows them, and those with which a node must not start.
+//! Tests of the configurations in Kafka's documentation, and of those that must prevent startup.
 
 use super::*;
 use crate::config::ConfigError;
@@ -26,7 +26,7 @@ fn validation(more: &str) -> Validation {
 }
 
 #[test]
-fn the_key_with_the_longest_prefix_counts() {
+fn the_setting_with_the_longest_prefix_applies() {
     let more = format!(
         "{KEYS}\nsasl.oauthbearer.expected.issuer=all\nlistener.name.in.sasl.oauthbearer.expected.issuer=listener\n\
          listener.name.in.sasl.oauthbearer.expected.audience=listener\n~sasl.oauthbearer.expected.audience=a,b"
@@ -48,7 +48,7 @@ fn unsigned_tokens_are_taken_only_where_their_handler_is_named() {
 }
 
 #[test]
-fn what_cannot_be_done_is_named() {
+fn unsupported_oauth_settings_are_named() {
     for (more, why) in [
         ("~sasl.server.callback.handler.class=org.example.Own", "org.example.Own cannot be loaded"),
         ("~sasl.login.callback.handler.class=org.example.Own", "org.example.Own cannot be loaded"),
@@ -65,7 +65,7 @@ fn what_cannot_be_done_is_named() {
 }
 
 #[test]
-fn a_node_asks_the_provider_with_keys_or_with_options() {
+fn provider_credentials_come_from_settings_or_jaas_options() {
     let node = node(&format!(
         "{KEYS}\n~sasl.login.callback.handler.class=%OAuthBearerLoginCallbackHandler\n\
          sasl.oauthbearer.token.endpoint.url=HTTPS://provider/token\nsasl.oauthbearer.client.credentials.client.id=new\n\

@@ -1,6 +1,6 @@
-//! Which tokens a listener takes (`OAuthBearerValidatorCallbackHandler`, `OAuthBearerUnsecuredValidatorCallbackHandler`).
+//! Token validation settings (`OAuthBearerValidatorCallbackHandler`, `OAuthBearerUnsecuredValidatorCallbackHandler`).
 //!
-//! Where no handler is named Kafka takes unsigned tokens, with which everybody is who he likes. Here that has to be asked for.
+//! Without a configured handler, Kafka accepts unsigned tokens, which let a client claim any identity. Here that is opt-in.
 
 use super::login::{HANDLERS, RETRIEVER, RETRIEVERS};
 use super::{Endpoint, LOGIN_HANDLER, PACKAGE, SERVER_HANDLER, Settings};
@@ -9,23 +9,23 @@ use crate::config::value::{ConfigError, Value};
 const UNSECURED: &str = "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 const URL: &str = "sasl.oauthbearer.jwks.endpoint.url";
 
-/// See the module.
+/// The tokens that a listener accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Validation {
-    /// Those that an identity provider has signed.
+    /// Tokens signed by an identity provider.
     Signed {
-        /// Where its keys are.
+        /// The JWKS endpoint.
         keys: Endpoint,
-        /// After how long they are fetched again.
+        /// The JWKS refresh interval.
         refresh_ms: u64,
-        /// What they must say.
+        /// The required claims.
         claims: SignedClaims,
     },
-    /// Those that nobody has signed.
+    /// Unsigned tokens.
     Unsecured(UnsecuredClaims),
 }
 
-/// What a signed token must say.
+/// The requirements for a signed token's claims.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SignedClaims {
     /// The claim with the user's name.
@@ -40,7 +40,7 @@ pub struct SignedClaims {
     pub issuer: Option<String>,
 }
 
-/// What an unsigned token must say.
+/// The requirements for an unsigned token's claims.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnsecuredClaims {
     /// The claim with the user's name.
@@ -55,7 +55,7 @@ pub struct UnsecuredClaims {
 
 impl Validation {
     pub(in crate::config) fn read(settings: &Settings<'_>) -> Result<Self, ConfigError> {
-        // Also where this node logs in nowhere.
+        // Validate the client-side classes even if this node never authenticates to another.
         settings.class(LOGIN_HANDLER, HANDLERS)?;
         settings.class(RETRIEVER, RETRIEVERS)?;
         settings

@@ -1,8 +1,7 @@
-//! Compaction by key.
+//! Log cleaner settings.
 
 use crate::config::definition::{Definition, boolean, double, int, is, long};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     boolean("log.cleaner.enable", is("true")).used()

@@ -1,8 +1,7 @@
-//! Keys of subscriptions to client metrics (KIP-714).
+//! Settings of client metrics subscriptions (KIP-714).
 
 use crate::config::definition::{Definition, int, is, list};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     int("interval.ms", is("300000")).client_metrics()

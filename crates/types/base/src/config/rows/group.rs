@@ -3,7 +3,6 @@
 use crate::config::definition::Check::OneOfAnyCase;
 use crate::config::definition::{Definition, int, is, list, long, short, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     int("group.consumer.assignment.interval.ms", is("1000")).at_least(0.0).cluster_wide().used()

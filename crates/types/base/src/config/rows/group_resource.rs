@@ -1,9 +1,8 @@
-//! Keys of groups. What a group does not set, the node's key of the same name behind `group.` says.
+//! Per-group settings. Each defaults to the node setting of the same name with the prefix `group.`.
 
 use crate::config::definition::Check::{OffsetReset, OneOf};
 use crate::config::definition::{Definition, boolean, int, is, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     int("consumer.assignment.interval.ms", is("1000")).at_least(0.0).group().used()

@@ -1,9 +1,8 @@
-//! Who a node is and where the quorum is.
+//! Node identity and controller quorum settings.
 
 use crate::config::definition::Check::{HostPorts, Voters};
 use crate::config::definition::{Definition, NULL, REQUIRED, boolean, int, is, list, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     list("process.roles", REQUIRED).list_of(&["broker", "controller"]).high().used()

@@ -1,9 +1,8 @@
-//! Where partitions are stored and how their files are cut, kept and flushed.
+//! Log directories, segment rolling, retention and flushing.
 
 use crate::config::definition::Check::OneOf;
 use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     list("log.dir", is("/tmp/kafka-logs")).list_of(&[]).high().used()

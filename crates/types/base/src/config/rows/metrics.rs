@@ -2,7 +2,6 @@
 
 use crate::config::definition::{Definition, int, is, list, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     list("metric.reporters", is("org.apache.kafka.common.metrics.JmxReporter")).maybe_empty_list_of(&[]).low().cluster_wide()

@@ -1,7 +1,7 @@
-//! The tables: one file per area, one row per key.
+//! The setting definitions: one file per area, one row per setting.
 //!
-//! Names, types, defaults, rules and scopes are those of Apache Kafka 4.3.1; a test asks the reference for each
-//! (`xtask`, module `config`). The sentences are ours.
+//! Names, types, defaults, validators and scopes are those of Apache Kafka 4.3.1; a test compares each with Kafka's (`xtask`, module
+//! `config`). The descriptions are our own.
 
 mod cleaner;
 mod client_metrics;
@@ -24,7 +24,7 @@ mod transaction;
 
 use super::definition::Definition;
 
-/// Every table of node keys.
+/// The tables of node settings.
 const NODE: &[&[Definition]] = &[
     identity::ROWS,
     network::ROWS,
@@ -43,25 +43,25 @@ const NODE: &[&[Definition]] = &[
     ours::NODE,
 ];
 
-/// Every table of topic keys.
+/// The tables of topic settings.
 const TOPIC: &[&[Definition]] = &[topic::ROWS, ours::TOPIC];
 
-/// All node keys.
+/// All node settings.
 pub(super) fn node() -> impl Iterator<Item = &'static Definition> {
     NODE.iter().copied().flatten()
 }
 
-/// All topic keys.
+/// All topic settings.
 pub(super) fn topic() -> impl Iterator<Item = &'static Definition> {
     TOPIC.iter().copied().flatten()
 }
 
-/// All keys of groups.
+/// All per-group settings.
 pub(super) fn group() -> impl Iterator<Item = &'static Definition> {
     group_resource::ROWS.iter()
 }
 
-/// All keys of subscriptions to client metrics.
+/// All client metrics settings.
 pub(super) fn client_metrics() -> impl Iterator<Item = &'static Definition> {
     client_metrics::ROWS.iter()
 }

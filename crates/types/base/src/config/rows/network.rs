@@ -3,7 +3,6 @@
 use crate::config::definition::Check::OneOf;
 use crate::config::definition::{Definition, NULL, int, is, list, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     list("listeners", is("PLAINTEXT://:9092")).list_of(&[]).high().per_broker().used()

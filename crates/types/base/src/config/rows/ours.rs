@@ -1,9 +1,9 @@
-//! Keys of Headwater's own. All begin with `headwater.`, except one that has its name from Kafka 4.4.
+//! Headwater's own settings. All begin with `headwater.`, except one that has its name from Kafka 4.4.
 
 use crate::config::definition::Check::OneOf;
 use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, password, text};
 
-/// The rows for nodes.
+/// Node settings.
 #[rustfmt::skip]
 pub(in crate::config) const NODE: &[Definition] = &[
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).high().cluster_wide().used()
@@ -42,7 +42,7 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Bytes of each log directory's file system that records leave free, for metadata, indexes and deletions; -1 takes 64 MiB, or a twentieth of a small file system."),
 ];
 
-/// The rows for topics.
+/// Topic settings.
 #[rustfmt::skip]
 pub(in crate::config) const TOPIC: &[Definition] = &[
     boolean("errors.deadletterqueue.group.enable", is("false")).topic().extension().used()

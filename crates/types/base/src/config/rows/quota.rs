@@ -3,7 +3,6 @@
 use crate::config::definition::Check::NotNull;
 use crate::config::definition::{Definition, NULL, class, int, is, long, password, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     text("authorizer.class.name", is("")).check(NotNull).low().used()

@@ -1,9 +1,8 @@
-//! Segments in remote storage.
+//! Tiered storage settings.
 
 use crate::config::definition::Check::NotEmpty;
 use crate::config::definition::{Definition, NULL, boolean, double, int, is, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     boolean("follower.fetch.last.tiered.offset.enable", is("false")).cluster_wide()

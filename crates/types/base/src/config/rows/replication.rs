@@ -1,8 +1,7 @@
-//! Copies of partitions on other brokers.
+//! Replication settings.
 
 use crate::config::definition::{Definition, NULL, boolean, int, is, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     long("replica.lag.time.max.ms", is("30000")).high().used()

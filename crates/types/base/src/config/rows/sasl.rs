@@ -1,11 +1,10 @@
-//! Logins by SASL.
+//! SASL settings.
 
 use crate::config::definition::Check::OneOfAnyCase;
 use crate::config::definition::{
     Definition, NULL, boolean, class, double, int, is, list, long, password, short, text,
 };
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     list("sasl.enabled.mechanisms", is("GSSAPI")).maybe_empty_list_of(&[]).per_broker().used()

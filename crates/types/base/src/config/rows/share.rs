@@ -2,7 +2,6 @@
 
 use crate::config::definition::{Definition, boolean, int, is, list, short, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     boolean("errors.deadletterqueue.auto.create.topics.enable", is("false")).cluster_wide().extension().used()

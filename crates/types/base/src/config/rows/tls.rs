@@ -1,9 +1,8 @@
-//! Encryption by TLS.
+//! TLS settings.
 
 use crate::config::definition::Check::OneOf;
 use crate::config::definition::{Definition, NULL, boolean, class, is, list, password, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     text("ssl.protocol", is("TLSv1.3")).per_broker()

@@ -1,9 +1,8 @@
-//! Keys of topics.
+//! Per-topic settings.
 
 use crate::config::definition::Check::{GzipLevel, OneOf, ThrottledReplicas};
 use crate::config::definition::{Definition, NULL, boolean, double, int, is, list, long, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     list("cleanup.policy", is("delete")).maybe_empty_list_of(&["compact", "delete"]).topic().used()

@@ -3,7 +3,6 @@
 use crate::config::definition::Check::{GzipLevel, OneOf};
 use crate::config::definition::{Definition, NULL, boolean, class, int, is, text};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     boolean("auto.create.topics.enable", is("true")).high().used()

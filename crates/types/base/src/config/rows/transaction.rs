@@ -2,7 +2,6 @@
 
 use crate::config::definition::{Definition, boolean, int, is, short};
 
-/// The rows.
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     int("transaction.abort.timed.out.transaction.cleanup.interval.ms", is("10000")).at_least(1.0).low()
