@@ -4,7 +4,7 @@ mod table;
 
 pub use table::ApiKey;
 
-/// Where an API may be asked for.
+/// The type of listener that serves an API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listener {
     /// Listeners of brokers.
@@ -13,10 +13,10 @@ pub enum Listener {
     Controller,
 }
 
-/// What the reference says about one API.
+/// Kafka's definition of one API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ApiRow {
-    /// The key.
+    /// The API key.
     pub key: ApiKey,
     /// Kafka's name, as tools print it.
     pub name: &'static str,
@@ -28,7 +28,7 @@ pub struct ApiRow {
     pub latest_version_unstable: bool,
     /// The first version with compact lengths and tagged fields.
     pub flexible_from: i16,
-    /// Where it is served.
+    /// The listener types that serve the API.
     pub listeners: &'static [Listener],
 }
 
@@ -36,7 +36,7 @@ const BOTH: &[Listener] = &[Listener::Broker, Listener::Controller];
 const BROKER: &[Listener] = &[Listener::Broker];
 const CONTROLLER: &[Listener] = &[Listener::Controller];
 
-/// A row in one line of the generated table.
+/// A compact constructor for the generated table.
 #[allow(clippy::too_many_arguments)]
 const fn row(
     key: ApiKey,
@@ -50,7 +50,7 @@ const fn row(
     ApiRow { key, name, min_version, max_version, latest_version_unstable, flexible_from, listeners }
 }
 
-/// librdkafka compresses only for brokers that advertise Produce from this version on, though nobody serves it any more
+/// librdkafka compresses only for brokers that advertise Produce from this version on, although it is no longer served
 /// (`ApiKeys.PRODUCE_API_VERSIONS_RESPONSE_MIN_VERSION`, KAFKA-18659).
 pub const PRODUCE_ADVERTISED_MIN_VERSION: i16 = 0;
 
@@ -84,7 +84,7 @@ impl ApiKey {
         &table::ROWS[at.expect("keys and rows come from one list")]
     }
 
-    /// True when the reference has this version.
+    /// Whether Apache Kafka supports this version.
     #[must_use]
     pub fn has_version(self, version: i16) -> bool {
         let row = self.row();
@@ -103,8 +103,8 @@ impl ApiKey {
         if version >= self.row().flexible_from { 2 } else { 1 }
     }
 
-    /// The version of the response's header: 1 for flexible versions, else 0. ApiVersions always has 0, so that a
-    /// client that asked for too high a version can read the answer.
+    /// The response header version: 1 for flexible versions, otherwise 0. ApiVersions always uses 0, so that a client that sent an
+    /// unsupported version can read the response.
     #[must_use]
     pub fn response_header_version(self, version: i16) -> i16 {
         i16::from(self != Self::ApiVersions && version >= self.row().flexible_from)

@@ -1,11 +1,11 @@
-//! Why bytes are not a message, and why a message is not bytes.
+//! Decoding and encoding errors.
 
 use std::fmt;
 
 /// Why bytes could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecodeError {
-    /// The bytes end inside of the message, or a length points behind their end.
+    /// The input ends within the message, or a length points past its end.
     Truncated,
     /// A length below zero, or null, where neither is allowed.
     Null,
@@ -51,7 +51,7 @@ pub enum EncodeError {
     StringTooLong,
     /// An array, bytes or records of more than 2^31 - 2 bytes or elements.
     TooLong,
-    /// Records of which only the place in another message is known.
+    /// [`crate::Records::InPlace`] records, which only refer to a position in another message.
     RecordsElsewhere,
     /// A version that the message does not have.
     Version(i16),

@@ -14,16 +14,16 @@ pub enum FrameError {
     FrameVersion(u32),
     /// A kind of record that is not known. Readers of coordinator topics skip such a record.
     UnknownKey(u32),
-    /// The message inside of the frame.
+    /// The framed message cannot be decoded.
     Message {
         /// The kind of record.
         key: i16,
-        /// The version it says it has.
+        /// The declared version.
         version: i16,
-        /// What is wrong with it.
+        /// The decoding error.
         error: DecodeError,
     },
-    /// Bytes behind the message.
+    /// The number of unexpected bytes after the message.
     Trailing(usize),
     /// The frame itself is cut off.
     Frame(DecodeError),
@@ -73,12 +73,12 @@ pub(crate) fn whole<M: Message>(r: &mut Reader<'_>, version: i16) -> Result<M, F
     }
 }
 
-/// Reads a coordinator's message. Bytes behind it are ignored, as the reference does.
+/// Reads a coordinator record's message. Trailing bytes are ignored, as in Kafka.
 pub(crate) fn leading<M: Message>(r: &mut Reader<'_>, version: i16) -> Result<M, FrameError> {
     M::decode_message(r, version).map_err(|error| FrameError::Message { key: M::KEY, version, error })
 }
 
-/// Reads the number in front of a coordinator's key or value.
+/// Reads the record type or version that precedes a coordinator record's key or value.
 pub(crate) fn open_short(r: &mut Reader<'_>) -> Result<i16, FrameError> {
     let number = r.i16();
     r.error().map_or(Ok(number), |error| Err(FrameError::Frame(error)))
@@ -92,7 +92,7 @@ macro_rules! framed_records {
         pub enum $name { $($variant($message),)* }
 
         impl $name {
-            /// The number of the kind.
+            /// The record type id.
             #[must_use]
             pub const fn key(&self) -> i16 {
                 match self { $(Self::$variant(_) => $key,)* }
@@ -104,7 +104,7 @@ macro_rules! framed_records {
                 match self { $(Self::$variant(_) => stringify!($message),)* }
             }
 
-            /// The highest version that the kind has.
+            /// The highest version of the record type.
             #[must_use]
             pub const fn max_version(&self) -> i16 {
                 match self { $(Self::$variant(_) => <$message as $crate::Message>::MAX_VERSION,)* }
@@ -150,7 +150,7 @@ macro_rules! record_keys {
         pub enum RecordKey { $($variant($message),)* }
 
         impl RecordKey {
-            /// The number of the kind.
+            /// The record type id.
             #[must_use]
             pub const fn key(&self) -> i16 {
                 match self { $(Self::$variant(_) => $key,)* }
@@ -196,7 +196,7 @@ macro_rules! record_values {
         pub enum RecordValue { $($variant($message),)* }
 
         impl RecordValue {
-            /// The number of the kind.
+            /// The record type id.
             #[must_use]
             pub const fn key(&self) -> i16 {
                 match self { $(Self::$variant(_) => $key,)* }

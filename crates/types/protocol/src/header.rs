@@ -18,8 +18,7 @@ pub enum ParsedHeader {
     UnknownKey(i16),
 }
 
-/// Reads the header of a request. Its own version depends on the first two numbers in it, which are the same in every
-/// version.
+/// Reads a request header. Its version depends on the API key and API version, which come first in every header version.
 pub fn read_request_header(r: &mut Reader<'_>) -> Result<ParsedHeader, DecodeError> {
     let (code, version) = r.peek_two_shorts()?;
     let Some(key) = ApiKey::from_code(code) else { return Ok(ParsedHeader::UnknownKey(code)) };
@@ -27,7 +26,7 @@ pub fn read_request_header(r: &mut Reader<'_>) -> Result<ParsedHeader, DecodeErr
     Ok(ParsedHeader::Known { key, header })
 }
 
-/// The API that a frame of which only the beginning is here asks for.
+/// The API key of a partially received request.
 #[must_use]
 pub fn peek_api_key(beginning: &[u8]) -> Option<ApiKey> {
     let code = beginning.first_chunk::<2>()?;

@@ -1,10 +1,9 @@
 //! Kafka's wire and record messages, at the versions of Apache Kafka 4.3.1: a generated codec.
 //!
-//! What it is: for every message a plain Rust structure with Kafka's names and defaults, `decode` from a [`Reader`] and
-//! `encode` to a [`Writer`] in every valid version; the table of APIs ([`api`]); the frames around records of the
-//! metadata log and of the coordinators' topics. The specification lies in `spec/`, one line per field; `cargo xtask
-//! codegen` turns it into the files below `messages`, `data`, `metadata`, `group`, `transaction`, `share`, `raft` and
-//! `storage`, which are committed.
+//! Each message is a plain Rust struct with Kafka's names and defaults, with `decode` from a [`Reader`] and `encode` to a [`Writer`] in
+//! every valid version. The crate also has the table of APIs ([`api`]) and the framing of records in the metadata log and the
+//! coordinators' topics. The specification is in `spec/`, one line per field; `cargo xtask codegen` turns it into the files below
+//! `messages`, `data`, `metadata`, `group`, `transaction`, `share`, `raft` and `storage`, which are committed.
 //!
 //! Invariants:
 //! - A decoder never panics, whatever the bytes. Every length is bounded by the bytes that remain, and what is
@@ -12,16 +11,16 @@
 //! - The first error wins. Reader and writer remember it, later reads give zeros, later writes nothing; `decode` and
 //!   `encode` look once at the end. The generated code stays small that way, and its branches cheap.
 //! - A value that a version cannot carry is an [`EncodeError`], unless Kafka calls the field ignorable.
-//! - What this crate encodes is byte for byte what the reference's own classes encode.
+//! - The encoding is byte for byte that of Apache Kafka's own classes.
 //!
 //! What it does not know: sockets, frames' origins, record batches (bytes to it), which API is served.
 //!
 //! Non-obvious:
 //! - Unknown tagged fields are skipped, not kept. Trailing bytes are left to the caller, see [`Reader::remaining`].
-//! - Strings that are not UTF-8 are read with replacement characters, as the reference does.
+//! - Invalid UTF-8 in strings is read as replacement characters, as in Kafka.
 //! - Record bytes of a response need not be in memory: [`Records::External`].
 
-// Other people build on this crate.
+// This crate is public API.
 #![warn(missing_docs)]
 
 pub mod api;

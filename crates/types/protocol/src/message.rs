@@ -1,4 +1,4 @@
-//! What every message can do.
+//! The traits of messages and requests.
 
 use crate::{ApiKey, DecodeError, EncodeError, Reader, Writer};
 
@@ -24,13 +24,13 @@ pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
     #[doc(hidden)]
     fn put_fields(&self, w: &mut Writer, version: i16);
 
-    /// Calls `visit` with every error code that the message holds, success included; in a response without any, and in
-    /// everything that is no response, with none (`AbstractResponse.errorCounts`).
+    /// Calls `visit` with every error code in a response, including `NONE` (`AbstractResponse.errorCounts`). Does nothing for other
+    /// messages.
     fn visit_error_codes(&self, visit: &mut dyn FnMut(i16)) {
         let _ = visit;
     }
 
-    /// Reads the message. Bytes behind it stay in the reader.
+    /// Decodes the message. Trailing bytes remain in the reader.
     fn decode_message(r: &mut Reader<'_>, version: i16) -> Result<Self, DecodeError> {
         if version < Self::MIN_VERSION || version > Self::MAX_VERSION {
             return Err(DecodeError::Version(version));
@@ -39,7 +39,7 @@ pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
         r.error().map_or(Ok(message), Err)
     }
 
-    /// Writes the message behind what the writer holds already.
+    /// Appends the encoded message to the writer.
     fn encode_message(&self, w: &mut Writer, version: i16) -> Result<(), EncodeError> {
         if version < Self::MIN_VERSION || version > Self::MAX_VERSION {
             return Err(EncodeError::Version(version));
@@ -49,11 +49,11 @@ pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
     }
 }
 
-/// A request: it knows its API and what answers it.
+/// A request, with its API key and response type.
 pub trait Request: Message {
     /// The API.
     const API: ApiKey;
-    /// What answers it.
+    /// The response type.
     type Response: Message;
 }
 
@@ -92,12 +92,12 @@ macro_rules! message {
         }
 
         impl $name {
-            /// Reads the message. Bytes behind it stay in the reader.
+            /// Decodes the message. Trailing bytes remain in the reader.
             pub fn decode(r: &mut $crate::Reader<'_>, version: i16) -> Result<Self, $crate::DecodeError> {
                 $crate::Message::decode_message(r, version)
             }
 
-            /// Writes the message behind what the writer holds already.
+            /// Appends the encoded message to the writer.
             pub fn encode(&self, w: &mut $crate::Writer, version: i16) -> Result<(), $crate::EncodeError> {
                 $crate::Message::encode_message(self, w, version)
             }

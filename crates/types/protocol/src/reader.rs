@@ -67,7 +67,7 @@ impl<'a> Reader<'a> {
         self.end - self.at
     }
 
-    /// The memory that is still granted, in bytes.
+    /// The remaining allocation budget, in bytes.
     #[must_use]
     pub fn budget(&self) -> usize {
         self.budget
@@ -121,7 +121,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The first two numbers of two bytes each, which stay to be read.
+    /// Returns the next two INT16 values without consuming them.
     pub(crate) fn peek_two_shorts(&self) -> Result<(i16, i16), DecodeError> {
         match self.bytes[self.at..self.end] {
             [a, b, c, d, ..] => Ok((i16::from_be_bytes([a, b]), i16::from_be_bytes([c, d]))),
@@ -139,27 +139,27 @@ impl<'a> Reader<'a> {
         i8::from_be_bytes(self.fixed())
     }
 
-    /// Two bytes.
+    /// Reads an INT16.
     pub fn i16(&mut self) -> i16 {
         i16::from_be_bytes(self.fixed())
     }
 
-    /// Two bytes without sign.
+    /// Reads a UINT16.
     pub fn u16(&mut self) -> u16 {
         u16::from_be_bytes(self.fixed())
     }
 
-    /// Four bytes.
+    /// Reads an INT32.
     pub fn i32(&mut self) -> i32 {
         i32::from_be_bytes(self.fixed())
     }
 
-    /// Four bytes without sign.
+    /// Reads a UINT32.
     pub fn u32(&mut self) -> u32 {
         u32::from_be_bytes(self.fixed())
     }
 
-    /// Eight bytes.
+    /// Reads an INT64.
     pub fn i64(&mut self) -> i64 {
         i64::from_be_bytes(self.fixed())
     }
@@ -169,7 +169,7 @@ impl<'a> Reader<'a> {
         f64::from_be_bytes(self.fixed())
     }
 
-    /// Sixteen bytes.
+    /// Reads a UUID.
     pub fn uuid(&mut self) -> Uuid {
         Uuid::from_bytes(self.fixed())
     }
@@ -201,11 +201,10 @@ impl<'a> Reader<'a> {
         0
     }
 
-    /// A length in front of bytes or elements; `None` is null, which is an error unless `nullable`. As in the
-    /// reference every negative length means null.
+    /// Reads a length prefix. `None` is null, which is an error unless `nullable`. As in Kafka, every negative length means null.
     fn length(&mut self, compact: bool, nullable: bool) -> Option<usize> {
         let length = if compact {
-            // One more than the length; above 2^31 the reference's arithmetic gives a negative number.
+            // A compact length is the length plus one. Above 2^31 it wraps to a negative number, as in Kafka.
             self.unsigned_varint().wrapping_sub(1).cast_signed()
         } else {
             self.i32()
@@ -266,7 +265,7 @@ impl<'a> Reader<'a> {
         self.charge(bytes.len()).then(|| bytes.to_vec())
     }
 
-    /// Where the record batches lie in the input, which stay there.
+    /// Skips a records field and returns its range in the input.
     pub(crate) fn records_range(&mut self, compact: bool) -> Option<Range<usize>> {
         let length = self.length(compact, true)?;
         let taken = self.take(length).len();
@@ -324,7 +323,7 @@ impl<'a> Reader<'a> {
         Some(elements)
     }
 
-    /// The length of an array, and room for its elements, which is charged.
+    /// Reads an array's length and allocates its vector, charging the budget.
     fn elements<T>(&mut self, compact: bool, nullable: bool, smallest: usize) -> Option<(usize, Vec<T>)> {
         let length = self.length(compact, nullable)?;
         if length > self.remaining() / smallest {
@@ -334,7 +333,7 @@ impl<'a> Reader<'a> {
         self.charge(length.saturating_mul(size_of::<T>())).then(|| (length, Vec::with_capacity(length)))
     }
 
-    /// A structure behind a byte that says whether it is there.
+    /// Reads a nullable struct, which is preceded by a presence byte.
     pub(crate) fn nullable<T>(
         &mut self,
         nullable: bool,
@@ -362,7 +361,7 @@ impl<'a> Reader<'a> {
 
     /// Begins a section of tagged fields.
     pub(crate) fn tags(&mut self) -> Tags {
-        // Above 2^31 the reference sees a negative number of fields, which is none.
+        // Kafka reads a count above 2^31 as negative, and so reads no fields.
         let left = self.unsigned_varint();
         let left = if left.cast_signed() < 0 { 0 } else { left };
         // A tagged field has a tag and a length, so at least two bytes.

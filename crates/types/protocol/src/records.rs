@@ -2,27 +2,27 @@
 
 use std::ops::Range;
 
-/// Record batches inside of a message: bytes to this crate.
+/// The record batches in a message, which this crate treats as opaque bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Records {
-    /// No records field at all.
+    /// A null records field.
     #[default]
     Null,
     /// Bytes in memory.
     Bytes(Vec<u8>),
-    /// `len` bytes that the encoder leaves out: the writer notes a [`crate::Gap`] with this token, and whoever sends
-    /// the message puts the bytes there, for example out of a file. Never decoded.
+    /// `len` bytes that the encoder omits. The writer records a [`crate::Gap`] with this token, and the sender inserts the bytes, for
+    /// example from a file. Decoding never produces this variant.
     External {
         /// How many bytes are left out.
         len: u32,
-        /// Names the bytes to whoever sends the message.
+        /// Identifies the bytes to the sender.
         token: u64,
     },
     /// Bytes that stay where they were read from, see [`crate::Reader::records_in_place`]. Never encoded.
     InPlace {
-        /// Where they begin in the reader's input.
+        /// The start position in the reader's input.
         start: usize,
-        /// How many they are.
+        /// The length in bytes.
         len: usize,
     },
 }

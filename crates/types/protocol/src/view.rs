@@ -1,7 +1,7 @@
-//! Hot requests read without copying what they carry.
+//! Zero-copy decoding of Produce requests.
 //!
-//! A broker patches offsets into a producer's batches where they lie and writes them to its log from there. So this view
-//! gives the place of the records in the input, not the records.
+//! A broker patches offsets into a producer's batches in the request buffer, and writes them to its log from there. So this view holds
+//! the positions of the records instead of copies.
 
 use std::ops::Range;
 
@@ -19,7 +19,7 @@ pub struct ProduceRequestView {
     pub acks: i16,
     /// How long to wait for the acknowledgement, in milliseconds.
     pub timeout_ms: i32,
-    /// By topic.
+    /// The data of each topic.
     pub topics: Vec<TopicProduceView>,
 }
 
@@ -30,7 +30,7 @@ pub struct TopicProduceView {
     pub name: String,
     /// Its id since version 13, else zero.
     pub topic_id: Uuid,
-    /// By partition.
+    /// The data of each partition.
     pub partitions: Vec<PartitionProduceView>,
 }
 
@@ -39,7 +39,7 @@ pub struct TopicProduceView {
 pub struct PartitionProduceView {
     /// Index inside the topic.
     pub index: i32,
-    /// Where its batches lie in the input; `None` if there is no such field.
+    /// The range of the batches in the input; `None` if the field is null.
     pub records: Option<Range<usize>>,
 }
 
@@ -100,7 +100,7 @@ mod tests {
     use crate::{Records, Writer};
 
     #[test]
-    fn the_view_says_what_the_request_says() {
+    fn the_view_matches_the_decoded_request() {
         let partition = |index, records| PartitionProduceData { index, records };
         let topic = TopicProduceData {
             name: "t".to_owned(),

@@ -13,15 +13,15 @@ const MAX_STRING: usize = i16::MAX as usize;
 /// Bytes that belong into the message but are not in the buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
-    /// Where in the buffer they belong: in front of the byte with this index.
+    /// The buffer index at which the bytes are inserted.
     pub at: usize,
-    /// How many they are.
+    /// The length in bytes.
     pub len: u32,
-    /// What [`Records::External`] called them.
+    /// The token from [`Records::External`].
     pub token: u64,
 }
 
-/// A growing message.
+/// The buffer that messages are encoded into.
 #[derive(Debug, Default)]
 pub struct Writer {
     bytes: Vec<u8>,
@@ -73,7 +73,7 @@ impl Writer {
         &self.bytes
     }
 
-    /// What was left out, in the order of positions.
+    /// The gaps for external bytes, in order of position.
     #[must_use]
     pub fn gaps(&self) -> &[Gap] {
         &self.gaps
@@ -94,14 +94,14 @@ impl Writer {
     /// The bytes of a message without gaps.
     ///
     /// # Panics
-    /// When something was left out: use [`Writer::into_parts`].
+    /// If the message has gaps: use [`Writer::into_parts`].
     #[must_use]
     pub fn into_bytes(self) -> Vec<u8> {
         assert!(self.gaps.is_empty(), "a message with gaps is not its bytes");
         self.bytes
     }
 
-    /// The bytes, and what was left out of them.
+    /// The buffer and its gaps.
     #[must_use]
     pub fn into_parts(self) -> (Vec<u8>, Vec<Gap>) {
         (self.bytes, self.gaps)
@@ -130,19 +130,19 @@ impl Writer {
         self.error.get_or_insert(error);
     }
 
-    /// Notes that a field cannot be carried unless `holds`.
+    /// Unless `holds`, records the error that this version cannot express `field`.
     pub(crate) fn require(&mut self, holds: bool, field: &'static str) {
         if !holds {
             self.fail(EncodeError::NotInVersion(field));
         }
     }
 
-    /// Bytes as they are.
+    /// Writes bytes without a length prefix.
     pub fn raw(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// `len` bytes that are left out.
+    /// Records a gap of `len` external bytes.
     pub fn external(&mut self, len: u32, token: u64) {
         self.gaps.push(Gap { at: self.bytes.len(), len, token });
     }
@@ -157,17 +157,17 @@ impl Writer {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Two bytes.
+    /// Writes an INT16.
     pub fn i16(&mut self, value: i16) {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Two bytes without sign.
+    /// Writes a UINT16.
     pub fn u16(&mut self, value: u16) {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Four bytes.
+    /// Writes an INT32.
     pub fn i32(&mut self, value: i32) {
         self.raw(&value.to_be_bytes());
     }
@@ -178,12 +178,12 @@ impl Writer {
         self.i32(value);
     }
 
-    /// Four bytes without sign.
+    /// Writes a UINT32.
     pub fn u32(&mut self, value: u32) {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Eight bytes.
+    /// Writes an INT64.
     pub fn i64(&mut self, value: i64) {
         self.raw(&value.to_be_bytes());
     }
@@ -193,7 +193,7 @@ impl Writer {
         self.raw(&value.to_be_bytes());
     }
 
-    /// Sixteen bytes.
+    /// Writes a UUID.
     pub fn uuid(&mut self, value: Uuid) {
         self.raw(&value.to_bytes());
     }
@@ -216,7 +216,7 @@ impl Writer {
         }
     }
 
-    /// Null in front of bytes or elements; an error unless `nullable`.
+    /// Writes the length prefix of null bytes or a null array; an error unless `nullable`.
     fn null(&mut self, compact: bool, nullable: bool) {
         match (nullable, compact) {
             (false, _) => self.fail(EncodeError::Null),
@@ -245,7 +245,7 @@ impl Writer {
         }
     }
 
-    /// Bytes behind their length.
+    /// Writes length-prefixed bytes.
     pub fn bytes(&mut self, compact: bool, bytes: &[u8]) {
         self.length(compact, bytes.len());
         self.raw(bytes);
@@ -301,7 +301,7 @@ impl Writer {
         }
     }
 
-    /// A structure behind a byte that says whether it is there.
+    /// Writes a nullable struct, preceded by a presence byte.
     pub(crate) fn nullable<T>(
         &mut self,
         nullable: bool,
@@ -385,7 +385,7 @@ impl TagsOut {
     }
 }
 
-/// The bytes of a variable-length number, and how many of them count.
+/// Encodes a varint; returns the buffer and the encoded length.
 fn varint(mut value: u32) -> ([u8; 5], usize) {
     let mut bytes = [0; 5];
     let mut len = 0;

@@ -1,13 +1,13 @@
-//! A message behind function pointers, so that tests can run over all of them.
+//! Type-erased messages, so that tests can iterate over all of them.
 
 use headwater_protocol::{DecodeError, EncodeError, Message, Reader, Writer};
 
-/// What decoding gave.
+/// The result of decoding and re-encoding a message.
 #[derive(Debug, PartialEq)]
 pub struct Recoded {
     /// The decoded message, encoded again.
     pub bytes: Vec<u8>,
-    /// Bytes behind the message.
+    /// The number of trailing bytes.
     pub remaining: usize,
 }
 
@@ -63,6 +63,6 @@ fn default<M: Message>(version: i16) -> Result<Vec<u8>, EncodeError> {
 
 fn same<M: Message>(one: &[u8], other: &[u8], version: i16) -> bool {
     let read = |bytes| M::decode_message(&mut Reader::new(bytes), version);
-    // The text compares numbers that are none, which are never equal.
+    // Also compare the debug text, because NaN is not equal to itself.
     matches!((read(one), read(other)), (Ok(one), Ok(other)) if one == other || format!("{one:?}") == format!("{other:?}"))
 }

@@ -121,7 +121,7 @@ fn what_a_version_cannot_carry_is_refused() {
     response.session_id = 5;
     assert_eq!(response.encode(&mut Writer::new(), 6), Err(EncodeError::NotInVersion("SessionId")));
     assert_eq!(response.encode(&mut Writer::new(), 7), Ok(()));
-    // Ignorable: left out without a word.
+    // An ignorable field is silently omitted.
     response.session_id = 0;
     response.error_code = 3;
     assert_eq!(response.encode(&mut Writer::new(), 6), Ok(()));

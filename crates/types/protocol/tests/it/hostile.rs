@@ -13,12 +13,12 @@ use crate::notation::Message;
 use crate::random::{Random, rounds};
 use crate::specification::{for_every_version, messages};
 
-/// What a decoder may allocate for each byte of input, and beyond that.
+/// A decoder's allocation limit: a factor per input byte, plus a constant.
 pub const BYTES_PER_BYTE: usize = 16;
 pub const FREE_BYTES: usize = 1 << 20;
 const LONGEST: Duration = Duration::from_millis(100);
 
-/// Bytes that began as a message and no longer are one.
+/// A valid message after random mutations.
 pub fn hostile(message: &Message, version: i16, round: u64) -> Vec<u8> {
     let mut bytes = sample(message, version, round).bytes;
     let mut random = Random::of(&message.name, version, round ^ 0x5eed);
@@ -28,7 +28,7 @@ pub fn hostile(message: &Message, version: i16, round: u64) -> Vec<u8> {
     bytes
 }
 
-/// What `work` gives and how long it takes; the best of three, because a busy machine may stop us for that long.
+/// The result of `work` and its best time of three runs, because a busy machine can delay a run.
 pub fn timed<T>(work: impl Fn() -> T) -> (T, Duration) {
     let once = || {
         let begin = Instant::now();
@@ -80,7 +80,7 @@ fn whatever_is_accepted_can_be_written_again() {
 }
 
 #[test]
-fn every_place_survives_every_evil_length() {
+fn malicious_lengths_are_safe_at_every_position() {
     for_every_version(|entry, message, version| {
         let bytes = sample(message, version, 3).bytes;
         for at in (0..bytes.len()).step_by(1 + bytes.len() / 40) {

@@ -1,8 +1,8 @@
-//! What is done to good bytes to make them bad.
+//! Mutations that corrupt valid messages.
 
 use crate::random::Random;
 
-/// What lengths and counts look like that somebody wants to do harm with.
+/// Malicious encodings of lengths and counts.
 pub const EVIL: &[&[u8]] = &[
     &[0x7f, 0xff, 0xff, 0xff],
     &[0xff, 0xff, 0xff, 0xff],
@@ -21,7 +21,7 @@ pub const EVIL: &[&[u8]] = &[
     &[0xff],
 ];
 
-/// Changes something in `bytes`: cuts, flips, repeats, puts lengths in that lie.
+/// Applies a random mutation: a truncation, a bit flip, a repetition or a false length.
 pub fn mutate(bytes: &mut Vec<u8>, random: &mut Random) {
     let at = random.below(bytes.len() + 1);
     match random.below(8) {

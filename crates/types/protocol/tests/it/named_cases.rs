@@ -128,7 +128,7 @@ fn p5_tagged_fields_that_are_not_there_are_refused() {
 fn p6_numbers_of_six_bytes_are_refused() {
     let bytes = [0x80, 0x80, 0x80, 0x80, 0x80, 0x01];
     assert_eq!(MetadataRequest::decode(&mut Reader::new(&bytes), 9), Err(DecodeError::Varint));
-    // Five bytes are enough even when they say little: the reference reads them too.
+    // An overlong five-byte encoding of a small value is accepted, as in Kafka.
     let mut r = Reader::new(&[0x81, 0x80, 0x80, 0x80, 0x00]);
     assert_eq!((r.unsigned_varint(), r.error()), (1, None));
 }
@@ -144,7 +144,7 @@ fn p6_null_is_refused_where_it_is_not_allowed() {
 }
 
 #[test]
-fn p6_bytes_that_are_no_text_become_replacement_characters() {
+fn p6_invalid_utf8_becomes_replacement_characters() {
     let bytes = [4, b'a', 0xff, b'b', 1, 0];
     let request =
         ApiVersionsRequest::decode(&mut Reader::new(&bytes), 3).expect("the reference reads it too");

@@ -32,7 +32,7 @@ fn defaults_are_encoded_in_every_version() {
 }
 
 #[test]
-fn bytes_behind_a_message_are_left_alone() {
+fn trailing_bytes_are_not_consumed() {
     for_every_version(|entry, message, version| {
         let mut bytes = sample(message, version, 1).bytes;
         bytes.extend([1, 2, 3]);
@@ -41,7 +41,7 @@ fn bytes_behind_a_message_are_left_alone() {
 }
 
 #[test]
-fn every_cut_is_noticed() {
+fn every_truncation_is_detected() {
     for_every_version(|entry, message, version| {
         let bytes = sample(message, version, 2).bytes;
         for end in (0..bytes.len()).step_by(1 + bytes.len() / 200) {
