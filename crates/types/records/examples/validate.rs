@@ -1,4 +1,4 @@
-//! What it costs to judge a produce request: `cargo run --release -p headwater-records --example validate`.
+//! Measures the cost of produce validation: `cargo run --release -p headwater-records --example validate`.
 //!
 //! Records of 100 bytes of value and 8 of key, in batches of about 1 KiB, 16 KiB and 1 MiB; the best of five runs each.
 

@@ -1,4 +1,4 @@
-//! One batch as a view over its bytes, and the walk over a region of batches.
+//! A view over one batch's bytes, and an iterator over consecutive batches.
 
 use std::fmt;
 use std::ops::Deref;
@@ -12,20 +12,20 @@ use crate::legacy;
 pub enum BatchError {
     /// The bytes end before the batch does: a torn tail, or a fetch that was cut at its size limit.
     Truncated {
-        /// Bytes of the batch, or of a header when not even that is there.
+        /// The size of the batch, or of a header if the header is incomplete.
         needed: usize,
-        /// Bytes that are there.
+        /// The number of available bytes.
         available: usize,
     },
     /// `batch_length` is smaller than a header.
     Length(i32),
-    /// None of magic 0 to 2.
+    /// The magic byte is not 0, 1 or 2.
     UnsupportedMagic(i8),
-    /// The checksum does not fit.
+    /// The checksum does not match.
     Crc {
-        /// What the header says.
+        /// The checksum in the header.
         stored: u32,
-        /// What the bytes give.
+        /// The checksum computed from the bytes.
         computed: u32,
     },
 }
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_is_no_batch() {
+    fn malformed_batches_are_rejected() {
         let good = sample(0, 1);
         let mut old = good.clone();
         old[16] = 3;

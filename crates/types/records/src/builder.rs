@@ -8,7 +8,7 @@ use crate::header::{Attributes, BatchHeader, Codec, HEADER_SIZE, LOG_OVERHEAD, T
 use crate::record::Header;
 use crate::varint::{put_i32, put_i64, size_i32, size_i64};
 
-/// What a batch's header says beyond what its records give.
+/// The batch header fields that are not derived from the records.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchOptions {
     /// Offset of the first record.
@@ -29,8 +29,8 @@ pub struct BatchOptions {
     pub compression: Compression,
     /// The append time in milliseconds when the batch has that instead of the producer's times.
     pub log_append_time: Option<i64>,
-    /// Until when compaction keeps the batch's tombstones or marker, in milliseconds; it stands where the base timestamp
-    /// would (KIP-534).
+    /// The time in milliseconds until which compaction keeps the batch's tombstones or marker. It is stored in the base timestamp field
+    /// (KIP-534).
     pub delete_horizon_ms: Option<i64>,
 }
 
@@ -52,7 +52,7 @@ impl Default for BatchOptions {
 }
 
 impl BatchOptions {
-    /// What a batch has to be built with that takes the place of `header`'s, with the codec at its default level.
+    /// The options for rebuilding the batch of `header`, with its codec at the default level.
     #[must_use]
     pub fn of(header: &BatchHeader) -> BatchOptions {
         let stamped = header.timestamp_type() == TimestampType::LogAppendTime;
@@ -71,8 +71,8 @@ impl BatchOptions {
     }
 }
 
-/// What is left of a batch whose records are gone, and that is kept for its offsets, producer and sequences: a header
-/// without records, not compressed, without base timestamp.
+/// The empty batch that preserves the offsets, producer and sequences of a batch whose records were removed: an uncompressed header
+/// without a base timestamp.
 #[must_use]
 pub fn empty_batch(header: &BatchHeader) -> Vec<u8> {
     let attributes =
@@ -121,8 +121,7 @@ impl BatchBuilder {
         self.append_at(self.last_offset_delta + 1, timestamp, key, value, headers);
     }
 
-    /// Appends a record at `offset_delta` behind the base offset, which must grow from record to record. Compaction
-    /// leaves gaps; producers do not.
+    /// Appends a record at `offset_delta` after the base offset. Deltas must increase; compaction leaves gaps, producers do not.
     pub fn append_at(
         &mut self,
         offset_delta: i32,
@@ -148,8 +147,7 @@ impl BatchBuilder {
         );
     }
 
-    /// Lets the batch end at `offset_delta` behind the base offset, although no record may have it: sequence numbers
-    /// follow from it.
+    /// Sets the last offset delta, even if no record has it, because the last sequence number is derived from it.
     pub fn end_at(&mut self, offset_delta: i32) {
         assert!(offset_delta >= self.last_offset_delta, "a batch ends behind its records");
         self.last_offset_delta = offset_delta;
@@ -167,7 +165,7 @@ impl BatchBuilder {
         self.out.len()
     }
 
-    /// The batch. Without records it is empty: no bytes.
+    /// Returns the encoded batch, or no bytes if it has no records.
     #[must_use]
     pub fn build(mut self) -> Vec<u8> {
         if self.count == 0 {
@@ -282,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_delete_horizon_stands_in_place_of_the_base_timestamp() {
+    fn a_delete_horizon_replaces_the_base_timestamp() {
         for log_append_time in [None, Some(5_000)] {
             let original = original(log_append_time);
             let header = *BatchView::parse(&original).unwrap().header();

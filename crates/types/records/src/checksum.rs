@@ -13,10 +13,10 @@ pub(crate) fn crc32(bytes: &[u8]) -> u32 {
     checksum(CrcAlgorithm::Crc32IsoHdlc, bytes) as u32
 }
 
-/// Whether `difference` is what one flipped bit does to the CRC-32C of `length` bytes, or to the stored one.
+/// Whether the CRC-32C XOR `difference` is explained by one flipped bit, in the `length` bytes or in the stored checksum.
 pub(crate) fn is_one_bit(difference: u32, length: usize) -> bool {
     const POLYNOMIAL: u32 = 0x82F6_3B78;
-    // What the last bit does; each bit before it the same, one step later.
+    // Start with the last bit's effect on the CRC. Each earlier bit's effect is one more CRC step.
     let mut of_bit = POLYNOMIAL;
     let mut is_next = || {
         let found = of_bit == difference;

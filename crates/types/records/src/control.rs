@@ -1,4 +1,4 @@
-//! Control records: what their keys say, and transaction markers.
+//! Control record keys and transaction markers.
 //!
 //! The key is a version and a type (`ControlRecordType`); the value depends on the type. Those of the quorum (leader
 //! change, snapshot header and footer, KRaft version, voters) are messages of the protocol crate.
@@ -14,7 +14,7 @@ pub enum ControlType {
     Abort,
     /// End of a committed transaction.
     Commit,
-    /// A leader of the quorum took office.
+    /// A new quorum leader was elected.
     LeaderChange,
     /// First record of a snapshot.
     SnapshotHeader,
@@ -50,7 +50,7 @@ impl ControlType {
         [0, 0, high, low]
     }
 
-    /// What `key` says; `None` for types that came later than this code and for keys that are none.
+    /// Parses a control record's key; `None` if it is malformed or its type is unknown.
     #[must_use]
     pub fn from_key(key: &[u8]) -> Option<ControlType> {
         let &[v0, v1, t0, t1] = key.first_chunk::<4>()?;
@@ -72,7 +72,7 @@ pub struct TransactionMarker {
 }
 
 impl TransactionMarker {
-    /// The marker in a control record, if that is one.
+    /// Parses a control record; `None` if it is not a transaction marker.
     #[must_use]
     pub fn parse(key: &[u8], value: &[u8]) -> Option<TransactionMarker> {
         let commit = match ControlType::from_key(key)? {
@@ -94,7 +94,7 @@ impl TransactionMarker {
         [0, 0, a, b, c, d]
     }
 
-    /// The batch that ends the producer's transaction at time `now_ms`. Sequence numbers are none's in it.
+    /// The control batch that ends the producer's transaction at `now_ms`. It has no sequence numbers.
     #[must_use]
     pub fn batch(
         self,
@@ -124,7 +124,7 @@ mod tests {
     use crate::{BatchView, Scratch};
 
     #[test]
-    fn markers_come_back() {
+    fn markers_round_trip() {
         for commit in [false, true] {
             let marker = TransactionMarker { commit, coordinator_epoch: 77 };
             let bytes = marker.batch(Offset(3), LeaderEpoch(2), (ProducerId(9), ProducerEpoch(1)), 1234);

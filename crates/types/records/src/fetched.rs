@@ -1,7 +1,7 @@
 //! Batches that a replica has fetched from its leader, before they go into its own log.
 //!
-//! Their offsets and epochs are the leader's and stay. A response may end inside a batch, and its bytes may have been damaged
-//! on the way, so each batch is looked at before it is believed.
+//! The batches keep the leader's offsets and epochs. A response may end within a batch or be corrupted in transit, so each batch is
+//! validated first.
 
 use std::fmt;
 
@@ -9,25 +9,25 @@ use headwater_base::{LeaderEpoch, Offset};
 
 use crate::batch::{BatchError, batches};
 
-/// The sound beginning of what was fetched.
+/// The valid prefix of the fetched bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fetched<'a> {
     /// Whole batches.
     pub bytes: &'a [u8],
-    /// Where the log ends once they are in it.
+    /// The log end offset after the batches are appended.
     pub next_offset: Offset,
-    /// Epoch of the last one.
+    /// The leader epoch of the last batch.
     pub last_epoch: LeaderEpoch,
 }
 
-/// Why nothing that was fetched can be taken.
+/// Why the fetched batches cannot be appended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FetchedError {
     /// A batch is damaged.
     Batch {
-        /// Where the log would have ended before it.
+        /// The next expected offset before the corrupt batch.
         at: Offset,
-        /// What is wrong with it.
+        /// The parsing or checksum error.
         error: BatchError,
     },
     /// A batch does not continue those before it.
@@ -52,13 +52,13 @@ impl fmt::Display for FetchedError {
 
 impl std::error::Error for FetchedError {}
 
-/// Looks at what was fetched from `next_offset` on by a replica that believes in `epoch`. `None` when there is no whole batch.
+/// Validates the batches that a replica in leader epoch `epoch` fetched from `next_offset`. `None` if there is no complete batch.
 ///
-/// Batches of a later epoch are left out, and all behind them: the leader has changed since the question, and the replica has to
-/// ask again, so that the new leader tells it where their logs part (KAFKA-18723).
+/// Stops at the first batch of a later epoch: the leader has changed since the request, so the replica must fetch again to learn where
+/// its log diverges from the new leader's (KAFKA-18723).
 ///
 /// # Errors
-/// When a batch is damaged or out of order. What lies before it may be sound; it comes again with the next answer.
+/// If a batch is corrupt or out of order. Any valid batches before it are returned again by the next fetch.
 pub fn check_fetched(
     region: &[u8],
     mut next_offset: Offset,

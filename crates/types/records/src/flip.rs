@@ -1,14 +1,14 @@
-//! Telling a flipped bit from other damage.
+//! Distinguishes a flipped bit from other corruption.
 //!
-//! A disk that lost some of its writes leaves sectors of zeros, but a record may hold as many zeros. A batch that is whole but
-//! for one bit has lost no write.
+//! Lost writes leave zeroed sectors, but a valid record can contain as many zeros. A batch that is intact except for one bit has not
+//! lost a write.
 
 use headwater_base::Offset;
 
 use crate::checksum::{crc32c, is_one_bit};
 use crate::header::{HEADER_SIZE, LOG_OVERHEAD, at};
 
-/// Whether `bytes` would be one whole batch, with an offset from `expected` on, if one bit of them were another.
+/// Whether flipping at most one bit would make `bytes` one valid batch with a base offset of at least `expected`.
 #[must_use]
 pub fn is_flipped_bit(bytes: &[u8], expected: Offset) -> bool {
     if bytes.len() < HEADER_SIZE {
@@ -23,7 +23,7 @@ pub fn is_flipped_bit(bytes: &[u8], expected: Offset) -> bool {
         false if (0..64).any(|bit| fits(offset ^ 1 << bit)) => 1,
         false => return false,
     };
-    // What lies before the part that the checksum covers, but for the leader's epoch, which may be any.
+    // Check the fields that the CRC does not cover, except the leader epoch, which can have any value.
     let in_length = (word(at::BATCH_LENGTH) ^ (bytes.len() - LOG_OVERHEAD) as u32).count_ones();
     let in_magic = (bytes[at::MAGIC] ^ 2).count_ones();
     let before = in_offset + in_length + in_magic;
@@ -41,7 +41,7 @@ mod tests {
     use crate::builder::{BatchBuilder, BatchOptions};
 
     #[test]
-    fn each_single_bit_is_told_and_no_two() {
+    fn single_bit_flips_are_recognized_and_double_flips_are_not() {
         let mut builder =
             BatchBuilder::new(BatchOptions { base_offset: Offset(70), ..BatchOptions::default() });
         builder.append(1_000, Some(b"key"), Some(&[0; 9]), &[]);
@@ -54,7 +54,7 @@ mod tests {
             for other in (0..whole.len() * 8).step_by(29).filter(|other| *other != bit && !epoch(*other)) {
                 let mut twice = flipped.clone();
                 twice[other / 8] ^= 1 << (other % 8);
-                // An offset that only grows is none that the batch could not have.
+                // A flip that only increases the base offset can leave it valid.
                 let grows = bit.max(other) < 64 || (bit.min(other) < 64 && fits(&twice));
                 assert!(epoch(bit) || grows || !is_flipped_bit(&twice, Offset(70)), "bits {bit} and {other}");
             }

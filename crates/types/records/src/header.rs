@@ -10,7 +10,7 @@ pub const LOG_OVERHEAD: usize = 12;
 /// Bytes of a batch's header; the records follow.
 pub const HEADER_SIZE: usize = 61;
 
-/// Where the fields lie in a batch.
+/// The byte positions of the header fields.
 pub(crate) mod at {
     pub const BASE_OFFSET: usize = 0;
     pub const BATCH_LENGTH: usize = 8;
@@ -30,7 +30,7 @@ pub(crate) mod at {
 /// The compression codecs of batch attributes, by their numbers on the wire.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Codec {
-    /// Records as they are.
+    /// No compression.
     #[default]
     None,
     /// RFC 1952.
@@ -53,7 +53,7 @@ impl Codec {
         self as u8
     }
 
-    /// The codec with this number; 5–7 are nobody's.
+    /// The codec with this id; 5–7 are unassigned.
     #[must_use]
     pub fn from_id(id: u8) -> Option<Codec> {
         Codec::ALL.get(usize::from(id)).copied()
@@ -158,8 +158,8 @@ impl Attributes {
     }
 }
 
-/// A decoded batch header. One of formats 0 and 1 (`legacy.rs`) has neither epoch nor producer, and says 1 record at the offset
-/// of its last.
+/// A decoded batch header. For formats 0 and 1 (`legacy.rs`) it has no epoch or producer, and reports one record at the batch's last
+/// offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
     /// Offset of the first record (of the first that the batch was written with, after compaction).
@@ -203,11 +203,10 @@ fn i64_at(bytes: &[u8; HEADER_SIZE], at: usize) -> i64 {
 }
 
 impl BatchHeader {
-    /// Decodes a header at the start of `bytes`, which need not hold the records (so that a file can be walked header
-    /// by header). Checks the magic and that the length is at least a header's; nothing else. Where a batch of magic 2 is
-    /// needed, the caller looks.
+    /// Decodes the header at the start of `bytes`, which need not include the records, so that a file can be scanned header by header.
+    /// Checks only the magic and the minimum length; a caller that needs magic 2 must check for it.
     pub fn parse(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
-        // The magic lies at the same place in all formats.
+        // The magic byte has the same position in all formats.
         if let Some(&magic) = bytes.get(at::MAGIC)
             && magic != 2
         {

@@ -4,9 +4,8 @@
 //! offset 8 | size 4 | CRC-32 of all that follows 4 | magic 1 | attributes 1 | timestamp 8, in format 1 | key | value
 //! ```
 //!
-//! Key and value have a length of four bytes before them, −1 for null. Each message is a batch of its own. The value of a
-//! compressed one holds others, and its offset is that of the last of them; inside, format 0 has the offsets themselves and
-//! format 1 what they are behind the first.
+//! Key and value have a four-byte length prefix, −1 for null. Each message is its own batch. A compressed message wraps others in its
+//! value, and has the offset of the last of them. Inner offsets are absolute in format 0, and relative to the first in format 1.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
@@ -17,12 +16,12 @@ use crate::compression::{DecompressError, Scratch, decompress_into, lz4_with_rig
 use crate::header::{Attributes, BatchHeader, Codec, LOG_OVERHEAD, at};
 use crate::record::{Record, Records, RecordsError};
 
-/// Where the checksum begins, and where the part that it covers.
+/// The positions of the checksum and of the first byte that it covers.
 const CRC: usize = 12;
 const COVERED: usize = 16;
 const ATTRIBUTES: usize = 17;
 const TIMESTAMP: usize = 18;
-/// Codec and timestamp type; the others are nobody's.
+/// The attribute bits of each format: codec and timestamp type. The others are unused.
 const KNOWN_ATTRIBUTES: [u8; 2] = [0x07, 0x0f];
 
 /// Bytes of the smallest message of any format.
@@ -37,8 +36,8 @@ fn number<const N: usize>(bytes: &[u8], at: usize) -> [u8; N] {
     *bytes[at..].first_chunk().expect("inside the smallest message")
 }
 
-/// The header of a message as that of a batch. It lacks the first offset of a compressed one, which only its contents
-/// tell: the last stands for it.
+/// Parses a message header as a batch header. A compressed message's first offset requires decompression, so its last offset is used
+/// instead.
 pub(crate) fn parse_header(bytes: &[u8]) -> Result<BatchHeader, BatchError> {
     let magic = bytes[at::MAGIC];
     let needed = least_size(magic);
@@ -85,7 +84,7 @@ pub(crate) struct Message<'a> {
 
 const CUT: &str = "a message ends before its fields do";
 
-/// A length and so many bytes.
+/// Reads nullable, length-prefixed bytes.
 fn nullable(bytes: &[u8]) -> Result<(Option<&[u8]>, &[u8]), &'static str> {
     let (length, rest) = bytes.split_first_chunk::<4>().ok_or(CUT)?;
     match usize::try_from(i32::from_be_bytes(*length)) {
@@ -152,7 +151,7 @@ pub(crate) fn records<'a: 's, 's>(
         return Err(malformed(0, "a compressed message without messages"));
     }
     let base_offset = match (batch.magic, outer.offset) {
-        // Some clients left the offset of the outer one at 0.
+        // Some clients left the wrapper message's offset at 0.
         (0, _) | (_, 0) => Offset::ZERO,
         (_, outer) if outer < last => return Err(malformed(count - 1, "an offset behind the batch's")),
         (_, outer) => Offset(outer.wrapping_sub(last)),

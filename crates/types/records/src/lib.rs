@@ -8,8 +8,8 @@
 //! Invariants
 //! - Every length is bounded by the bytes that are there; nothing is allocated from a length found in the input.
 //! - Decompressed bytes come out as a stream with an absolute limit.
-//! - The first 17 bytes of a batch (base offset, length, leader epoch, magic) lie outside the checksum. So assigning
-//!   offsets costs no checksum; changing timestamps does.
+//! - The checksum does not cover the first 17 bytes of a batch (base offset, length, leader epoch, magic). So assigning offsets needs
+//!   no new checksum; changing timestamps does.
 //!
 //! What it does not know: files, segments, producers' history (sequence checks are the log's), clocks.
 

@@ -1,4 +1,4 @@
-//! Which partition a key goes to, as the clients of the reference decide it (`BuiltInPartitioner`).
+//! Maps a key to a partition as Kafka's Java producer does (`BuiltInPartitioner`).
 
 const MULTIPLIER: i32 = 0x5bd1_e995;
 const SEED: i32 = 0x9747_b28c_u32 as i32;

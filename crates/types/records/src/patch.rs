@@ -1,7 +1,7 @@
 //! The fields of a batch that a leader or follower changes in place.
 //!
-//! `batch` is a whole batch of magic 2 that was parsed before. Base offset and leader epoch lie outside the checksum;
-//! the others cost a new one.
+//! `batch` must be a complete, already parsed batch of magic 2. The checksum does not cover the base offset and the leader epoch;
+//! changing another field recomputes it.
 
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
@@ -52,7 +52,7 @@ mod tests {
     use crate::builder::{BatchBuilder, BatchOptions};
 
     #[test]
-    fn what_is_set_is_read_and_the_checksum_holds() {
+    fn patched_fields_are_read_back_with_a_valid_checksum() {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         builder.append(7, Some(b"k"), None, &[]);
         let mut batch = builder.build();

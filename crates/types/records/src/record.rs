@@ -13,24 +13,24 @@ use crate::varint::{get_i32, get_i64};
 /// A record's header: a name, which is UTF-8 by convention, and a value that may be null.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Header<'a> {
-    /// Need not be unique.
+    /// The header's name, which need not be unique.
     pub key: &'a [u8],
-    /// `None` is null.
+    /// The header's value; `None` is null.
     pub value: Option<&'a [u8]>,
 }
 
 /// Why the records of a batch cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecordsError {
-    /// The compression gave no bytes.
+    /// Decompression failed.
     Decompress(DecompressError),
     /// The header's count is negative.
     Count(i32),
-    /// The record with this index is not one.
+    /// A record is malformed.
     Malformed {
-        /// From 0.
+        /// The record's zero-based index in the batch.
         index: i32,
-        /// What is wrong.
+        /// A description of the defect.
         what: &'static str,
     },
     /// The bytes end before the last record does.
@@ -66,11 +66,11 @@ impl From<DecompressError> for RecordsError {
 pub struct Record<'a> {
     /// Its offset.
     pub offset: Offset,
-    /// Milliseconds; −1 for none. The batch's max timestamp when that is the time of the append.
+    /// The timestamp in milliseconds, or −1. With `LogAppendTime` it is the batch's max timestamp.
     pub timestamp: i64,
     /// Sequence number, −1 without one.
     pub sequence: i32,
-    /// `None` is null.
+    /// The key; `None` is null.
     pub key: Option<&'a [u8]>,
     /// `None` is null: a tombstone in a compacted topic.
     pub value: Option<&'a [u8]>,
@@ -117,7 +117,7 @@ impl<'a> Iterator for Headers<'a> {
     }
 }
 
-/// A record as it lies in the batch: deltas not resolved.
+/// A record's encoded fields, with unresolved deltas.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fields<'a> {
     pub timestamp_delta: i64,
@@ -128,12 +128,12 @@ pub(crate) struct Fields<'a> {
     pub headers: &'a [u8],
 }
 
-/// Why bytes do not begin with a record.
+/// Why a record cannot be parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unread {
-    /// They end inside it.
+    /// The input ends within the record.
     More,
-    /// They can never become one.
+    /// The record is invalid, whatever bytes follow.
     Malformed(&'static str),
 }
 
@@ -159,7 +159,7 @@ impl<'a> Cursor<'a> {
         Ok(value)
     }
 
-    /// A length and so many bytes; any negative length is null, as the reference has it.
+    /// Reads length-prefixed bytes. As in Kafka, any negative length means null.
     #[inline(always)]
     fn bytes(&mut self) -> Result<Option<&'a [u8]>, &'static str> {
         let length = self.varint()?;
@@ -191,7 +191,7 @@ pub(crate) fn parse(bytes: &[u8]) -> Result<(Fields<'_>, usize), Unread> {
 
 #[inline(always)]
 fn parse_body(body: &[u8]) -> Result<Fields<'_>, &'static str> {
-    // The first byte holds attributes that nobody uses.
+    // Skip the attributes byte, which is unused.
     let mut cursor = Cursor { bytes: body, at: 1 };
     let timestamp_delta = cursor.varlong()?;
     let offset_delta = cursor.varint()?;
@@ -223,7 +223,7 @@ fn skip_headers(cursor: &mut Cursor<'_>, count: i32) -> Result<(), &'static str>
     Ok(())
 }
 
-/// What a validator wants to know of a record.
+/// The fields of a record that validation needs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Brief {
     pub timestamp_delta: i64,
@@ -232,12 +232,12 @@ pub(crate) struct Brief {
     pub end: usize,
 }
 
-/// The record at `start` in `bytes`, if it is well-formed, has the offset delta `index`, and is as most are: no headers,
-/// and numbers that take three bytes or less. On `None` [`parse`] has the say.
+/// The fast path for a typical record at `start`: well-formed, with offset delta `index`, no headers, and varints of at most three
+/// bytes. On `None`, the caller falls back to [`parse`].
 #[inline(always)]
 pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<Brief> {
     let (length, body) = short(bytes, start)?;
-    // From here, not from the end of what is read below, so that the next record need not wait for that.
+    // Computed from the length, not from the fields below, so that parsing the next record has no data dependency on them.
     let end = body + (length >> 1) as usize;
     // The first byte of the body holds the attributes.
     let (timestamp, at) = short(bytes, body + 1)?;
@@ -251,13 +251,13 @@ pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<Brief> {
     ordinary.then_some(Brief { timestamp_delta, has_key: key & 1 == 0, end })
 }
 
-/// What a length says as it is written: twice the number of bytes, or an odd number for null.
+/// Decodes a zig-zag length: an even value is twice the size, and an odd one means null.
 #[inline(always)]
 fn size_of(length: u32) -> usize {
     if length & 1 == 0 { (length >> 1) as usize } else { 0 }
 }
 
-/// The varint at `at` as it is written, if it has three bytes or less and another byte follows, and where it ends.
+/// The raw, still zig-zag varint at `at` and its end position, if it has at most three bytes and four bytes are readable.
 #[inline(always)]
 fn short(bytes: &[u8], at: usize) -> Option<(u32, usize)> {
     let seen = u32::from_le_bytes(*bytes.get(at..)?.first_chunk()?);
@@ -276,13 +276,13 @@ fn short(bytes: &[u8], at: usize) -> Option<(u32, usize)> {
 #[derive(Clone, Debug)]
 pub struct Records<'a> {
     header: BatchHeader,
-    /// What has not been read.
+    /// The unread bytes.
     pub(crate) bytes: &'a [u8],
     index: i32,
 }
 
 impl<'a> Records<'a> {
-    /// Over `bytes`, the plain records that belong to `header`.
+    /// Iterates over `bytes`, the uncompressed records of `header`'s batch.
     pub(crate) fn new(header: &BatchHeader, bytes: &'a [u8]) -> Result<Records<'a>, RecordsError> {
         if header.record_count < 0 {
             return Err(RecordsError::Count(header.record_count));
@@ -368,8 +368,8 @@ impl<'a> Iterator for Records<'a> {
 }
 
 impl<'a> BatchView<'a> {
-    /// The records. Uncompressed ones are read where they lie; others are decompressed into `space`, whose old content
-    /// is lost, as far as `limit` bytes allow.
+    /// The batch's records. Uncompressed ones are read in place; others are decompressed, up to `limit` bytes, into `space`, which is
+    /// overwritten.
     pub fn records<'s>(
         &self,
         scratch: &mut Scratch,

@@ -123,7 +123,7 @@ mod tests {
     use crate::header::Codec;
 
     #[test]
-    fn several_members_and_a_tail_that_is_none() {
+    fn several_members_are_read_and_trailing_bytes_ignored() {
         let mut packed = Vec::new();
         compress(None, b"one, ", &mut packed);
         compress(Some(9), b"two", &mut packed);

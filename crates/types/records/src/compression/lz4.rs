@@ -11,7 +11,7 @@ const BLOCK_DESCRIPTOR: u8 = 0x40;
 const BLOCK: usize = 64 << 10;
 /// Set in a block's length when its bytes are not compressed.
 const PLAIN: u32 = 0x8000_0000;
-/// The largest factor by which a block can grow: every length byte of 255 stands for as many bytes.
+/// The maximum expansion factor of a block: each length byte adds at most 255 bytes.
 const MAX_FACTOR: usize = 255;
 
 pub(super) fn compress(bytes: &[u8], out: &mut Vec<u8>) {
@@ -64,7 +64,7 @@ pub(super) struct Stream<'a> {
     max_block: usize,
     finished: bool,
     block: &'a mut Vec<u8>,
-    /// What of `block` has not been handed out.
+    /// The range of `block` that has not been returned yet.
     start: usize,
     end: usize,
 }

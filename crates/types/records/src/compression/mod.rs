@@ -1,7 +1,7 @@
-//! The codecs of batch attributes: compressing a batch's records, and taking compressed ones apart as a bounded stream.
+//! Compression of a batch's records, and bounded streaming decompression.
 //!
-//! Nothing is allocated from a size that the input claims: output is produced piece by piece into space that grows with
-//! what has really come out, up to an absolute limit.
+//! Nothing is allocated from a size that the input declares: the output buffer grows with the bytes actually decompressed, up to an
+//! absolute limit.
 
 mod gzip;
 mod lz4;
@@ -13,7 +13,7 @@ use std::fmt;
 
 use crate::header::Codec;
 
-/// A codec and how hard it tries.
+/// A codec and its compression level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Compression {
     /// The codec.
@@ -51,14 +51,14 @@ impl Compression {
     }
 }
 
-/// Why compressed bytes gave no records.
+/// A decompression failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecompressError {
-    /// The codec's number is nobody's (5–7).
+    /// The codec id is unassigned (5–7).
     UnknownCodec(u8),
-    /// The bytes are not what the codec writes.
+    /// The compressed data is corrupt.
     Damaged(Codec, &'static str),
-    /// More came out than the caller allows.
+    /// The decompressed size exceeds the caller's limit.
     TooLarge {
         /// Bytes allowed.
         limit: usize,
@@ -90,7 +90,7 @@ impl fmt::Debug for Scratch {
     }
 }
 
-/// What single codecs keep.
+/// The reusable state of each codec.
 #[derive(Default)]
 struct States {
     /// One block of snappy or lz4 when the reader's space is smaller than it.
@@ -109,7 +109,7 @@ impl Scratch {
         Scratch::default()
     }
 
-    /// Gives back what one large batch made grow.
+    /// Frees the buffers that a large batch has grown.
     fn trim(&mut self) {
         for buffer in [&mut self.window, &mut self.states.block] {
             if buffer.len() > KEEP_BYTES {
@@ -122,7 +122,7 @@ impl Scratch {
     }
 }
 
-// One at a time, on the stack; a box would be an allocation a batch.
+// Only one exists at a time, on the stack. Boxing would cost an allocation per batch.
 #[allow(clippy::large_enum_variant)]
 enum Stream<'a> {
     Gzip(gzip::Stream<'a>),
@@ -158,10 +158,10 @@ impl<'a> Stream<'a> {
     }
 }
 
-/// First size of a window: two of lz4's usual blocks, so that one always fits behind the rest of a record.
+/// The initial window size: two default lz4 blocks, so that one always fits after a partial record.
 const WINDOW_BYTES: usize = 128 << 10;
 
-/// A moving piece of decompressed data: what was consumed is dropped, what is wanted is decompressed.
+/// A sliding window over decompressed data: consumed bytes are dropped, and more are decompressed on demand.
 pub(crate) struct Window<'a> {
     codec: Codec,
     stream: Stream<'a>,
@@ -173,7 +173,7 @@ pub(crate) struct Window<'a> {
 }
 
 impl Window<'_> {
-    /// What is there and not yet consumed.
+    /// The decompressed bytes that are not yet consumed.
     pub(crate) fn bytes(&self) -> &[u8] {
         &self.buffer[self.start..self.end]
     }
@@ -184,7 +184,7 @@ impl Window<'_> {
         self.start += count;
     }
 
-    /// Decompresses more behind what is there. False at the end of the stream.
+    /// Appends more decompressed bytes. Returns false at the end of the stream.
     pub(crate) fn fill(&mut self) -> Result<bool, DecompressError> {
         if self.start > 0 {
             self.buffer.copy_within(self.start..self.end, 0);
@@ -192,8 +192,7 @@ impl Window<'_> {
             self.start = 0;
         }
         if self.end == self.buffer.len() {
-            // Grows only when the window is full of bytes that really came out, and not beyond what shows that they are
-            // too many.
+            // Grow only when the window is full, and only as far as needed to detect that the limit is exceeded.
             let most = self.limit.saturating_add(1).max(WINDOW_BYTES);
             self.buffer.resize((self.buffer.len() * 2).clamp(WINDOW_BYTES, most), 0);
         }
@@ -260,7 +259,7 @@ pub fn decompress_into(
     })
 }
 
-/// The same LZ4 frame with the checksum of its header that belongs there: clients of message format 0 got it wrong.
+/// Copies an LZ4 frame and corrects its header checksum, which clients of message format 0 computed wrongly.
 pub(crate) fn lz4_with_right_header(frame: &[u8]) -> Vec<u8> {
     lz4::with_right_header(frame)
 }
@@ -290,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn what_goes_in_comes_out() {
+    fn every_codec_round_trips() {
         let mut scratch = Scratch::new();
         for input in inputs() {
             for codec in Codec::ALL {

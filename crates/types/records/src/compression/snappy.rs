@@ -23,7 +23,7 @@ pub(super) struct Stream<'a> {
     input: &'a [u8],
     framed: bool,
     block: &'a mut Vec<u8>,
-    /// What of `block` has not been handed out.
+    /// The range of `block` that has not been returned yet.
     start: usize,
     end: usize,
 }

@@ -1,4 +1,4 @@
-//! Everything that can be said of a batch without looking at its records.
+//! The batch checks that do not read the records.
 
 use headwater_base::error_code::ErrorCode;
 
@@ -13,8 +13,7 @@ fn invalid(message: String) -> Refusal {
     Refusal::new(ErrorCode::InvalidRecord, message)
 }
 
-/// Size and magic of the batch at the start of `bytes`. `None` when no whole batch is there, which is no error: the
-/// reference drops a torn end.
+/// The size and magic of the first batch. `None` if it is incomplete, which is not an error: Kafka drops a partial trailing batch.
 fn first_batch(bytes: &[u8]) -> Result<Option<(usize, i8)>, Refusal> {
     let corrupt = |message| Err(Refusal::new(ErrorCode::CorruptMessage, message));
     let Some(length) = bytes.get(..LOG_OVERHEAD).and_then(|bytes| bytes[at::BATCH_LENGTH..].first_chunk())

@@ -1,18 +1,17 @@
-//! Whether a batch that a client sent may be appended: the rules of the reference's `ProduceRequest.validateRecords`,
-//! `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`, in that order, with its error codes and messages.
+//! Validates a produced batch by the rules of Kafka's `ProduceRequest.validateRecords`, `UnifiedLog.analyzeAndValidateRecords` and
+//! `LogValidator`, in that order, with Kafka's error codes and messages.
 //!
 //! The batch stays where it is. Uncompressed records are walked without a copy; compressed ones come through a window
 //! of a scratch buffer. Only `compression.type` other than `producer` makes a new batch.
 //!
-//! Stricter than the reference, because it would store what its own consumers cannot read, or answer
-//! UNKNOWN_SERVER_ERROR:
+//! Stricter than Kafka where it would store data that its own consumers cannot read, or return UNKNOWN_SERVER_ERROR:
 //! - offset deltas that are not 0, 1, 2, … and records whose size is not that of their fields: INVALID_RECORD;
 //! - damaged compressed data: CORRUPT_MESSAGE; more of it than the limit: MESSAGE_TOO_LARGE; codecs 5–7:
 //!   UNSUPPORTED_COMPRESSION_TYPE;
 //! - the transactional flag without a producer id: INVALID_TXN_STATE.
 //!
-//! Less strict in one point: records dated before 1970 are also taken where the batch is compressed anew, which the
-//! reference gives up with UNKNOWN_SERVER_ERROR. There and here a batch with no others has no max timestamp (−1).
+//! Less strict in one case: timestamps before 1970 are also accepted if the batch is recompressed, where Kafka fails with
+//! UNKNOWN_SERVER_ERROR. As in Kafka, a batch that has only such timestamps has no max timestamp (−1).
 //!
 //! What it does not know: producers' sequences and transactions, offsets, segments. Those are the log's.
 
@@ -33,10 +32,10 @@ use crate::patch;
 use crate::record::Records;
 use walk::Walk;
 
-/// What a partition demands of what is appended to it.
+/// A partition's validation rules for produced batches.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules<'a> {
-    /// For messages.
+    /// The partition, for error messages.
     pub topic_partition: &'a TopicPartition,
     /// Version of the Produce request, at least 3.
     pub produce_version: i16,
@@ -48,9 +47,9 @@ pub struct Rules<'a> {
     pub compacted: bool,
     /// `message.timestamp.type`.
     pub timestamp_type: TimestampType,
-    /// `message.timestamp.before.max.ms`: how far records may lie in the past.
+    /// `message.timestamp.before.max.ms`: how far in the past a timestamp may be.
     pub timestamp_before_max_ms: i64,
-    /// `message.timestamp.after.max.ms`: how far records may lie in the future.
+    /// `message.timestamp.after.max.ms`: how far in the future a timestamp may be.
     pub timestamp_after_max_ms: i64,
     /// `compression.type` with its level; `None` is `producer`.
     pub compression: Option<Compression>,
@@ -68,8 +67,7 @@ pub fn decompressed_limit(max_message_bytes: i32) -> usize {
 /// A batch that may be appended.
 #[derive(Clone, Debug)]
 pub struct Validated {
-    /// The header as it is to be stored, but for base offset and leader epoch, which the log sets. Its max timestamp is
-    /// the right one.
+    /// The header to store, with the corrected max timestamp. The log still sets the base offset and the leader epoch.
     pub header: BatchHeader,
     /// Bytes of the batch; what followed it in the request is to be left out.
     pub size: usize,
@@ -180,9 +178,8 @@ fn recompress(
     Ok(out)
 }
 
-/// The same records with their batch's max timestamp written into each. A batch that a client gave the time of the
-/// append is taken when that time is in bounds, and becomes one of the producer's time; the reference does this only
-/// where it builds the batch anew.
+/// Rewrites each record with the batch's max timestamp. A client's `LogAppendTime` batch is accepted if that timestamp is in bounds,
+/// and becomes `CreateTime`; Kafka rewrites the records only if it rebuilds the batch.
 fn restamp(header: &BatchHeader, records: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(records.len());
     let delta = header.max_timestamp.wrapping_sub(header.base_timestamp);

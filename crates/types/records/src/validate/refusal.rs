@@ -7,15 +7,15 @@ use headwater_base::error_code::ErrorCode;
 use crate::compression::DecompressError;
 use crate::record::RecordsError;
 
-/// Most records of a batch that are named in an answer; the rest is only counted.
+/// The maximum number of record errors listed for one batch in a response; the rest are only counted.
 pub const MAX_RECORD_ERRORS: usize = 10_000;
 
-/// What is wrong with one record (`record_errors` of Produce 8 and later).
+/// The error of one record (`record_errors` of Produce 8 and later).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordError {
     /// Index of the record in the batch, from 0.
     pub batch_index: i32,
-    /// The reference's message.
+    /// Kafka's error message.
     pub message: String,
 }
 
@@ -30,11 +30,11 @@ impl fmt::Display for RecordError {
 pub struct Refusal {
     /// The partition's error code in the response.
     pub error: ErrorCode,
-    /// For the log; see [`Refusal::wire_message`].
+    /// The message for the broker's log; see [`Refusal::wire_message`].
     pub message: String,
-    /// The records at fault, if it was single records.
+    /// The errors of individual records, if any.
     pub record_errors: Vec<RecordError>,
-    /// True for what is seen before the partition is asked (the reference's `ProduceRequest.validateRecords`).
+    /// Whether the error comes from the request-level checks that precede the append (`ProduceRequest.validateRecords`).
     pub of_request: bool,
 }
 
@@ -52,8 +52,7 @@ impl Refusal {
         Refusal::new(code, error.to_string())
     }
 
-    /// The message in the response. The reference sends one only where single records were at fault, or the frame of
-    /// the batch.
+    /// The error message of the response. Kafka sends one only for record errors and for corrupt batch framing.
     #[must_use]
     pub fn wire_message(&self) -> Option<&str> {
         let frame = self.of_request && self.error == ErrorCode::CorruptMessage;

@@ -1,7 +1,7 @@
-//! The walk over a batch's records.
+//! Validation of a batch's records.
 //!
-//! The first walk only decides whether all is well; it allocates nothing, and most records it judges together. If
-//! something may be at fault, a second walk looks at each record and writes down which is, and why.
+//! The first pass only decides whether the batch is valid; it allocates nothing and checks most records in aggregate. If a record may
+//! be invalid, a second pass checks each one and collects the errors.
 
 use headwater_base::error_code::ErrorCode;
 
@@ -10,27 +10,27 @@ use crate::compression::{Scratch, Window};
 use crate::header::{BatchHeader, Codec, TimestampType};
 use crate::record::{Fields, RecordsError, Unread, brief, parse};
 
-/// What the records of a batch have to satisfy, and what has been seen of them.
+/// The rules and the state of one validation pass.
 pub(super) struct Walk<'a> {
     header: &'a BatchHeader,
     rules: &'a Rules<'a>,
-    /// All records' timestamp when the batch has the time of the append.
+    /// The timestamp of all records in a `LogAppendTime` batch.
     append_time: Option<i64>,
-    /// Timestamps outside are refused, but −1 is not.
+    /// The range of valid timestamps; −1 is always accepted.
     earliest: i64,
     latest: i64,
-    /// The records' timestamp type itself is at fault.
+    /// The batch's timestamp type is invalid.
     wrong_type: bool,
     next: i32,
     /// Largest timestamp so far, −1 without one.
     pub(super) max_timestamp: i64,
-    /// In the first walk: records may be at fault.
+    /// A record is invalid or, in the first pass, may be.
     faulty: bool,
-    /// What is at fault, in the second walk.
+    /// The record errors, collected in the second pass.
     report: Option<Report>,
 }
 
-/// Why a walk over bytes did not reach the last record.
+/// Why a pass stopped before the last record.
 enum Stop {
     /// The bytes end inside the record that begins here.
     More(usize),
@@ -60,7 +60,7 @@ impl<'a> Walk<'a> {
     fn new(header: &'a BatchHeader, rules: &'a Rules<'a>) -> Walk<'a> {
         let append_time =
             (header.timestamp_type() == TimestampType::LogAppendTime).then_some(header.max_timestamp);
-        // The reference looks at the type only where it does not look at the time.
+        // Kafka checks the timestamp type only if it does not check the timestamp's range.
         let bounded = rules.timestamp_type == TimestampType::CreateTime;
         let wrong_type = append_time.is_some_and(|time| !bounded || time == -1);
         let (earliest, latest) = if bounded {
@@ -85,7 +85,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Walks plain records.
+    /// Validates uncompressed records.
     pub(super) fn slice(
         records: &[u8],
         header: &'a BatchHeader,
@@ -101,7 +101,7 @@ impl<'a> Walk<'a> {
         second.judged()
     }
 
-    /// Walks compressed records as they come out.
+    /// Validates compressed records while decompressing them.
     pub(super) fn compressed(
         codec: Codec,
         payload: &[u8],
@@ -120,7 +120,7 @@ impl<'a> Walk<'a> {
         second.judged()
     }
 
-    /// The end of the second walk, which looked at each record for itself.
+    /// The result of the second pass.
     fn judged(self) -> Result<Walk<'a>, Refusal> {
         if self.faulty { Err(self.refusal()) } else { Ok(self) }
     }
@@ -155,7 +155,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// Takes records from the front of `bytes`: where the last one ended.
+    /// Validates the records at the start of `bytes`, and returns the end position of the last one.
     fn run(&mut self, bytes: &[u8]) -> Result<usize, Stop> {
         let mut at = 0;
         loop {
@@ -169,8 +169,8 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Takes records from `at` on, as long as they are as most are, and returns where the last one ended. Whether one is
-    /// at fault is asked of all of them at once: if it looks so, the second walk has the say.
+    /// The fast path: consumes typical records from `at`, and returns the end position of the last one. They are checked in aggregate;
+    /// if one may be invalid, the second pass decides.
     fn run_ordinary(&mut self, bytes: &[u8], mut at: usize) -> usize {
         let (first, count) = (self.next, self.header.record_count);
         let (mut least, mut most, mut all_have_keys) = (i64::MAX, i64::MIN, true);
@@ -191,7 +191,7 @@ impl<'a> Walk<'a> {
         at
     }
 
-    /// Judges records whose timestamps lie between `least` and `most` behind the batch's first.
+    /// Checks a run of records whose timestamp deltas are between `least` and `most`.
     fn judge_together(&mut self, least: i64, most: i64, all_have_keys: bool) {
         let base = self.header.base_timestamp;
         let span = self.append_time.map(|time| (time, time));
@@ -201,7 +201,7 @@ impl<'a> Walk<'a> {
         self.max_timestamp = self.max_timestamp.max(span.map_or(-1, |(_, most)| most));
     }
 
-    /// Takes one record, whatever it is, and returns its size.
+    /// The slow path: validates any one record and returns its size.
     #[inline(never)]
     fn one(&mut self, bytes: &[u8], at: usize) -> Result<usize, Stop> {
         let (fields, size) = match parse(&bytes[at..]) {
@@ -264,7 +264,7 @@ impl<'a> Walk<'a> {
         self.header.base_offset.0 + i64::from(fields.offset_delta)
     }
 
-    /// A record as the reference prints it; it sees compressed ones in part only.
+    /// Formats a record as Kafka does, which parses compressed records only partially.
     fn describe(&self, fields: &Fields<'_>, timestamp: i64) -> String {
         let compressed = self.header.attributes.codec_id() != 0;
         let (name, null) = if compressed { ("PartialDefaultRecord", -1) } else { ("DefaultRecord", 0) };

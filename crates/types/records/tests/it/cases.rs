@@ -1,5 +1,5 @@
-//! Produce requests and what becomes of them. The named tests hold our verdicts; `reference.rs` sends the same requests
-//! through the reference and says where it judges otherwise.
+//! Produce requests and their expected validation results. The named tests check ours; `reference.rs` runs the same requests through
+//! Apache Kafka and checks where it differs.
 
 mod timestamps;
 
@@ -17,14 +17,14 @@ use timestamps::r7;
 pub const NOW: i64 = 1_790_000_000_000;
 const HOUR: i64 = 3_600_000;
 
-/// How the reference judges the same request.
+/// Apache Kafka's result for the same request.
 #[derive(Clone, Copy)]
 pub enum Reference {
-    /// The same in every word.
+    /// The same error code and message.
     Same,
-    /// The same error code; it says it in other words, which do not go over the wire.
+    /// The same error code, with a different message that is not sent to clients.
     SameCode,
-    /// Otherwise, beginning like this.
+    /// A different result, which starts with this text.
     Differs(&'static str),
 }
 
@@ -155,7 +155,7 @@ fn good_batches_are_accepted() {
     check(accepted());
 }
 
-/// The header's max timestamp is what the records or the topic say, whatever the client wrote there.
+/// The header's max timestamp comes from the records or the append time, whatever the client wrote there.
 #[test]
 fn max_timestamps_are_set_right() {
     for codec in Codec::ALL {
@@ -172,9 +172,9 @@ fn max_timestamps_are_set_right() {
     }
 }
 
-/// Records that lie across the edges of the window, and records larger than it, are seen as plain ones are.
+/// Compressed records that span or exceed the decompression window are validated like uncompressed ones.
 #[test]
-fn the_window_sees_what_the_slice_sees() {
+fn compressed_and_uncompressed_records_validate_alike() {
     let mut random = Random::new(3);
     for round in 0..20 {
         let sizes: Vec<usize> = (0..60)
@@ -266,7 +266,7 @@ fn sample(codec: Codec) -> Vec<u8> {
     batch_of(options(codec), &[NOW - 5, NOW - 1, -1, NOW - 3, NOW - 7], true)
 }
 
-/// `bytes` with `value` at `at` and the checksum that follows.
+/// Writes `value` at `at` and recomputes the checksum.
 fn edit(mut bytes: Vec<u8>, at: usize, value: &[u8]) -> Vec<u8> {
     bytes[at..at + value.len()].copy_from_slice(value);
     patch::set_crc(&mut bytes);
@@ -325,7 +325,7 @@ fn accepted() -> Vec<Case> {
         // The header's max timestamp is set right, with its checksum.
         let lying = edit(sample(codec), 35, &77i64.to_be_bytes());
         cases.push(Case::new(&format!("wrong max {codec:?}"), lying, "batch 0..4"));
-        // A batch of append time is taken where its time is in bounds, and becomes one of create time.
+        // A `LogAppendTime` batch is accepted if its timestamp is in bounds, and becomes `CreateTime`.
         let typed = BatchOptions { log_append_time: Some(NOW - 9), ..options(codec) };
         let typed = batch_of(typed, &[NOW - 9, NOW - 3, NOW - 99], true);
         cases.push(Case::new(&format!("append time in bounds {codec:?}"), typed.clone(), "batch 0..2"));

@@ -1,4 +1,4 @@
-//! Bytes of ill will: no panic, no allocation beyond a small factor of what is there, no long computation.
+//! Malicious input causes no panic, no allocation beyond a small multiple of its size, and no long computation.
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
@@ -16,8 +16,7 @@ const LIMIT: usize = 1 << 20;
 /// States of the codecs, the first window, and the window's growth up to the limit.
 const ALLOWED: usize = 3 * LIMIT;
 
-/// Time that this thread has computed so far, so that other work on the machine does not count; the clock where the
-/// kernel does not tell.
+/// This thread's CPU time, so that other load on the machine does not count. Falls back to elapsed time.
 fn computed() -> Duration {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     let told = std::fs::read_to_string("/proc/thread-self/schedstat").ok();
@@ -26,7 +25,7 @@ fn computed() -> Duration {
 }
 
 fn rules(topic_partition: &TopicPartition, random: &mut Random) -> Rules<'static> {
-    // Leaked once a test; the rules then live as long as they like.
+    // Leaked, so that the rules can be `'static`.
     let topic_partition: &'static TopicPartition = Box::leak(Box::new(topic_partition.clone()));
     Rules {
         topic_partition,
@@ -68,7 +67,7 @@ fn seeds() -> Vec<Vec<u8>> {
     out
 }
 
-/// Puts bytes through everything that reads bytes of others.
+/// Passes the bytes to every function that parses untrusted input.
 fn survive(bytes: &[u8], rules: &Rules<'_>, scratch: &mut Scratch) {
     let begin = computed();
     let ((), peak) = peak(|| {
@@ -111,7 +110,7 @@ fn changed_batches_do_no_harm() {
                 _ => drop(bytes.splice(at..at, random.bytes(3))),
             }
         }
-        // A right length and checksum let the change reach what lies behind them.
+        // Fix the length and the checksum, so that the mutation reaches the later checks.
         if random.below(10) > 0 && bytes.len() > 61 {
             let length = bytes.len() as i32 - 12;
             bytes[8..12].copy_from_slice(&length.to_be_bytes());
@@ -163,7 +162,7 @@ fn wrap(codec: Codec, payload: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Close to a MiB that claims to be as much as the codec can make of it.
+/// Decompression bombs: about 1 MiB each, with the codec's highest expansion.
 fn bombs() -> Vec<(Codec, Vec<u8>)> {
     // A record of 2 GiB begins; what follows are zeros.
     let mut head = vec![0xfe, 0xff, 0xff, 0xff, 0x0f];

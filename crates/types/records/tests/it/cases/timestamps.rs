@@ -5,7 +5,7 @@ use headwater_records::{BatchOptions, Codec};
 use super::{Case, HOUR, NOW, Reference, batch_of, options};
 
 pub(super) fn r7() -> Vec<Case> {
-    /// Where the clocks of Go begin, in milliseconds.
+    /// Go's zero time, in milliseconds since 1970.
     const YEAR_1: i64 = -62_135_596_800_000;
     const LATE: i64 = 253_402_300_799_000;
     const EXPECT: &str =
