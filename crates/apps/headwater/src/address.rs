@@ -1,10 +1,10 @@
-//! Whether an address can be reached from elsewhere.
+//! Parses listen addresses, and checks whether other machines can reach them.
 
 use std::net::IpAddr;
 
 use crate::failure::Failure;
 
-/// Splits `HOST:PORT`; an IPv6 address stands in brackets. An empty host is every interface, and a port alone is on this machine.
+/// Splits `HOST:PORT`, with an IPv6 address in brackets. An empty host means every interface, and a port alone means loopback.
 pub fn split(listen: &str) -> Result<(String, u16), Failure> {
     if let Ok(port) = listen.parse() {
         return Ok(("127.0.0.1".to_owned(), port));
@@ -27,7 +27,7 @@ pub fn is_loopback(host: &str) -> bool {
     }
 }
 
-/// True for the addresses that stand for every interface.
+/// True for the wildcard addresses, which mean every interface.
 pub fn is_any(host: &str) -> bool {
     host.is_empty() || host.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified())
 }
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forms() {
+    fn listen_addresses_are_split_into_host_and_port() {
         let cases = [
             ("127.0.0.1:9092", Some(("127.0.0.1", 9092))),
             ("[::1]:0", Some(("::1", 0))),
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn who_can_reach_it() {
+    fn hosts_are_classified_by_reachability() {
         for host in ["127.0.0.1", "127.8.8.8", "::1", "localhost", "LOCALHOST"] {
             assert!(is_loopback(host), "{host}");
         }

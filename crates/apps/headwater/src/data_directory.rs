@@ -1,24 +1,24 @@
-//! The folder that holds a node's data.
+//! The location and the file names of a node's data directory.
 
 use std::path::{Path, PathBuf};
 
 use crate::failure::Failure;
 
-/// How many nodes `start --cluster` puts into one folder.
+/// The maximum number of nodes of `start --cluster`.
 pub const MOST_NODES: u16 = 9;
 
 /// The log of a node in the background, in its data directory.
 pub const LOG_FILE: &str = "headwater.log";
-/// What the log was before it began anew.
+/// The previous log file, after a rotation.
 pub const OLD_LOG_FILE: &str = "headwater.log.old";
-/// Files of the data folder: for clients in Java and our own, for those of librdkafka, and the certificate that both trust.
+/// The client configuration for Java and Headwater, that for librdkafka, and the CA certificate that both trust.
 pub const CLIENT_FILE: &str = "client.properties";
 pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
 pub const AUTHORITY_FILE: &str = "authority.pem";
-/// What readers of the metrics show.
+/// The token with which metrics scrapers authenticate.
 pub const METRICS_TOKEN_FILE: &str = "metrics.token";
 
-/// The folder that was given, or the one for a user's data (XDG base directories).
+/// The given directory, or the default under the user's XDG data directory.
 pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     if let Some(given) = given {
         return Ok(given.to_path_buf());
@@ -30,23 +30,23 @@ pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {
     })
 }
 
-/// The same for the nodes of `start --cluster`, which leave a single node's data alone.
+/// Like [`choose`], for `start --cluster`, whose default is separate from a single node's data.
 pub fn of_cluster(given: Option<&Path>) -> Result<PathBuf, Failure> {
     choose(given)
         .map(|folder| if given.is_some() { folder } else { folder.with_file_name("headwater-cluster") })
 }
 
-/// The folder of one of them.
+/// The data directory of one node of `start --cluster`.
 pub fn of_node(cluster: &Path, id: u16) -> PathBuf {
     cluster.join(format!("node-{id}"))
 }
 
-/// Those that are there.
+/// The formatted node directories in `cluster`.
 pub fn nodes_in(cluster: &Path) -> Vec<PathBuf> {
     (1..=MOST_NODES).map(|id| of_node(cluster, id)).filter(|folder| is_of_node(folder)).collect()
 }
 
-/// Whether a folder is formatted.
+/// Whether a directory is formatted.
 pub fn is_of_node(folder: &Path) -> bool {
     folder.join(headwater_log::names::META_PROPERTIES).exists()
 }

@@ -1,8 +1,8 @@
-//! What a command says when it gives up.
+//! The error type of the commands.
 
 use std::fmt;
 
-/// A sentence for the person at the keyboard; the process then ends with code 1.
+/// An error message for the user. The process then exits with code 1.
 #[derive(Debug)]
 pub struct Failure(pub String);
 
@@ -15,7 +15,7 @@ impl fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 impl Failure {
-    /// What went wrong with a file or folder.
+    /// An error that concerns a file or directory.
     pub fn about(path: impl fmt::Display, error: impl fmt::Display) -> Self {
         Self(format!("{path}: {error}"))
     }
@@ -23,7 +23,7 @@ impl Failure {
 
 impl From<headwater_client::Error> for Failure {
     fn from(error: headwater_client::Error) -> Self {
-        // Kafka's words for a failure do not say what led to it.
+        // Kafka's error messages omit the cause, so append it.
         let is_caused = std::error::Error::source(&error).is_some();
         Self(if is_caused { format!("{error:#}") } else { error.to_string() })
     }

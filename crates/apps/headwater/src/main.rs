@@ -1,14 +1,14 @@
 //! `headwater`: a Kafka node in one binary.
 //!
-//! This crate is the command line only: it reads arguments, files and the environment, formats storage, and starts the
-//! node of `headwater-broker` on the real ground.
+//! This crate is the command line only: it reads arguments, files and the environment, formats storage, and starts the node of
+//! `headwater-broker` on the real runtime backend.
 //!
 //! [`commands`] has one file or directory for each command. The other modules are what commands share; none of them imports a
 //! command, and `cargo xtask layers` refuses an import cycle.
 //!
 //! | Module | Job |
 //! | --- | --- |
-//! | [`launch`] | a node's life, from its start to the signal that stops it |
+//! | [`launch`] | runs a node, from its start to the signal that stops it |
 //! | [`cluster`] | views and changes of a running cluster |
 //! | [`remote`] | how a command reaches a node: addresses, credentials, metrics |
 //! | [`nodes`] | the registry of running nodes |
@@ -39,7 +39,7 @@ use terminal::logging;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    // First of all and without anything else: a tool starts in milliseconds.
+    // Kafka's tools run before any other initialization, so that they start in milliseconds.
     if let Some(code) = tools::run_by_name() {
         return code;
     }

@@ -1,4 +1,4 @@
-//! Configuration texts from a file and from the command line.
+//! Reads raw settings from a file and from the command line.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::failure::Failure;
 use crate::services::state::SCHEMAS_TOPIC;
 use crate::services::{self, Plan};
 
-/// Said of a file that Kafka 3 and older versions had.
+/// The hint for a ZooKeeper-mode configuration file of Kafka 3 or earlier.
 const ZOOKEEPER: &str = "\
 This file is for a broker with ZooKeeper, which Kafka 4 does not have either. For new data, begin with the file in docs/start/install.md.
 To keep the data, move the cluster to KRaft in Kafka 3.9 first.";
@@ -36,7 +36,7 @@ pub fn services(texts: &BTreeMap<String, String>) -> Result<Plan, Failure> {
     Ok(plan)
 }
 
-/// Lays `KEY=VALUE` arguments over what is there.
+/// Applies `KEY=VALUE` arguments, replacing existing values.
 pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String]) -> Result<(), Failure> {
     for pair in overrides {
         let (key, value) = pair
@@ -48,7 +48,7 @@ pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String
     Ok(())
 }
 
-/// Checks everything and says which keys have no effect.
+/// Validates the configuration, and warns of settings that have no effect.
 pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
     let of_zookeeper = texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
     let (mut texts, unknown) = providers::resolve(texts)?;
@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_for_zookeeper_is_told_from_others() {
+    fn a_zookeeper_configuration_is_recognized() {
         let of =
             |key: &str| check(&BTreeMap::from([(key.to_owned(), "a:1".to_owned())])).expect_err("no roles");
         assert!(of("zookeeper.connect").0.ends_with(ZOOKEEPER));

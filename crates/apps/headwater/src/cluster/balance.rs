@@ -9,7 +9,7 @@ use super::session::Session;
 use crate::failure::Failure;
 use crate::terminal::{OutputFormat, Reporter};
 
-/// With a throttle the plan is carried out.
+/// Shows the plan, and executes it if `throttle` is set.
 pub async fn run(
     session: &Session,
     planner: fn(&Inventory) -> headwater_operations::Result<Plan>,

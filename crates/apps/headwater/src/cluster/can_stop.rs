@@ -64,7 +64,7 @@ pub async fn run(
     Ok(if can_stop { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// What the stop of a node of this machine would break for the other nodes. Empty if there are none, or if that cannot be found out.
+/// The reasons why stopping a local node would harm the other nodes. Empty if there are no other nodes, or if the check fails.
 pub fn of_local_node(node: &Running) -> Vec<String> {
     let (Some(address), Ok(id)) = (node.address(), node.node_id.parse()) else { return Vec::new() };
     let Ok(mut given) = credentials::of(node.client_config.as_deref().map(Path::new), &address) else {

@@ -1,4 +1,4 @@
-//! How many replicas new topics get, and how many have to be in sync: both follow the size of the cluster.
+//! Adjusts the default replication factors and minimum ISR sizes to the size of the cluster.
 
 use headwater_broker::coordinator::{SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 use headwater_client::ErrorCode;
@@ -7,7 +7,7 @@ use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, Resou
 use super::session::Session;
 use crate::failure::Failure;
 
-/// Keys that change together; people know the first.
+/// The replication factor settings, which change together. Messages report the first.
 pub const FACTORS: &[&str] = &[
     "default.replication.factor",
     "offsets.topic.replication.factor",
@@ -17,21 +17,21 @@ pub const FACTORS: &[&str] = &[
 pub const IN_SYNC: &[&str] =
     &["min.insync.replicas", "transaction.state.log.min.isr", "share.coordinator.state.topic.min.isr"];
 
-/// Gives the keys of all brokers what `bound` makes of their values. Returns the new value of the first, if it has one.
+/// Applies `bound` to the cluster-wide value of each setting. Returns the new value of the first setting, if it changed.
 pub async fn of_brokers(
     session: &Session,
     keys: &[&str],
     bound: impl Fn(usize) -> usize,
 ) -> Result<Option<usize>, Failure> {
     let all = ConfigResource::new(ResourceType::Broker, "");
-    // What is not set for all stands in the brokers' files, or is Kafka's default.
+    // A setting without a cluster-wide value comes from the brokers' configuration files, or has Kafka's default.
     let one = session.view().await?.brokers().first().map(i32::to_string).unwrap_or_default();
     let mut values = numbers(session, ConfigResource::new(ResourceType::Broker, &one), keys).await?;
     values.extend(numbers(session, all.clone(), keys).await?);
     Ok(alter(session, all, values, bound).await?.get(keys[0]).copied())
 }
 
-/// The same for `min.insync.replicas` of the internal topics that have their own.
+/// Applies `bound` to `min.insync.replicas` of the internal topics that override it.
 pub async fn of_state_topics(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
     for name in [TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC] {
         let topic = ConfigResource::new(ResourceType::Topic, name);
@@ -56,7 +56,7 @@ async fn numbers(session: &Session, resource: ConfigResource, keys: &[&str]) -> 
     Ok(numbers)
 }
 
-/// Returns what has changed.
+/// Applies `bound` to the values, and returns the settings that changed.
 async fn alter(
     session: &Session,
     resource: ConfigResource,

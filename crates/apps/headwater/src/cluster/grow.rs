@@ -17,9 +17,9 @@ use headwater_health::words::{nodes, things};
 
 const REPLICAS: usize = 3;
 const MIN_IN_SYNC: usize = 2;
-/// How often a broker is asked that does not know yet of a node that has joined.
+/// The maximum number of polls until a broker's metadata includes a node that has joined.
 const LOOKS: usize = 100;
-/// The `upgrade_type` that raises a level.
+/// The UpdateFeatures `upgrade_type` that raises a feature level.
 const UPGRADE: i8 = 1;
 
 pub async fn run(session: &Session) -> Result<(), Failure> {
@@ -46,12 +46,12 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
             things(moved as u64, "partition")
         ));
     }
-    // Only now: writes would be refused while the second replica is being copied.
+    // Raise the minimum ISR after the reassignment, or writes would be rejected while the second replica is being copied.
     defaults::of_state_topics(session, |it| it.max(MIN_IN_SYNC)).await?;
     if let Some(count) = defaults::of_brokers(session, IN_SYNC, |it| it.max(MIN_IN_SYNC)).await? {
         session.say(format!("min.insync.replicas is {count}."));
     }
-    // Only now: a change of `min.insync.replicas` makes the controller forget who is eligible.
+    // This comes last, because a change of `min.insync.replicas` makes the controller clear the eligible leader replicas.
     enable_eligible_leaders(session).await?;
     session.say(match voters.len() {
         VOTERS.. => "The cluster survives the loss of any one node.".to_owned(),
@@ -82,14 +82,14 @@ async fn enable_eligible_leaders(session: &Session) -> Result<(), Failure> {
             Ok(()) => format!(
                 "{ELIGIBLE_LEADER_REPLICAS} is 1: partitions do not wait for the node that stopped last."
             ),
-            // An old `metadata.version` does not have it, and the cluster survives a loss all the same.
+            // An old `metadata.version` lacks the feature. The cluster still survives the loss of a node.
             Err(error) => format!("{ELIGIBLE_LEADER_REPLICAS} stays 0: {error}"),
         });
     }
     Ok(())
 }
 
-/// What follows when `node` serves that was started with `--join`. A cluster that has its voters is left as its operator wants it.
+/// Runs once `node`, started with `--join`, is ready. A cluster that already has enough voters keeps its operator's configuration.
 pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<(), Failure> {
     let mut view = session.view().await?;
     for _ in 0..LOOKS {
@@ -99,7 +99,7 @@ pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<
         session.pause().await;
         view = session.view().await?;
     }
-    // It is not there at later starts.
+    // Release the claim on the node id. On later starts the topic no longer exists.
     session.admin.delete_topics(&[format!("{CLAIM_PREFIX}{node}")]).await?;
     let voters = view.voters();
     if !voters.contains(&node) {

@@ -1,7 +1,7 @@
 //! Views and changes of a running cluster, for `cluster`, `start --join`, `topics replicate` and `status`.
 //!
-//! All of it is done from outside, with Kafka's requests. Each step looks at the cluster and does what is missing, so a command that
-//! was interrupted is simply given again.
+//! All operations act as a client, with Kafka's admin requests. Each step reads the cluster's state and does only what is missing, so
+//! an interrupted command can be run again.
 
 pub mod balance;
 pub mod can_stop;

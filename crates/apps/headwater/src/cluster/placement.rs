@@ -1,4 +1,4 @@
-//! Which brokers get the replicas that partitions lack.
+//! Chooses the brokers for new replicas.
 
 use std::collections::BTreeMap;
 
@@ -9,16 +9,17 @@ use headwater_health::{Placed, View};
 /// A partition and its new replicas.
 pub type Move = (TopicPartition, Vec<i32>);
 
-/// What a broker has.
+/// The leader and replica counts of a broker.
 #[derive(Default)]
 struct Load {
-    /// Partitions that it leads when all is well.
+    /// The number of partitions of which the broker is the preferred leader.
     leads: usize,
     replicas: usize,
 }
 
-/// The moves after which each partition has the `wanted` number of replicas, as far as there are brokers, and none on `leaving`.
-/// Other replicas stay. New ones go to another rack if they can, and where there are the fewest; who leads the fewest comes first.
+/// The reassignments that give each partition `wanted` replicas, limited by the number of brokers, and none on `leaving`. Other
+/// replicas stay. New ones prefer another rack, then the broker with the fewest replicas. The broker that leads the fewest partitions
+/// becomes the preferred leader.
 pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize) -> Vec<Move> {
     let stays = |id: &i32| Some(*id) != leaving;
     let rack = |id: &i32| view.members.get(id).and_then(|member| member.rack.as_ref());
@@ -74,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn who_leaves_is_replaced_where_a_broker_is_free_and_up() {
+    fn a_removed_broker_is_replaced_if_a_spare_broker_is_up() {
         let without_3 = |nodes| {
             let view = View::sample(nodes, &[&[3, 2, 1], &[1, 2]]);
             replicas(plan(&view, Some(3), |it| it.replicas.len()))
@@ -84,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn another_rack_comes_first() {
+    fn a_new_replica_prefers_another_rack() {
         let mut view = View::sample("vbb", &[&[1]]);
         for (member, rack) in view.members.values_mut().zip(["a", "a", "b"]) {
             member.rack = Some(rack.to_owned());

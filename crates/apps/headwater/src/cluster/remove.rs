@@ -1,4 +1,4 @@
-//! `headwater cluster remove`: a node leaves for good, whether it runs or not.
+//! `headwater cluster remove`: removes a node permanently, whether it is running or not.
 
 use headwater_client::ErrorCode;
 use headwater_operations::balance;
@@ -36,7 +36,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
         Err(error) if error.code() == Some(ErrorCode::BrokerIdNotRegistered) => {}
         outcome => outcome?,
     }
-    // Until now new topics could get replicas there.
+    // Drain again, because topics created in the meantime may have replicas on the node.
     drain(session, node).await?;
     session.say(match crate::nodes::member(&view.cluster_id, node) {
         Some(own) if crate::nodes::end(&own).is_ok() => {
@@ -56,7 +56,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Cancels what an interrupted balance still moves to the node. Any other throttle may be intended, and is only reported.
+/// Cancels the reassignments to the node that an interrupted balance left. Any other throttle may be intended, and is only reported.
 async fn cancel_moves_to(session: &Session, view: &View, node: i32) -> Result<(), Failure> {
     let mut moves = session.admin.list_partition_reassignments(None).await?;
     moves.retain(|(_, it)| it.adding_replicas.contains(&node) && !it.removing_replicas.is_empty());
@@ -72,7 +72,7 @@ async fn cancel_moves_to(session: &Session, view: &View, node: i32) -> Result<()
     Ok(())
 }
 
-/// Topics can be created on so many brokers, and written to while one of them is down.
+/// Lowers the defaults so that topics can be created with `brokers` brokers, and written to while one of them is down.
 async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure> {
     let in_sync = |it: usize| it.min(brokers.max(2) - 1);
     defaults::of_state_topics(session, in_sync).await?;
@@ -85,7 +85,7 @@ async fn lower_defaults(session: &Session, brokers: usize) -> Result<(), Failure
     Ok(())
 }
 
-/// Why the node cannot leave, before anything is changed.
+/// Checks that the node can be removed, before anything is changed.
 fn check(view: &View, node: i32) -> Result<(), String> {
     let Some(member) = view.members.get(&node) else {
         return Err(format!("There is no node {node}. The cluster has {}.", nodes(&view.those(|_| true))));
@@ -119,7 +119,8 @@ fn check(view: &View, node: i32) -> Result<(), String> {
     ))
 }
 
-/// With fewer than three brokers `min.insync.replicas` is lowered, and the controller then forgets who is eligible to lead.
+/// Refuses a removal that lowers `min.insync.replicas` (fewer than three brokers remain) while a partition has no leader: the
+/// controller would clear the eligible leader replicas.
 fn check_eligible_leaders(view: &View, node: i32) -> Result<(), String> {
     let lowers = view.members[&node].broker.is_some() && view.those(|it| it.broker.is_some()).len() <= 3;
     let Some(waiting) = view.partitions.iter().find(|it| lowers && it.leader < 0) else { return Ok(()) };
@@ -139,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_lose_records_or_the_quorum_is_refused() {
+    fn a_removal_that_would_lose_records_or_the_quorum_is_refused() {
         let cases: [(&str, &[i32], i32, &str); 6] = [
             ("vvv", &[1], 4, "The cluster has nodes 1, 2 and 3."),
             ("vO", &[1], 1, "last broker"),

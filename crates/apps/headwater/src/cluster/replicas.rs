@@ -14,10 +14,10 @@ use headwater_health::words::{nodes, things};
 
 /// Partitions in one request: a controller refuses more than 10,000 records at once.
 const AT_ONCE: usize = 1_000;
-/// How often a long wait is told of.
+/// The interval between progress messages during a long wait.
 const PROGRESS: Duration = Duration::from_secs(15);
 
-/// Gives the partitions of these topics, or of all, so many replicas at least; returns how many had fewer.
+/// Raises the replication factor of `topics`, or of all topics, to at least `wanted`. Returns the number of partitions changed.
 pub async fn replicate(session: &Session, wanted: usize, topics: &[String]) -> Result<usize, Failure> {
     let view = session.view().await?;
     let brokers = view.brokers().len();
@@ -35,12 +35,12 @@ pub async fn replicate(session: &Session, wanted: usize, topics: &[String]) -> R
     reassign(session, None, |it| if is_meant(it) { wanted } else { 0 }).await
 }
 
-/// Takes all replicas from a node; returns how many it had.
+/// Moves all replicas off a node, and returns their number.
 pub async fn drain(session: &Session, node: i32) -> Result<usize, Failure> {
     reassign(session, Some(node), |it| it.replicas.len()).await
 }
 
-/// Goes on until nothing is left to move, also of topics that are created meanwhile.
+/// Reassigns partitions until none is left to move, including those of topics created in the meantime.
 async fn reassign(
     session: &Session,
     leaving: Option<i32>,
@@ -54,7 +54,8 @@ async fn reassign(
         .iter()
         .any(|it| it.name.topic.starts_with("__") && it.replicas.len() == 1)
     {
-        // What earlier releases stored in other partitions moves only while these have one replica. Coordinators answer afterwards.
+        // Coordinator state that earlier releases stored in other partitions migrates only while those have one replica. The
+        // coordinators respond to these requests after the migration.
         admin.list_groups(&[], &[]).await?;
         admin.list_transactions(&TransactionFilter::default()).await?;
     }
@@ -89,19 +90,19 @@ async fn reassign(
     }
     let moved = Vec::from_iter(moved);
     for partitions in moved.chunks(AT_ONCE) {
-        // Whoever cannot lead yet does so later, without being asked.
+        // A preferred replica that cannot lead yet is elected automatically later.
         admin.elect_leaders(ElectionType::Preferred, Some(partitions)).await?;
     }
     Ok(moved.len())
 }
 
-/// Waits for as long as the copies take, which may be hours: the person who is told of it sets the limit.
+/// Waits for the reassignments without a timeout, because they may take hours. The user sees the progress and can interrupt.
 async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Result<(), Failure> {
     let mut told = session.runtime.now();
     loop {
         let mut left = session.admin.list_partition_reassignments(None).await?;
         left.retain(|(name, _)| awaited.contains(name));
-        // Also at the end: brokers learn of it a moment after the controller.
+        // Pause after the last poll too, because brokers see the completion shortly after the controller.
         session.pause().await;
         let Some((example, _)) = left.first() else { return Ok(()) };
         if session.runtime.now().since(told) >= PROGRESS {

@@ -1,4 +1,4 @@
-//! An administrator's connections to a cluster, and the person who watches.
+//! The admin client and the progress output of a cluster operation.
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -13,10 +13,10 @@ use super::probe;
 use crate::failure::Failure;
 use headwater_health::{View, address};
 
-/// With a node id, the name of a topic by which a node that joins holds the id until it has registered.
+/// This prefix and a node id form the name of the topic with which a joining node reserves the id until it has registered.
 pub const CLAIM_PREFIX: &str = "__headwater_joining_";
 
-/// Pause before the cluster is looked at again.
+/// The interval between polls of the cluster's state.
 const LOOK: Duration = Duration::from_millis(100);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -28,7 +28,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// Learns of all brokers: the one that is given may be the one that leaves.
+    /// Connects and discovers all brokers, because the bootstrap broker may be the one being removed.
     pub async fn open(runtime: &Runtime, given: Properties, quiet: bool) -> Result<Self, Failure> {
         let admin = Admin::from_properties(runtime, &given)?;
         admin.list_topics(false).await?;
@@ -50,7 +50,7 @@ impl Session {
         Ok(view)
     }
 
-    /// All controllers that have ever registered. Only controllers tell of those that are no voters.
+    /// All controllers that have ever registered. The request goes to a controller, because brokers report only voters.
     pub async fn controllers(&self, view: &View) -> Result<BTreeMap<i32, HostPort>, Failure> {
         let up = view.members.values().filter(|it| it.is_up).filter_map(|it| it.controller.as_ref());
         let voters: Vec<String> = up.map(|(_, address)| address.to_string()).collect();
@@ -72,7 +72,7 @@ impl Session {
 
     pub fn say(&self, sentence: impl AsRef<str>) {
         if !self.quiet {
-            // The work goes on when nobody reads.
+            // The operation continues if standard output is closed.
             let _ = writeln!(std::io::stdout(), "{}", sentence.as_ref());
         }
     }

@@ -1,4 +1,4 @@
-//! Who votes: one node, or three. Two would stop when either of them does, so a quorum only passes through that.
+//! Keeps the voter set at one node or three. A quorum of two fails when either voter does, so that size is only transitional.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use headwater_health::View;
 /// The smallest quorum that survives the loss of a node.
 pub const VOTERS: usize = 3;
 
-/// How long a change may be put off, as it is while the one before is not committed.
+/// How long a voter change is retried, for example while the previous change is uncommitted.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ enum Change {
     Remove(i32),
 }
 
-/// The next change. Voters that are down go first and those that are up last, which keeps the largest majority.
+/// The next voter change. Voters that are down are removed first and running ones last, which keeps the largest majority.
 fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
     let stays = |id: &i32| Some(*id) != leaving;
     let (staying, going): (Vec<i32>, Vec<i32>) = view.voters().into_iter().partition(stays);
@@ -35,7 +35,7 @@ fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
     }
 }
 
-/// Changes the voters one by one until they suit the nodes that stay.
+/// Adds and removes voters one at a time until the voter set fits the remaining nodes.
 pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Failure> {
     let deadline = session.runtime.now() + PATIENCE;
     loop {
@@ -58,7 +58,7 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
             continue;
         };
         let was_done = matches!(error.code(), Some(ErrorCode::DuplicateVoter | ErrorCode::VoterNotFound));
-        // A new leader knows an observer's directory from its next fetch on.
+        // A new quorum leader learns an observer's directory id only from the observer's next fetch.
         let passes = was_done || error.retriable() || member.lag.is_none();
         if !passes || session.runtime.now() > deadline {
             return Err(Failure(format!("Cannot change whether node {id} votes: {error:#}")));

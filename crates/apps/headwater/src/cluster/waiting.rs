@@ -1,4 +1,4 @@
-//! Why a node that has started does not serve yet.
+//! Explains why a starting node is not ready yet.
 
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use headwater_health::words::listed;
 /// How long the controller listener of a voter may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long a start takes before it is explained.
+/// The time after which the cause of a slow start is logged.
 const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
 
 /// Logs once which voters a starting node waits for. The caller drops it when the node is ready.

@@ -158,7 +158,7 @@ pub(super) fn render(acls: &[AclBinding]) -> (String, Value) {
     (text, json!(listed))
 }
 
-/// Such as `ALLOW User:ann READ on TOPIC orders`.
+/// An ACL on one line, such as `ALLOW User:ann READ on TOPIC orders`.
 fn summary(AclBinding { pattern, entry }: &AclBinding) -> String {
     let AccessControlEntry { principal, host, operation, permission_type } = entry;
     let prefix = if pattern.pattern_type == PatternType::Prefixed { " prefix" } else { "" };
@@ -170,7 +170,7 @@ fn summary(AclBinding { pattern, entry }: &AclBinding) -> String {
 }
 
 async fn create(admin: &Admin, acls: Vec<AclBinding>, format: OutputFormat) -> Result<ExitCode, Failure> {
-    // Kafka accepts such an ACL, and it matches no name that was meant.
+    // Kafka accepts a name that ends in `*` but takes it literally, so the ACL would not match the intended resources.
     let is_glob = |it: &&ResourcePattern| {
         it.name.ends_with('*') && (it.name != WILDCARD || it.pattern_type == PatternType::Prefixed)
     };

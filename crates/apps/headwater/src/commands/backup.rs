@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::remote::servers::{ServerOption, ask};
 use crate::terminal::{OutputFormat, Reporter};
 
-/// The backup can be restored, but it lacks something, or its consistency is not proven.
+/// The exit code for a backup that can be restored, but is incomplete or not proven consistent.
 const INCOMPLETE: u8 = 3;
 
 /// Arguments of `backup`.
@@ -161,7 +161,7 @@ fn records(count: u64) -> String {
     format!("{} record{}", number(count as f64), if count == 1 { "" } else { "s" })
 }
 
-/// Kafka's format, in which milliseconds are optional here. Without a zone the time is UTC.
+/// Parses Kafka's date-time format, but with optional milliseconds. Without a zone the time is UTC.
 fn parse_time(text: &str) -> Result<i64, String> {
     let seconds_end = "2026-03-01T14:30:00".len();
     let whole = match text.split_at_checked(seconds_end) {
@@ -176,7 +176,7 @@ fn parse_time(text: &str) -> Result<i64, String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn times() {
+    fn times_are_parsed_in_each_format() {
         let same =
             ["1772375400000", "2026-03-01T14:30:00Z", "2026-03-01 14:30:00", "2026-03-01T16:30:00.000+02:00"];
         assert_eq!(same.map(super::parse_time), [const { Ok(1_772_375_400_000) }; 4]);

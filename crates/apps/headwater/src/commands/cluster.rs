@@ -1,4 +1,4 @@
-//! `headwater cluster`: a cluster grows and shrinks while it runs.
+//! `headwater cluster`: grows and shrinks a running cluster.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -108,7 +108,7 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
     }
 }
 
-/// With JSON, the brokers that are up and the voters after the change replace the sentences about its steps.
+/// Runs a membership change. JSON output has the resulting live brokers and voters in place of progress messages.
 fn change_members(
     server: &ServerOption,
     format: OutputFormat,

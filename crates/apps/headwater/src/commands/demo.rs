@@ -25,7 +25,7 @@ pub struct DemoArguments {
 const DEFAULT_ADDRESS: &str = "127.0.0.1:9092";
 
 const OVERRIDES: [&str; 4] = [
-    // The console's charts have lines within seconds.
+    // Sample often, so that the console's charts show data within seconds.
     "headwater.console.history.interval.ms=2000",
     // With Kafka's defaults, a new query waits five seconds or more for its tasks.
     "group.streams.initial.rebalance.delay.ms=0",

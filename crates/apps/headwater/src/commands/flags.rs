@@ -62,12 +62,12 @@ mod tests {
     use super::*;
     use crate::commands::Cli;
 
-    /// These run a server, whose log is JSON with `--log-format json`.
+    /// Commands that run a server, whose log is JSON with `--log-format json`.
     const SERVERS: [&str; 6] = ["start", "run", "demo", "server", "services", "outbox"];
-    /// These have the options of Kafka's tools, or write files for a shell.
+    /// Commands that have the options of Kafka's tools, or write files for a shell.
     const OTHERS: [&str; 3] = ["storage", "tools", "completion"];
 
-    /// Each command that can be run, with its words and the flags that it inherits. `build` fails if two flags share a name.
+    /// Each runnable command, with its full name and inherited flags. `build` fails if two flags share a name.
     fn commands() -> Vec<(String, Command)> {
         fn collect(words: &str, parent: &Command, found: &mut Vec<(String, Command)>) {
             for command in parent.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help")
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_one_command_takes_as_a_flag_no_other_takes_only_by_position() {
+    fn common_positional_arguments_are_also_accepted_as_flags() {
         let flags_of = [("TOPIC", &["topic"][..]), ("GROUP", &["group"]), ("NODE", &["data", "server"])];
         // The NODE of `cluster` is a node id.
         for (words, command) in commands().into_iter().filter(|(words, _)| !is_among(words, &["cluster"])) {

@@ -1,4 +1,4 @@
-//! `headwater groups`: how far groups are, and in which partitions they are behind.
+//! `headwater groups`: shows the offsets and the lag of groups.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -24,7 +24,7 @@ use crate::terminal::{self, OutputFormat};
 
 /// A lag up to this is checked for consisting only of transaction markers.
 const MAX_MARKERS: i64 = 8;
-/// The time for those checks in all groups together.
+/// The total timeout of the transaction marker checks of all groups.
 const MARKER_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -68,7 +68,7 @@ pub enum GroupsCommand {
     },
 }
 
-/// Where a group stands in a partition.
+/// A group's offset and lag in a partition.
 struct Position {
     partition: TopicPartition,
     /// The start offset in a share group.
@@ -82,7 +82,7 @@ fn total_lag(positions: &[Position]) -> i64 {
     positions.iter().map(|position| position.lag).sum()
 }
 
-/// `classic`, `consumer`, `share` or `streams`. Brokers before Kafka 3.8 name none and have only the first.
+/// `classic`, `consumer`, `share` or `streams`. Brokers before Kafka 3.8 report no type and have only classic groups.
 fn group_type(group: &ListedGroup) -> String {
     if group.group_type.is_empty() { "classic".to_owned() } else { group.group_type.to_lowercase() }
 }
@@ -275,7 +275,7 @@ async fn positions(admin: &Admin, group: &ListedGroup) -> headwater_client::Resu
     let offsets = offsets(admin, group).await?;
     let asked = offsets.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(asked, READ_ALL).await.into_iter();
-    // A partition that was deleted has no end.
+    // A deleted partition has no end offset.
     let ends = ends.filter_map(|(partition, end)| Some((partition, end.ok()?.offset)));
     let mut positions: Vec<Position> = ends
         .map(|(partition, end)| {

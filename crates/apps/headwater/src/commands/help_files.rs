@@ -1,4 +1,4 @@
-//! What packages ship beside the program, made from the command line's own description.
+//! Generates the shell completions and manual pages that packages ship, from the clap definition.
 
 use std::io::Write as _;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! `headwater list`: the nodes that run.
+//! `headwater list`: lists the running nodes.
 
 use std::io::Write as _;
 use std::process::ExitCode;

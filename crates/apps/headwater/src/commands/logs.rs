@@ -1,4 +1,4 @@
-//! `headwater logs`: what a node has logged into a file.
+//! `headwater logs`: prints a node's log file.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -27,7 +27,7 @@ pub struct LogsArguments {
     pub format: OutputFormat,
 }
 
-/// How often a log that is followed is looked at.
+/// The poll interval of `--follow`.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 pub fn run(arguments: &LogsArguments) -> Result<ExitCode, Failure> {
@@ -40,7 +40,7 @@ pub fn run(arguments: &LogsArguments) -> Result<ExitCode, Failure> {
             OutputFormat::Json => copy_as_json(&mut file, &mut line),
         };
         match copied {
-            // Whoever pipes into `head` has seen enough.
+            // A closed pipe, as with `head`, is not an error.
             Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
             Err(error) => return Err(Failure::about(path.display(), error)),
             Ok(()) if !arguments.follow => break,
@@ -50,7 +50,7 @@ pub fn run(arguments: &LogsArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Prints the whole lines that are there. `line` keeps one that the node is still writing.
+/// Prints all complete lines. `line` buffers a line that the node is still writing.
 fn copy_as_json(file: &mut BufReader<File>, line: &mut Vec<u8>) -> io::Result<()> {
     while file.read_until(b'\n', line)? > 0 && line.ends_with(b"\n") {
         writeln!(io::stdout(), "{}", json_line(String::from_utf8_lossy(line).trim_end()))?;
@@ -75,7 +75,7 @@ fn json_line(line: &str) -> String {
     parsed().unwrap_or_else(|| json!({ "message": line })).to_string()
 }
 
-/// The log of the node that is meant, or of one that has ended.
+/// The log file of the selected node, which may have exited.
 fn file_of(wanted: Option<&str>) -> Result<PathBuf, Failure> {
     let none = match choose(wanted, "logs") {
         Ok(node) => {

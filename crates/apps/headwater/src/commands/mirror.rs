@@ -91,7 +91,7 @@ fn client_properties(flag: &str, addresses: &str, file: Option<&Path>) -> Result
         .map_err(|failure| Failure(format!("{flag}: {failure}")))?;
     let mut properties = credentials::of(file, &addresses.join(","))?;
     properties.insert("bootstrap.servers".to_owned(), addresses.join(","));
-    // An application's file may have them, and the mirror must not act as that application.
+    // An application's properties file may set these ids, and the mirror must not act as that application.
     properties
         .retain(|name, _| !["group.id", "group.instance.id", "transactional.id"].contains(&name.as_str()));
     Ok(properties)

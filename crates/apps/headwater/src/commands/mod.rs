@@ -1,4 +1,4 @@
-//! The command line. Each command has a file or a directory here, with its arguments; what commands share lies outside this module.
+//! The command line. Each command has a file or a directory here, with its arguments; shared code is outside this module.
 
 mod acls;
 mod arguments;
@@ -71,7 +71,7 @@ impl Cli {
         help::with_headings(flags::with_synonyms(Self::command()))
     }
 
-    /// Reads this process's arguments, or ends it.
+    /// Parses the process's arguments, and exits if they are invalid.
     pub fn read() -> Self {
         let mut cli =
             Self::from_arg_matches(&Self::definition().get_matches()).unwrap_or_else(|error| error.exit());
@@ -208,13 +208,13 @@ impl Command {
         }
     }
 
-    /// What is logged when nobody says: a server tells its story, a command that a person watches only its troubles.
+    /// The default log filter: `info` for servers, and `warn` for interactive commands.
     pub fn default_log(&self) -> &'static str {
         match self {
             Command::Server(_) | Command::Services(_) | Command::Outbox(_) => "info",
-            // Nobody watches it; who looks later wants to know what happened.
+            // A background node's log file is the only record of what happened.
             Command::Start(arguments) if arguments.detached_in.is_some() => "info",
-            // They tell of nodes that are down in their own words.
+            // These commands report unreachable nodes in their own output.
             Command::Cluster(_)
             | Command::Status(_)
             | Command::Stop(_)

@@ -1,4 +1,4 @@
-//! `headwater reset`: deletes the data of a node or a cluster that `headwater start` made, and nothing else that lies beside it.
+//! `headwater reset`: deletes the data of a node or a cluster that `headwater start` created, and keeps all other files.
 
 use std::fs;
 use std::io::{self, BufRead as _, IsTerminal as _, Write as _};
@@ -33,7 +33,7 @@ pub struct ResetArguments {
     pub format: OutputFormat,
 }
 
-/// The files of a log directory, beside the partitions' folders.
+/// The files in a log directory, apart from the partition directories.
 const FILES: &[&str] = &[
     names::RECOVERY_POINT_CHECKPOINT,
     names::LOG_START_OFFSET_CHECKPOINT,
@@ -50,7 +50,7 @@ const FILES: &[&str] = &[
     METRICS_TOKEN_FILE,
 ];
 
-/// What the names of our own files begin with.
+/// The name prefix of Headwater's own files.
 const OWN_PREFIX: &str = ".headwater_";
 
 pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
@@ -117,12 +117,12 @@ fn agreed(folder: &Path, runs: bool) -> Result<bool, Failure> {
 }
 
 fn print(text: &str) {
-    // A question that cannot be shown is not answered with yes.
+    // A write error is harmless, because the user will not confirm a prompt that was not shown.
     let mut screen = io::stderr().lock();
     let _ = screen.write_all(text.as_bytes()).and_then(|()| screen.flush());
 }
 
-/// Deletes what a node has written. `meta.properties` goes last: until then the rest can be deleted again.
+/// Deletes a node's files. `meta.properties` is deleted last, so that an interrupted reset can be repeated.
 fn delete(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
@@ -131,7 +131,7 @@ fn delete(folder: &Path) -> io::Result<()> {
             let is_ours = match parse_folder_name(&name) {
                 Folder::Other => false,
                 Folder::Partition(_) => is_partition(&entry.path())?,
-                // Nobody else gives such names, and they may be empty.
+                // Only a broker creates directories with these names, and they may be empty.
                 Folder::Deleting(_) | Folder::Future(_) | Folder::Stray(_) => true,
             };
             if is_ours {
@@ -143,13 +143,13 @@ fn delete(folder: &Path) -> io::Result<()> {
     }
     fs::remove_file(folder.join(names::META_PROPERTIES))?;
     match fs::remove_dir(folder) {
-        // Somebody else's files are in it, or it is a mount.
+        // The directory contains other files, or is a mount point.
         Err(_) if folder.exists() => Ok(()),
         outcome => outcome,
     }
 }
 
-/// A folder such as `project-2` may be somebody's own: a partition's has a log.
+/// Whether a directory contains a partition's files. The name is not enough, because `project-2` may be the user's own directory.
 fn is_partition(folder: &Path) -> io::Result<bool> {
     let mut files = fs::read_dir(folder)?.collect::<io::Result<Vec<_>>>()?.into_iter();
     Ok(files.any(|file| {
@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_no_node_wrote_stays() {
+    fn files_that_the_node_did_not_write_are_kept() {
         let folder = std::env::temp_dir().join(format!("headwater-reset-{}", std::process::id()));
         let file = |name: &str| {
             let path = folder.join(name);

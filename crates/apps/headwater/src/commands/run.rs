@@ -1,4 +1,4 @@
-//! `headwater run -- COMMAND`: a command, such as a test suite, with a node of its own.
+//! `headwater run -- COMMAND`: runs a command, such as a test suite, with its own temporary node.
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -33,7 +33,7 @@ pub struct RunArguments {
     pub command: Vec<OsString>,
 }
 
-/// The variable that tells the command where the node is.
+/// The environment variable that passes the node's address to the command.
 const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 
 pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {

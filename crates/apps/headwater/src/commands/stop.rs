@@ -1,4 +1,4 @@
-//! `headwater stop`: asks nodes to end, and waits until they have.
+//! `headwater stop`: signals nodes to shut down, and waits until they have exited.
 
 use std::io::IsTerminal as _;
 use std::path::Path;

@@ -42,13 +42,13 @@ pub fn run_by_name() -> Option<ExitCode> {
 }
 
 fn run(tool: &Tool, words: impl Iterator<Item = OsString>) -> ExitCode {
-    // As Java reads them: what is no UTF-8 becomes replacement characters.
+    // As in Java, invalid UTF-8 in arguments becomes replacement characters.
     let arguments: Vec<String> = words.map(|word| word.to_string_lossy().into_owned()).collect();
     let arguments = credentials::complete(tool.name, arguments);
     let mut console = Console::standard();
     let code = tool.run(&arguments, &mut console);
     console.flush();
-    // The system keeps the low eight bits, of Java's exit codes too.
+    // The operating system keeps only the low eight bits of an exit code, as it does for the Java tools.
     ExitCode::from((code & 0xff) as u8)
 }
 

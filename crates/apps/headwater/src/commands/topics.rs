@@ -1,4 +1,4 @@
-//! `headwater topics`: what topics there are, and changes to them.
+//! `headwater topics`: lists, describes and changes topics.
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -135,7 +135,7 @@ async fn execute(
     }
 }
 
-/// A line for each; the exit code is 0 when all went well.
+/// Prints a line for each topic. The exit code is 0 if all succeeded.
 fn tell(
     done: &str,
     format: OutputFormat,
@@ -180,7 +180,7 @@ async fn list(admin: &Admin, shows_all: bool, format: OutputFormat) -> Result<Ex
     let mut topics: BTreeMap<String, (usize, Option<i64>)> = BTreeMap::new();
     let (mut led, mut offline) = (Vec::new(), Vec::new());
     for (topic, described) in admin.describe_topics(&names).await? {
-        // One that was deleted meanwhile is not there.
+        // Skip a topic that was deleted in the meantime.
         let Ok(described) = described else { continue };
         for it in &described.partitions {
             let partition = TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) };

@@ -1,4 +1,4 @@
-//! `headwater why`: what a node knows about something that did not work.
+//! `headwater why`: explains a failure from a node's records of it.
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub enum WhyCommand {
     },
 }
 
-/// Time for the node to answer.
+/// The timeout for the node's response.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Begins the line of a node's report that has a `kafka-acls` command without an address.
@@ -62,7 +62,7 @@ pub fn run(arguments: &WhyArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// The reports of all nodes on this machine that are in the cluster of `chosen`, by node id: a client may have asked any of them.
+/// The reports of all local nodes in the cluster of `chosen`, by node id, because any of them may have denied the request.
 fn of_cluster(chosen: &Running) -> Result<Vec<(Option<i32>, String)>, Failure> {
     let id = |node: &Running| node.node_id.parse::<i32>().ok();
     let mut members = nodes::all_running().map_err(|error| Failure::about("the list of nodes", error))?;

@@ -1,4 +1,4 @@
-//! What a person sees when a node is ready: where it listens, where its data is, what to type next.
+//! The banner that is printed when a node is ready: its addresses, its data directory and the next commands to try.
 
 use std::path::Path;
 
@@ -59,7 +59,7 @@ fn next_steps(node: &Running, program: &str, ending: &str) -> String {
     text
 }
 
-/// How to raise the features that are off. They are not raised unasked: every node must run a release that has them.
+/// Instructions for enabling disabled features. They are not enabled automatically, because every node's release must support them.
 fn to_enable(node: &Running, program: &str, address: &str) -> String {
     let off = GROUP_FEATURES.iter().filter(|(feature, _)| node.features_off.iter().any(|off| off == feature));
     let (flags, names): (String, Vec<&str>) =
@@ -76,16 +76,16 @@ fn to_enable(node: &Running, program: &str, address: &str) -> String {
     )
 }
 
-/// The first record and the way back, with nothing but this program.
+/// Example commands that produce and consume a first record.
 fn to_try(program: &str, address: &str) -> String {
-    // Without a server the commands mean the only node, or the one at Kafka's port.
+    // Without `--server`, commands use the only running node, or the one at Kafka's default port.
     let server = if address.ends_with(":9092") { String::new() } else { format!(" --server {address}") };
     format!(
         "\nTo try it:\n  echo hello | {program} produce greetings{server}\n  {program} consume greetings{server}\n"
     )
 }
 
-/// What clients need that are not this program. The password stands in the files alone.
+/// Connection instructions for other clients. The password is only in the files, and is never printed.
 fn for_clients(file: &Path, address: &str) -> String {
     let librdkafka = file.with_file_name(LIBRDKAFKA_FILE);
     let (file, librdkafka) = (file.display(), librdkafka.display());
@@ -98,7 +98,7 @@ fn for_clients(file: &Path, address: &str) -> String {
     )
 }
 
-/// This program as it was called: whoever typed `target/release/headwater` can type it again.
+/// The name by which this program was invoked, such as `target/release/headwater`, so that suggested commands work as printed.
 pub fn program() -> String {
     std::env::args().next().unwrap_or_else(|| "headwater".to_owned())
 }
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_says_what_to_type() {
+    fn the_banner_suggests_commands() {
         let node = Running {
             listeners: vec!["PLAINTEXT://0.0.0.0:9092".to_owned()],
             data: vec!["/data".to_owned()],

@@ -33,7 +33,7 @@ pub fn spawn(bound: Bound, node: &Running, run_file: Option<&Arc<RunFile>>) -> R
 }
 
 fn command() -> Command {
-    // The node's own file, even if an upgrade has replaced it on disk.
+    // Use the node's running executable, even if an upgrade has replaced it on disk.
     let mut command = Command::new("/proc/self/exe");
     command.arg0("headwater").args(["services", "--of-node"]).args(logging::arguments());
     command

@@ -1,4 +1,4 @@
-//! The command that `headwater run` runs beside a node: it begins when clients are served, and the node ends with it.
+//! The command that `headwater run` executes. It starts when the node is ready, and the node stops when it exits.
 
 use std::ffi::OsString;
 use std::io;
@@ -17,18 +17,18 @@ use crate::services;
 /// What shells add to the number of the signal that ended a command.
 const SIGNALLED: i32 = 128;
 
-/// A command, and how it learns where the node is.
+/// A command, with the environment variables that pass the node's address to it.
 #[derive(Debug, Default)]
 pub struct Companion {
-    /// Its name and its arguments.
+    /// The program and its arguments.
     pub words: Vec<OsString>,
     /// Variables that get the node's address.
     pub variables: Vec<String>,
 }
 
 impl Companion {
-    /// Runs the command to its end and gives its exit code. Ctrl-C reaches it from the terminal; other signals to end are passed on.
-    /// `signal` listens already: one that began to listen later would miss a signal that comes while the command starts.
+    /// Runs the command and returns its exit code. Ctrl-C reaches it from the terminal; other termination signals are forwarded.
+    /// `signal` must already be registered, or a signal that arrives while the command starts would be missed.
     pub async fn run(
         &self,
         runtime: &Runtime,
@@ -50,7 +50,7 @@ impl Companion {
         let mut child = command.args(arguments).envs(variables).spawn().map_err(about)?;
         let pid = child.id();
         let (ended, end) = oneshot::channel();
-        // Nobody listens any more once the node has failed.
+        // The receiver is gone if the node has failed.
         let wait = move || drop(ended.send(child.wait()));
         std::thread::Builder::new().name("command".to_owned()).spawn(wait).map_err(about)?;
         let mut end = pin!(end);
@@ -60,7 +60,7 @@ impl Companion {
                 Either::First(Ok(status)) => return Ok(code(status.map_err(about)?)),
                 Either::First(Err(closed)) => return Err(Failure::about(program.display(), closed)),
                 Either::Second(Ok(Signal::Interrupt)) => {}
-                // If it has ended meanwhile, all is well.
+                // Errors are ignored, because the command may have exited already.
                 Either::Second(Ok(_)) => drop(terminate(pid)),
                 Either::Second(Err(error)) => return Err(Failure::about("signals", error)),
             }

@@ -1,7 +1,7 @@
-//! A folder that is gone when the node has ended, in whatever way.
+//! A temporary data directory that is deleted however the node exits.
 //!
-//! A process that is killed cannot clean up. So another one waits for its end: this program once more, which reads from a pipe that
-//! nobody else has open.
+//! A killed process cannot clean up, so a second process of this program does. It detects the node's exit by reading from a pipe that
+//! only the node has open.
 
 use std::io::{self, Read as _, Write as _};
 use std::os::unix::process::CommandExt as _;
@@ -12,25 +12,25 @@ use crate::failure::Failure;
 use crate::launch::port_file::PortFile;
 use crate::{services, storage};
 
-/// What the name of such a folder begins with; nothing else is deleted.
+/// The name prefix of temporary data directories. No other directory is deleted.
 const PREFIX: &str = "headwater-";
 
-/// The node writes no more than the name of a file.
+/// The limit for reading from the pipe, which carries only the port file's identity and path.
 const MOST_BYTES: u64 = 64 << 10;
 
-/// A name that no other node has.
+/// A unique path for a temporary data directory.
 pub fn new_path() -> Result<PathBuf, Failure> {
     Ok(std::env::temp_dir().join(format!("{PREFIX}{}", storage::random_uuid()?)))
 }
 
-/// The folder, and who deletes it after a kill.
+/// A temporary directory, and the cleanup process that deletes it if the node is killed.
 pub struct Ephemeral {
     path: PathBuf,
     keeper: Option<Child>,
 }
 
 impl Ephemeral {
-    /// A folder that is deleted with this value, or after the end of this process.
+    /// Deletes the directory on drop, or after this process has exited.
     pub fn at(path: PathBuf) -> Result<Self, Failure> {
         let path = std::path::absolute(&path).map_err(|error| Failure::about(path.display(), error))?;
         let keeper = keeper(&path);
@@ -44,7 +44,7 @@ impl Ephemeral {
         &self.path
     }
 
-    /// A port file goes with the folder.
+    /// Makes the cleanup process delete the port file too.
     pub fn keep(&self, file: &PortFile) {
         let pipe = self.keeper.as_ref().and_then(|keeper| keeper.stdin.as_ref());
         if let Some(Err(error)) = pipe.map(|mut pipe| pipe.write_all(&file.to_bytes())) {
@@ -57,13 +57,13 @@ impl Drop for Ephemeral {
     fn drop(&mut self) {
         remove(&self.path);
         if let Some(mut keeper) = self.keeper.take() {
-            // Waiting closes the pipe first, and so ends it.
+            // `wait` first closes the pipe, which makes the cleanup process exit.
             let _ = keeper.wait();
         }
     }
 }
 
-/// The services' directory is as temporary as the node's.
+/// Deletes the data directory and the services' directory.
 fn remove(path: &Path) {
     remove_directory(&services::directory_beside(path));
     remove_directory(path);
@@ -81,7 +81,7 @@ fn remove_directory(path: &Path) {
 fn keeper(path: &Path) -> io::Result<Child> {
     let mut command = Command::new("/proc/self/exe");
     command.arg0("headwater").arg("remove-at-end").arg(path);
-    // Nobody's output stays open because of it, nobody's file system busy, and what ends a terminal's processes passes it by.
+    // The cleanup process must not hold the caller's output open, keep a file system busy, or get the terminal's signals.
     command
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
@@ -98,7 +98,7 @@ pub fn remove_at_end(path: &Path) -> Result<ExitCode, Failure> {
         return Err(Failure(format!("{} is not the temporary directory of a node", path.display())));
     }
     let mut port_file = Vec::new();
-    // However the pipe ends, the node has.
+    // Both end of file and a read error mean that the node has exited.
     let _ = io::stdin().lock().take(MOST_BYTES).read_to_end(&mut port_file);
     drop(PortFile::of_bytes(&port_file));
     remove(path);

@@ -1,4 +1,4 @@
-//! Topics that are there when a node says that it is ready: `--topic NAME[:PARTITIONS]`.
+//! Topics that are created before a node reports that it is ready: `--topic NAME[:PARTITIONS]`.
 
 use std::path::Path;
 
@@ -9,10 +9,10 @@ use headwater_runtime::Runtime;
 use crate::failure::Failure;
 use crate::remote::credentials;
 
-/// A name and a number of partitions, or the node's default.
+/// A topic name and its partition count; `None` uses the node's default.
 pub type FirstTopic = (String, Option<i32>);
 
-/// A topic as the command line names it. Kafka's names have no colon.
+/// Parses `NAME[:PARTITIONS]`. A topic name cannot contain a colon.
 pub fn parse(text: &str) -> Result<FirstTopic, String> {
     match text.split_once(':') {
         None => Ok((text.to_owned(), None)),
@@ -24,7 +24,7 @@ pub fn parse(text: &str) -> Result<FirstTopic, String> {
     }
 }
 
-/// Makes the topics that are not there yet.
+/// Creates the topics that do not exist yet.
 pub async fn make(
     runtime: &Runtime,
     address: &str,
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_and_a_number() {
+    fn a_topic_is_parsed_with_an_optional_partition_count() {
         assert_eq!(parse("orders"), Ok(("orders".to_owned(), None)));
         assert_eq!(parse("orders:3"), Ok(("orders".to_owned(), Some(3))));
         for bad in ["orders:", "orders:0", "orders:x", "orders:3:1"] {

@@ -1,4 +1,4 @@
-//! A node from its start to the signal that stops it.
+//! Runs a node, from its start to the signal that stops it.
 
 pub mod banner;
 mod child;
@@ -33,17 +33,17 @@ use ephemeral::Ephemeral;
 use first_topics::FirstTopic;
 use port_file::PortFile;
 
-/// In place of the port file's name.
+/// The value of `--port-file` that means standard output.
 const STANDARD_OUTPUT: &str = "-";
 
-/// Who starts a node, and what is done once it is ready.
+/// Launch options: how the node was started, and the actions to take once it is ready.
 #[derive(Default)]
 pub struct Ready<'a> {
     /// The command, as `headwater list` shows it.
     pub command: &'static str,
     /// File that gets the port; `-` is standard output.
     pub port_file: Option<PathBuf>,
-    /// A person is told on standard output where the node is and what to type; else the log alone tells of it.
+    /// Print the banner on standard output. Otherwise readiness is only logged.
     pub banner: bool,
     /// This start has created the node's cluster.
     pub is_new_cluster: bool,
@@ -51,25 +51,25 @@ pub struct Ready<'a> {
     pub ipv6_loopback: bool,
     /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
-    /// Somebody waits for its run file: without it the node does not start.
+    /// Another process waits for the run file, so the start fails if that cannot be written.
     pub must_be_found: bool,
-    /// What goes even when the node is killed.
+    /// The temporary directory, which is deleted even if the node is killed.
     pub ephemeral: Option<&'a Ephemeral>,
-    /// Topics that are made first.
+    /// Topics to create before the node reports that it is ready.
     pub topics: &'a [FirstTopic],
-    /// A command with whose end the node ends.
+    /// A command whose exit stops the node.
     pub companion: Option<&'a Companion>,
-    /// The properties of clients on this machine, where they have to log in.
+    /// The properties file for local clients, if they must authenticate.
     pub client_config: Option<PathBuf>,
     /// The services that run as a child process.
     pub services: Option<Plan>,
-    /// A line on standard output.
+    /// A line to print on standard output when the node is ready.
     pub says: Option<&'static str>,
-    /// What is done while the node serves. The node stops if it fails.
+    /// A task to run once the node is ready. The node stops if it fails.
     pub then: Option<&'a Sequel>,
 }
 
-/// Work that needs a node which serves.
+/// A task that needs a ready node.
 pub type Sequel = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
 
 /// Runs the node until SIGINT, SIGTERM, SIGHUP or the end of its companion; a second signal does not wait for a clean stop.
@@ -128,7 +128,7 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     Ok(code)
 }
 
-/// Tells that the node is ready, and waits until it is to stop.
+/// Announces that the node is ready, and waits until it has to stop.
 async fn attend(
     runtime: &Runtime,
     (node, supervisor): (&mut Node, &mut Option<Supervisor>),
@@ -140,12 +140,12 @@ async fn attend(
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
     let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
-    // `start --background` waits for this.
+    // `start --background` waits for this update of the run file.
     if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
         tracing::warn!(%error, "`headwater list` does not know where this node listens");
     }
     let _port_file = announce(&this, ready)?;
-    // In Kafka's words: what waits for a broker by looking at its log finds them here too.
+    // Kafka's exact message, for tools that wait for it in a broker's log.
     let metrics = this.metrics.as_deref().unwrap_or("off");
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
     *supervisor = services.map(|bound| child::spawn(bound, &this, run_file)).transpose()?;
@@ -175,14 +175,14 @@ async fn attend(
     }
 }
 
-/// What is known of the node before it runs.
+/// The contents of the run file before the node has started.
 fn starting(config: &NodeConfig, ready: &Ready<'_>) -> Running {
     let of = |key: &str| config.file_texts().get(key).map(|text| text.trim().to_owned()).unwrap_or_default();
     Running {
         node_id: config.node_id.0.to_string(),
         roles: of("process.roles"),
         command: ready.command.to_owned(),
-        // Commands look for it from other folders.
+        // Absolute paths, because commands run from other working directories.
         data: directories(config).into_iter().map(whole_path).collect(),
         log: log_file(),
         owned: ready.owned,
@@ -195,14 +195,14 @@ fn whole_path(folder: String) -> String {
     std::path::absolute(&folder).map_or(folder, |path| path.display().to_string())
 }
 
-/// The file behind standard error, if it is one.
+/// The path of standard error, if it is a regular file.
 fn log_file() -> Option<String> {
     let path = std::fs::read_link("/proc/self/fd/2").ok()?;
     path.metadata().ok().filter(std::fs::Metadata::is_file)?;
     path.to_str().map(str::to_owned)
 }
 
-/// A node that cannot be found is a node all the same, unless somebody waits for it.
+/// Writes the run file. A failure is only a warning, unless another process waits for the file.
 fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failure> {
     match RunFile::of_this_user(this) {
         Ok(file) => Ok(Some(file)),
@@ -214,7 +214,7 @@ fn run_file(this: &Running, ready: &Ready<'_>) -> Result<Option<RunFile>, Failur
     }
 }
 
-/// What the node has chosen, what clients connect to first.
+/// Adds the values that are known only after the start. Client listeners are listed first.
 fn complete(this: &mut Running, node: &Node) {
     let mut bound: Vec<_> = node.bound().iter().collect();
     bound.sort_by_key(|bound| bound.scope != Scope::Broker);
@@ -227,7 +227,7 @@ fn complete(this: &mut Running, node: &Node) {
     this.features_off = off.map(|(feature, _)| (*feature).to_owned()).collect();
 }
 
-/// Tells those who wait where the node is.
+/// Writes the port file and prints the readiness output.
 pub fn announce(this: &Running, ready: &Ready<'_>) -> Result<Option<PortFile>, Failure> {
     let mut text = ready.says.map(|line| format!("{line}\n")).unwrap_or_default();
     let file = match (&ready.port_file, this.port()) {

@@ -1,4 +1,4 @@
-//! The file that tells a node's port to those who wait for it. It is there while the node is ready, and at no other time.
+//! The file from which other processes read a node's port. It exists only while the node is ready.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -9,14 +9,14 @@ use std::path::{Path, PathBuf};
 
 use crate::failure::Failure;
 
-/// A port file of this process; it goes with this value.
+/// A port file of this process, which is deleted on drop.
 #[derive(Debug)]
 pub struct PortFile {
     path: PathBuf,
     mark: Mark,
 }
 
-/// Tells a file from the one that another node writes in its place: inode, seconds and nanoseconds of its last change.
+/// The inode and modification time (seconds, nanoseconds), which distinguish the file from another node's at the same path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Mark(i64, i64, i64);
 
@@ -28,7 +28,7 @@ impl Mark {
 }
 
 impl PortFile {
-    /// Removes what a node before this one left.
+    /// Removes a port file that an earlier node left.
     pub fn clear(path: &Path) -> Result<(), Failure> {
         match fs::remove_file(path) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => {
@@ -38,11 +38,11 @@ impl PortFile {
         }
     }
 
-    /// Whoever waits for the file never sees half of it.
+    /// Writes the file atomically.
     pub fn write(path: &Path, port: u16) -> Result<Self, Failure> {
         let failed = |error| Failure::about(path.display(), error);
         let path = std::path::absolute(path).map_err(failed)?;
-        // With the whole name, and this process: `port.1` and `port.2` may be written at the same time.
+        // The temporary name has the full name and the pid, because `port.1` and `port.2` may be written concurrently.
         let mut temporary = path.clone().into_os_string();
         temporary.push(format!(".{}.tmp", std::process::id()));
         fs::write(&temporary, format!("{port}\n")).map_err(failed)?;
@@ -51,7 +51,7 @@ impl PortFile {
         Ok(Self { path, mark })
     }
 
-    /// For another process, which removes the file if this one cannot.
+    /// Serializes the file's identity for the cleanup process, which removes the file if this process cannot.
     pub fn to_bytes(&self) -> Vec<u8> {
         let Mark(inode, seconds, nanoseconds) = self.mark;
         let mut bytes = format!("{inode} {seconds} {nanoseconds} ").into_bytes();
@@ -59,7 +59,7 @@ impl PortFile {
         bytes
     }
 
-    /// The file that another process has written.
+    /// Parses the output of [`Self::to_bytes`].
     pub fn of_bytes(bytes: &[u8]) -> Option<Self> {
         let mut parts = bytes.splitn(4, |byte| *byte == b' ');
         let mut number = || std::str::from_utf8(parts.next()?).ok()?.parse::<i64>().ok();
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_goes_with_its_node_and_not_with_another() {
+    fn a_node_deletes_only_its_own_port_file() {
         let path = std::env::temp_dir().join(format!("headwater-port-file-{}", std::process::id()));
         let first = PortFile::write(&path, 1).expect("written");
         let second = PortFile::write(&path, 2).expect("written");

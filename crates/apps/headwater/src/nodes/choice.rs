@@ -1,4 +1,4 @@
-//! Which node is meant: by its port or its data directory, or because there is only one.
+//! Selects a running node by its port or its data directory, or because it is the only one.
 
 use std::path::Path;
 
@@ -6,13 +6,13 @@ use super::run_files::{self, Running};
 use super::table::table;
 use crate::failure::Failure;
 
-/// The node that `wanted` names. Without a name the only one; those of tests have to be named.
+/// The node that `wanted` names, or without a name the only running node. Nodes owned by tests must be named.
 pub fn choose(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
     let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     among(all, wanted, command)
 }
 
-/// The same where any node of a cluster will do.
+/// Like [`choose`], for commands that can use any node of a cluster.
 pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
     let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     let brokers = || all.iter().filter(|node| wanted.is_none() && !node.owned && node.address().is_some());
@@ -30,12 +30,12 @@ pub fn member(cluster_id: &str, node_id: i32) -> Option<Running> {
     })
 }
 
-/// The node whose clients connect to this very address.
+/// The node with exactly this client address.
 pub fn node_at(address: &str) -> Option<Running> {
     run_files::all_running().ok()?.into_iter().find(|node| node.address().as_deref() == Some(address))
 }
 
-/// The node that uses a folder.
+/// The running node that uses a data directory.
 pub fn node_on(folder: &Path) -> Result<Option<Running>, Failure> {
     let all = run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
     Ok(all.into_iter().find(|node| uses(node, folder)))
@@ -76,7 +76,7 @@ fn among(all: Vec<Running>, wanted: Option<&str>, command: &str) -> Result<Runni
     }))
 }
 
-/// Whether a word is the port of a node, or one of its folders.
+/// Whether `wanted` is one of the node's ports or data directories.
 fn is_named(node: &Running, wanted: &str) -> bool {
     if wanted.parse::<u16>().is_ok() {
         return node.listeners.iter().any(|listener| listener.rsplit(':').next() == Some(wanted));
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn the_only_one_or_the_one_that_is_named() {
+    fn the_named_node_or_the_only_node_is_chosen() {
         let (mine, other, test) = (node(9092, "/", false), node(9192, "/usr", false), node(5, "/tmp", true));
         let chosen = |all: &[&Running], wanted: Option<&str>| {
             let all = all.iter().map(|&node| node.clone()).collect();

@@ -1,4 +1,4 @@
-//! A file for each node that runs, by which commands find it.
+//! Run files: each running node writes one, and commands find nodes through them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -9,15 +9,14 @@ use std::path::{Path, PathBuf};
 
 use headwater_base::properties;
 
-/// Where nodes write that run as services of the system. Only root makes folders there.
+/// The run file directory of nodes that run as system services. Only root can create directories in `/run`.
 const SYSTEM_FOLDER: &str = "/run/headwater";
 
-/// A node that runs.
+/// A running node, as its run file describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Running {
-    /// Its process.
     pub pid: u32,
-    /// When that began, in the system's ticks: a process id is given again, this is not.
+    /// The process's start time in clock ticks, which detects a reused process id.
     pub started: String,
     /// `node.id`.
     pub node_id: String,
@@ -25,30 +24,30 @@ pub struct Running {
     pub roles: String,
     /// The command that started it: `start`, `server`, `run` or `kafka-server-start`.
     pub command: String,
-    /// Where clients connect, as `NAME://HOST:PORT`, the first one first. Empty while it starts.
+    /// The listeners as `NAME://HOST:PORT`, the main client listener first. Empty while the node starts.
     pub listeners: Vec<String>,
     /// `log.dirs`.
     pub data: Vec<String>,
-    /// Where it gives its metrics: `HOST:PORT`, behind `https://` where they are encrypted.
+    /// The metrics address as `HOST:PORT`, prefixed with `https://` if it uses TLS.
     pub metrics: Option<String>,
     /// The URL of its services, if it runs them.
     pub services: Option<String>,
-    /// Their process, while there is one.
+    /// The process id of the services, while they run.
     pub services_pid: Option<u32>,
-    /// Its cluster; empty while it starts.
+    /// The cluster id; empty while the node starts.
     pub cluster_id: String,
-    /// The file that its log goes to, if it is one.
+    /// The log file, if the node logs to a file.
     pub log: Option<String>,
-    /// The properties of clients on this machine, where they have to log in.
+    /// The properties file for local clients, if they must authenticate.
     pub client_config: Option<String>,
     /// The features of share groups and streams groups that were at level 0 when it started.
     pub features_off: Vec<String>,
-    /// It belongs to the process that started it, such as a test.
+    /// The node belongs to the process that started it, such as a test.
     pub owned: bool,
 }
 
 impl Running {
-    /// This process, of which nothing is known yet.
+    /// An entry for this process, with only the process id and the start time set.
     pub fn this_process() -> Self {
         let pid = std::process::id();
         Self { pid, started: started(pid).unwrap_or_default(), ..Self::default() }
@@ -64,7 +63,7 @@ impl Running {
         !self.cluster_id.is_empty()
     }
 
-    /// Where a client on this machine connects; `None` for a controller alone.
+    /// The address for local clients; `None` for a controller-only node.
     pub fn address(&self) -> Option<String> {
         let (_, address) = self.listeners.first()?.split_once("://")?;
         let is_broker = self.roles.split(',').any(|role| role.trim() == "broker");
@@ -74,7 +73,7 @@ impl Running {
         })
     }
 
-    /// The port that people know it by.
+    /// The port of the first listener, by which users identify the node.
     pub fn port(&self) -> Option<u16> {
         self.listeners.first()?.rsplit(':').next()?.parse().ok()
     }
@@ -111,7 +110,7 @@ impl Running {
             started: of("started"),
             node_id: of("node.id"),
             roles: of("process.roles"),
-            // Releases that wrote no command had these files for this one only.
+            // Releases without the `command` entry wrote run files only for `kafka-server-start`.
             command: optional("command").unwrap_or_else(|| "kafka-server-start".to_owned()),
             listeners: list("listeners"),
             data: list("log.dirs"),
@@ -131,17 +130,17 @@ impl Running {
     }
 }
 
-/// The file of a node; it goes with this value.
+/// A node's run file, which is deleted on drop.
 #[derive(Debug)]
 pub struct RunFile(PathBuf);
 
 impl RunFile {
-    /// Says, where this user's commands look, that this process is a node.
+    /// Writes the run file into this user's run file directory.
     pub fn of_this_user(node: &Running) -> io::Result<Self> {
         write(&folder()?, node)
     }
 
-    /// Says more of the node.
+    /// Replaces the file's contents atomically.
     pub fn rewrite(&self, node: &Running) -> io::Result<()> {
         let temporary = self.0.with_extension("tmp");
         fs::write(&temporary, node.text())?;
@@ -155,7 +154,7 @@ impl Drop for RunFile {
     }
 }
 
-/// Where this user's files are: `HEADWATER_RUN_DIR`, or the directory of run files.
+/// This user's run file directory: `HEADWATER_RUN_DIR`, or else a directory under `XDG_RUNTIME_DIR` or the temporary directory.
 pub fn folder() -> io::Result<PathBuf> {
     let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     if let Some(folder) = set("HEADWATER_RUN_DIR") {
@@ -171,7 +170,7 @@ fn own_user() -> io::Result<u32> {
     Ok(fs::metadata("/proc/self")?.uid())
 }
 
-/// Says that this process is a node.
+/// Writes the node's run file into a directory.
 pub fn write(folder: &Path, node: &Running) -> io::Result<RunFile> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     check_owner(folder)?;
@@ -180,7 +179,7 @@ pub fn write(folder: &Path, node: &Running) -> io::Result<RunFile> {
     Ok(file)
 }
 
-/// In a folder of somebody else's anything could stand.
+/// Rejects another user's directory, whose files cannot be trusted.
 fn check_owner(folder: &Path) -> io::Result<()> {
     if fs::metadata(folder)?.uid() == own_user()? {
         return Ok(());
@@ -189,7 +188,7 @@ fn check_owner(folder: &Path) -> io::Result<()> {
     Err(io::Error::new(io::ErrorKind::PermissionDenied, message))
 }
 
-/// The nodes of this user that run, by their processes. Files of those that do not are removed.
+/// This user's running nodes, by process id. Stale run files are removed.
 pub fn running(folder: &Path) -> io::Result<Vec<Running>> {
     if !folder.exists() {
         return Ok(Vec::new());
@@ -198,7 +197,7 @@ pub fn running(folder: &Path) -> io::Result<Vec<Running>> {
     read_all(folder)
 }
 
-/// The same, and the services of the system.
+/// This user's running nodes, and those that run as system services.
 pub fn all_running() -> io::Result<Vec<Running>> {
     let own = folder()?;
     let mut found = running(&own)?;
@@ -225,25 +224,25 @@ fn read_all(folder: &Path) -> io::Result<Vec<Running>> {
     Ok(found)
 }
 
-/// The node of a process, if it has said so.
+/// The node with this process id, if it has written its run file.
 pub fn find(folder: &Path, pid: u32) -> Option<Running> {
     read(&folder.join(format!("{pid}.pid")))
 }
 
-/// The node of a file, if its process is the one that wrote it.
+/// Reads a run file. Returns `None` unless the process that wrote it is still running.
 fn read(path: &Path) -> Option<Running> {
     let entries = properties::parse(&fs::read_to_string(path).ok()?).ok()?;
     let pid = entries.get("pid")?.parse().ok()?;
     Some(Running::of(pid, &entries)).filter(Running::is_alive)
 }
 
-/// When a process began; `None` once it has ended.
+/// The start time of a process; `None` once it has exited.
 fn started(pid: u32) -> Option<String> {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name, in parentheses, may hold anything. The 22nd field is the 20th behind it.
+    // The command name, in parentheses, can contain any character. The start time is field 22, the 20th after the name.
     let (_, rest) = text.rsplit_once(')')?;
     let mut fields = rest.split_whitespace();
-    // What nobody has asked for its exit code is a zombie: it has ended.
+    // A zombie has exited, although it has not been reaped yet.
     if fields.next()? == "Z" {
         return None;
     }
@@ -255,7 +254,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_counts_while_its_process_is_the_one_that_wrote_it() {
+    fn a_run_file_is_valid_only_while_its_writer_runs() {
         let folder = std::env::temp_dir().join(format!("headwater-run-files-{}", std::process::id()));
         assert_eq!(running(&folder).expect("no folder"), []);
         let node = Running {
@@ -267,7 +266,7 @@ mod tests {
             ..Running::this_process()
         };
         let file = write(&folder, &node).expect("written");
-        // A file of a process that is gone, and one whose process id belongs to somebody else now.
+        // The file of a process that has exited, and one whose process id has been reused.
         fs::write(folder.join("1.pid"), "pid=1\nstarted=0\n").expect("written");
         fs::write(folder.join("0.pid"), "pid=4294967295\nstarted=5\n").expect("written");
         assert_eq!(running(&folder).expect("read"), std::slice::from_ref(&node));

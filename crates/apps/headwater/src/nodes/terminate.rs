@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use super::run_files::Running;
 use crate::failure::Failure;
 
-/// A node closes its logs within seconds, or something is wrong.
+/// The shutdown timeout. A healthy node closes its logs within seconds.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// SIGTERM, and the end of the process.
+/// Sends SIGTERM and waits until the process has exited.
 pub fn end(node: &Running) -> Result<(), Failure> {
     let who = format!("process {}", node.pid);
     headwater_runtime::terminate(node.pid).map_err(|error| Failure::about(&who, error))?;

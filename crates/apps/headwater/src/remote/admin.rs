@@ -1,4 +1,4 @@
-//! What the short commands that use an admin client share.
+//! Helpers for the short commands that use an admin client.
 
 use headwater_client::admin::IsolationLevel;
 use headwater_client::{Admin, ErrorCode};
@@ -8,10 +8,10 @@ use super::servers::{ServerOption, ask};
 use super::watch::Watch;
 use crate::failure::Failure;
 
-/// Ends of partitions are those of all records.
+/// The isolation level with which end offsets include uncommitted records.
 pub const READ_ALL: IsolationLevel = IsolationLevel::ReadUncommitted;
 
-/// What went wrong with a topic.
+/// The error message for a failed operation on a topic.
 pub fn about_topic(name: &str, error: &headwater_client::Error) -> Failure {
     match error.code() {
         Some(ErrorCode::UnknownTopicOrPartition) => {
@@ -25,7 +25,7 @@ pub fn about_topic(name: &str, error: &headwater_client::Error) -> Failure {
     }
 }
 
-/// Runs requests with an admin client that depend on the leaders of any partitions.
+/// Runs admin requests that may depend on the leader of any partition.
 pub fn administer<T, F: Future<Output = Result<T, Failure>>>(
     server: &ServerOption,
     question: impl FnOnce(Admin) -> F,

@@ -1,4 +1,4 @@
-//! How commands of this program encrypt and log in.
+//! Finds the TLS and authentication settings for commands.
 
 use std::net::{SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use crate::failure::Failure;
 use crate::nodes::{self, Running};
 use crate::settings;
 
-/// What a file says; without one what a secured node of this machine has for its clients, if that is one of `servers`.
+/// The client properties in `file`, or else those of a secured local node that is one of `servers`.
 pub fn of(file: Option<&Path>, servers: &str) -> Result<Properties, Failure> {
     let Some(file) = file.map(Path::to_owned).or_else(|| file_for(servers).map(PathBuf::from)) else {
         return Ok(Properties::new());
@@ -18,7 +18,7 @@ pub fn of(file: Option<&Path>, servers: &str) -> Result<Properties, Failure> {
     settings::read_client(&file)
 }
 
-/// The file of a secured node of this user that listens at one of `servers`, which stand between commas.
+/// The client properties file of this user's secured node that listens at one of the comma-separated `servers`.
 pub fn file_for(servers: &str) -> Option<String> {
     servers.split(',').find_map(|address| node_at(address.trim())?.client_config)
 }
@@ -29,7 +29,7 @@ pub fn node_at(address: &str) -> Option<Running> {
     let is_there = |listener: &String| listener.split_once("://").is_some_and(|(_, own)| own == address);
     let by_listener =
         || nodes::all_running().ok()?.into_iter().find(|node| node.listeners.iter().any(is_there));
-    // A node that is forwarded to from elsewhere, or stands behind another name, is none of this machine as far as can be known.
+    // Match by port only for loopback hosts: a forwarded address or another host name cannot be assumed to be a local node.
     let by_port =
         || address::is_loopback(&host).then(|| nodes::choose(Some(&port.to_string()), "list").ok())?;
     let by_name = || {
@@ -49,7 +49,7 @@ fn resolves_to(host: &str, port: u16, listener: &str) -> bool {
     resolved.any(|ip| ip == bound.ip() || bound.ip().is_unspecified() && is_local(ip))
 }
 
-/// The arguments of one of Kafka's tools, with such a file where none is named.
+/// Adds a secured local node's client properties file to the arguments of a Kafka tool, unless they already name a file.
 pub fn complete(tool: &str, mut arguments: Vec<String>) -> Vec<String> {
     const SERVERS: [&str; 4] = ["--bootstrap-server", "--bootstrap-controller", "-b", "-C"];
     const FILES: [&str; 4] = ["--command-config", "--consumer.config", "--producer.config", "--admin.config"];
@@ -66,7 +66,7 @@ pub fn complete(tool: &str, mut arguments: Vec<String>) -> Vec<String> {
         _ if SERVERS.contains(&word.as_str()) => Some((at, arguments.get(at + 1)?.as_str())),
         _ => None,
     });
-    // In front of the server: some tools take neither of them behind their command.
+    // Insert it before the server option, because some tools accept neither option after their subcommand.
     if let Some((at, file)) = found.and_then(|(at, server)| Some((at, file_for(server)?))) {
         arguments.splice(at..at, ["--command-config".to_owned(), file]);
     }

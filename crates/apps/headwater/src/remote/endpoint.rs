@@ -1,4 +1,4 @@
-//! One request to the address at which a node gives its metrics, by HTTP or HTTPS.
+//! Sends one HTTP or HTTPS request to a node's metrics endpoint.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream, ToSocketAddrs as _};
@@ -12,9 +12,9 @@ use crate::data_directory::{AUTHORITY_FILE, METRICS_TOKEN_FILE};
 use crate::failure::Failure;
 use crate::{address, nodes};
 
-/// The most that is read: a node with a million partitions has less.
+/// The maximum response size. It is enough for a node with a million partitions.
 const MAX_BYTES: u64 = 1 << 30;
-/// The first byte of an alert of TLS.
+/// The first byte of a TLS alert.
 const TLS_ALERT: u8 = 21;
 const TOKEN_VARIABLE: &str = "HEADWATER_METRICS_TOKEN";
 const AUTHORITY_VARIABLE: &str = "HEADWATER_METRICS_AUTHORITY";
@@ -28,7 +28,7 @@ pub struct Endpoint<'a> {
 }
 
 impl<'a> Endpoint<'a> {
-    /// From `HOST:PORT`, or from the whole address of the metrics.
+    /// Parses `HOST:PORT` or the full metrics URL.
     pub fn parse(text: &'a str) -> Self {
         let text = text.trim_end_matches('/').trim_end_matches("/metrics");
         match text.strip_prefix("https://") {
@@ -37,12 +37,12 @@ impl<'a> Endpoint<'a> {
         }
     }
 
-    /// The whole address of the metrics.
+    /// The full metrics URL.
     pub fn url(self) -> String {
         format!("http{}://{}/metrics", if self.is_encrypted { "s" } else { "" }, self.address)
     }
 
-    /// The data folder of this user's secured node that is found here.
+    /// The data directory of this user's secured node that serves this endpoint.
     fn secured_folder(self) -> Option<PathBuf> {
         let is_here =
             |node: &nodes::Running| node.metrics.as_deref().is_some_and(|it| Endpoint::parse(it) == self);
@@ -69,8 +69,8 @@ pub fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Failure> {
     outcome
 }
 
-/// What a node tells at a path of the address that has its metrics. The token and the authority are those of this user's secured
-/// node there, or those of the environment.
+/// Reads a path of a node's metrics endpoint. The token and the CA come from this user's secured node at that address, or else from the
+/// environment.
 pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Failure> {
     let endpoint = Endpoint::parse(metrics);
     let (address, folder) = (endpoint.address, endpoint.secured_folder());
@@ -84,7 +84,7 @@ pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Fail
     let token = token.or_else(|| std::env::var(TOKEN_VARIABLE).ok());
     let authorization =
         token.map(|it| format!("Authorization: Bearer {}\r\n", it.trim())).unwrap_or_default();
-    // HTTP/1.0, so that the text comes in one piece up to the end of the connection.
+    // With HTTP/1.0 the body is not chunked, and ends when the connection closes.
     let request =
         format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n{authorization}\r\n");
     let answer = if endpoint.is_encrypted {
@@ -117,7 +117,7 @@ fn exchange(mut stream: impl Read + Write, request: &str) -> io::Result<Vec<u8>>
     stream.write_all(request.as_bytes())?;
     let mut answer = Vec::new();
     match stream.take(MAX_BYTES).read_to_end(&mut answer) {
-        // Who expects TLS says so and hangs up.
+        // A server that expects TLS sends an alert and closes the connection. Keep the alert, so that it can be reported.
         Err(error) if answer.first() != Some(&TLS_ALERT) => Err(error),
         _ => Ok(answer),
     }

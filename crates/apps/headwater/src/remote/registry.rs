@@ -42,7 +42,7 @@ impl RegistryOption {
         find(properties, servers.as_deref())
     }
 
-    /// As [`Self::find`], for a command that cannot do without.
+    /// Like [`Self::find`], but fails if no registry is known.
     pub fn require(&self, server: &ServerOption) -> Result<RegistryClient, Failure> {
         self.find(server)?.ok_or_else(|| {
             Failure("No schema registry is known: name one with --registry URL, or start a node with `headwater start --services`. \
@@ -73,7 +73,7 @@ pub fn find(
     if let Some(file) = node.and_then(|node| node.client_config.as_deref()) {
         inherit_credentials(&mut properties, Path::new(file))?;
     }
-    // A person waits. Keys that only look like a schema id are common, and must not cost a request each.
+    // Retry only once, because the command is interactive. Cache unknown ids, because many keys only look like a schema id.
     let builder = RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
     Ok(Some(builder.properties(&properties).build()?))
 }

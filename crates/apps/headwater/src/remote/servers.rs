@@ -1,4 +1,4 @@
-//! Which brokers a command asks.
+//! Selects the bootstrap servers of a command.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -30,9 +30,9 @@ pub struct ServerOption {
     pub command_config: Option<PathBuf>,
 }
 
-/// Where a broker is when nobody says.
+/// The broker to use if none is named or found.
 const DEFAULT_SERVER: &str = "localhost:9092";
-/// Kafka's port.
+/// Kafka's default port.
 const DEFAULT_PORT: u16 = 9092;
 const SETTING: &str = "bootstrap.servers";
 /// The variable that `headwater run` sets.
@@ -40,13 +40,13 @@ const VARIABLE: &str = "BOOTSTRAP_SERVERS";
 /// How long a broker may take to accept a connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Runs what asks a cluster. Brokers that refuse connections are named at once: a client would try again for a minute.
+/// Runs requests against a cluster. It fails at once if all brokers refuse connections, where a client would retry for a minute.
 pub fn ask<T, F: Future<Output = Result<T, Failure>>>(
     server: &ServerOption,
     question: impl FnOnce(Runtime, Properties) -> F,
 ) -> Result<T, Failure> {
     let servers = addresses(server)?;
-    // One that answers tells where the others are.
+    // One reachable broker is enough to discover the others.
     first_reachable(&servers, CONNECT_TIMEOUT).map_err(|failure| {
         Failure(format!(
             "{failure}\nIs a broker running there? `headwater start` starts one, --server HOST:PORT names another."
@@ -112,9 +112,9 @@ fn choose(
     }
 }
 
-/// An address of which the host or the port may be missing.
+/// Completes an address that lacks the host or the port.
 pub fn whole(server: &str) -> Option<String> {
-    // Java takes the name of a listener in front of it, and some libraries for tests give one.
+    // The Java client accepts a listener name as a prefix, and some test libraries pass one.
     let server = server.trim().rsplit("://").next().unwrap_or_default();
     match server.parse::<u16>() {
         Ok(port) => Some(format!("localhost:{port}")),
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_missing_of_an_address() {
+    fn a_missing_host_or_port_is_completed() {
         let cases = [
             ("9192", Some("localhost:9192")),
             (" kafka ", Some("kafka:9092")),

@@ -6,7 +6,7 @@ use headwater_tools::diagnosis::{Cause, Topics, Watchdog};
 
 use crate::failure::Failure;
 
-/// A user who sets one of these has chosen how long to wait.
+/// If the user sets one of these timeouts, a stuck command only warns and keeps waiting.
 const TIMEOUT_SETTINGS: [&str; 3] = ["default.api.timeout.ms", "delivery.timeout.ms", "max.block.ms"];
 
 pub struct Watch {

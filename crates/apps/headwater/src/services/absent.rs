@@ -121,7 +121,7 @@ pub fn run_child() -> Result<(), Failure> {
     refusal()
 }
 
-/// State that another build left has its cluster id, so a build with services discards it.
+/// Does nothing. State left by another build carries its cluster id, so a build with services discards it later.
 pub fn delete_state(_: &Path) -> io::Result<()> {
     Ok(())
 }

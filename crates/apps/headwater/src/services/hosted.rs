@@ -26,7 +26,7 @@ impl From<StartError> for Failure {
     }
 }
 
-/// Whether a key of a node's file belongs to the services.
+/// Whether a setting in a node's configuration belongs to the services.
 pub fn is_setting(key: &str) -> bool {
     key.starts_with("headwater.") && headwater_host::is_setting(&table(), key)
 }
@@ -59,7 +59,7 @@ pub struct Bound {
 }
 
 impl Bound {
-    /// Fails for what would make every child process fail.
+    /// Binds the sockets, and fails early on errors that would make every child process fail.
     pub fn new(plan: &Plan) -> Result<Self, Failure> {
         let config = read(plan, &[])?;
         config.check_files()?;

@@ -51,7 +51,7 @@ const DENIED_PATHS: &str = "headwater.connect.denied.paths";
 /// The value of [`LISTENER`] for a node without services.
 pub const OFF: &str = "off";
 
-/// What the services run with. It has secrets, and so no `Debug`.
+/// The configuration of the services. It contains secrets, so it has no `Debug`.
 #[derive(Clone, Default)]
 pub struct Plan {
     /// `headwater.services.*` and the settings of each service.
@@ -61,7 +61,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The services' part of a node's configuration texts.
+    /// Extracts the services' settings from a node's configuration.
     pub fn of_node(texts: &Properties) -> Result<Self, Failure> {
         let has_variable = texts.iter().any(|(key, text)| is_setting(key) && text.contains("${"));
         let mut settings = if has_variable { providers::resolve(texts)?.0 } else { texts.clone() };
@@ -167,15 +167,15 @@ pub fn read_sql_script(file: &Path) -> Result<String, Failure> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Demand {
     None,
-    /// If the node can run them.
+    /// Run the services if the node can.
     Default,
-    /// A node that cannot run them does not start.
+    /// The services are required: a node that cannot run them does not start.
     Asked,
 }
 
 /// `DIR.services`. It is not inside the log directory, where Kafka refuses directories that are not partitions.
 pub fn directory_beside(log_directory: &Path) -> PathBuf {
-    // `.` and a link have no name of their own that `reset` would find again.
+    // Resolve `.` and symbolic links, so that `reset` derives the same name.
     let whole = log_directory.canonicalize().or_else(|_| std::path::absolute(log_directory));
     let mut name = whole.as_deref().unwrap_or(log_directory).components().as_path().as_os_str().to_owned();
     name.push(".services");

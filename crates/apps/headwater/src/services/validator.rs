@@ -19,7 +19,7 @@ use headwater_subjects::{Deleted, Entry, Guid, Registry, Subject};
 
 use super::state::SCHEMAS_TOPIC;
 
-/// The most schema text whose codecs are kept. Each schema counts at least [`MIN_SCHEMA_BYTES`].
+/// The maximum total size of the schemas whose codecs are cached. Each schema counts at least [`MIN_SCHEMA_BYTES`].
 const MAX_CACHED_BYTES: usize = 32 << 20;
 const MIN_SCHEMA_BYTES: usize = 4 << 10;
 
@@ -40,7 +40,7 @@ struct Validator {
 
 #[derive(Default)]
 struct Codecs {
-    /// By the GUIDs of a schema and of all that it references. A schema that does not compile is not tried again.
+    /// Codecs, keyed by the GUIDs of a schema and its references. Compilation errors are cached too.
     compiled: BTreeMap<Vec<Guid>, Result<RecordCodec, String>>,
     bytes: usize,
 }
@@ -140,7 +140,7 @@ impl Check<'_> {
     fn part(&mut self, is_key: bool, data: &[u8], record: &Record<'_>) -> Result<(), Violation> {
         let name = if is_key { KEY_ID_HEADER } else { VALUE_ID_HEADER };
         let header = record.headers().filter(|it| it.key == name.as_bytes()).last().and_then(|it| it.value);
-        // No prefix is the start of another, so the one that this record starts with is the greatest up to it.
+        // No accepted prefix starts with another, so the only possible match is the greatest one that sorts at or before the record.
         let framed = header.unwrap_or(data);
         let up_to_it = (Bound::Unbounded, Bound::Included(framed));
         let known = self.accepted[usize::from(is_key)].range::<[u8], _>(up_to_it).next_back();

@@ -1,4 +1,4 @@
-//! Log directories on disk: reading `meta.properties` (`MetaProperties`), writing files so that they last.
+//! Log directories on disk: reads `meta.properties` (`MetaProperties`), and writes files durably.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -8,13 +8,13 @@ use std::path::Path;
 use headwater_base::{Uuid, properties};
 use headwater_raft::format::FormattedFile;
 
-/// The file that makes a folder a log directory.
+/// The file that marks a formatted log directory.
 pub const META_PROPERTIES: &str = "meta.properties";
 
-/// What `meta.properties` says.
+/// The contents of `meta.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
-    /// 0 is the format of the time before KRaft.
+    /// The file's format version; 0 predates KRaft.
     pub version: i32,
     /// `cluster.id`.
     pub cluster_id: Option<String>,
@@ -25,7 +25,7 @@ pub struct MetaProperties {
 }
 
 impl MetaProperties {
-    /// Reads the entries; the error is the reference's message.
+    /// Parses the entries, with Kafka's error messages.
     fn of(entries: &BTreeMap<String, String>) -> Result<Self, String> {
         let number = |key: &str| match entries.get(key) {
             None => Err(format!("Failed to find {key}")),
@@ -80,7 +80,7 @@ pub fn read_meta_properties(directory: &Path) -> Result<Option<MetaProperties>, 
     MetaProperties::of(&entries).map(Some)
 }
 
-/// Writes the files of a directory in the given order, each of them whole or not at all, and on disk before the next.
+/// Writes the files in the given order. Each is written atomically and synced before the next.
 pub fn write_files(directory: &Path, files: &[FormattedFile]) -> io::Result<()> {
     create_synced(directory)?;
     for file in files {
@@ -97,7 +97,7 @@ pub fn write_files(directory: &Path, files: &[FormattedFile]) -> io::Result<()> 
     Ok(())
 }
 
-/// Creates a folder and those above it, and makes their names last.
+/// Creates a directory and its parents, and syncs the new directory entries.
 fn create_synced(folder: &Path) -> io::Result<()> {
     if folder.is_dir() {
         return Ok(());

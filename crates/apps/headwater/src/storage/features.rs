@@ -1,4 +1,4 @@
-//! The feature levels with which a cluster begins (`Formatter.calculateEffectiveFeatureLevels`).
+//! The initial feature levels of a cluster (`Formatter.calculateEffectiveFeatureLevels`).
 
 use headwater_controller::features::{self, ELIGIBLE_LEADER_REPLICAS};
 use headwater_metadata::MetadataVersion;
@@ -28,22 +28,22 @@ const ELIGIBLE_LEADERS_SINCE: i16 = 26;
 pub struct Levels {
     /// `metadata.version`.
     pub metadata_version: MetadataVersion,
-    /// `kraft.version`, when it was named.
+    /// `kraft.version`, if specified.
     pub kraft_version: Option<i16>,
-    /// `group.version`: 1 with every `metadata.version` that there is, unless told otherwise.
+    /// `group.version`, which defaults to 1 for every supported `metadata.version`.
     pub group_version: i16,
-    /// `share.version`, when it was named.
+    /// `share.version`, if specified.
     pub share_version: Option<i16>,
-    /// `streams.version`, when it was named.
+    /// `streams.version`, if specified.
     pub streams_version: Option<i16>,
-    /// `transaction.version`, when it was named.
+    /// `transaction.version`, if specified.
     pub transaction_version: Option<i16>,
     /// `eligible.leader.replicas.version`.
     pub eligible_leader_replicas: i16,
 }
 
 impl Levels {
-    /// What this build writes when nobody says otherwise.
+    /// The default levels of this build.
     pub const LATEST: Levels = Levels {
         metadata_version: MetadataVersion::LATEST,
         kraft_version: None,
@@ -103,7 +103,7 @@ impl Levels {
         Ok(levels)
     }
 
-    /// The records with which the cluster begins: `metadata.version`, then the others that are not 0 by name.
+    /// The bootstrap records: `metadata.version`, then the other features with a nonzero level, sorted by name.
     #[must_use]
     pub fn records(self) -> Vec<FeatureLevelRecord> {
         let default = if self.metadata_version.0 >= SECOND_PROTOCOL_SINCE { 2 } else { 0 };
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn levels_and_messages() {
+    fn feature_levels_are_parsed_or_rejected() {
         assert_eq!(parse(None, &[]), Ok((30, None)));
         assert_eq!(parse(Some("4.0"), &["kraft.version=1", "group.version=0"]), Ok((25, Some(1))));
         assert_eq!(parse(None, &["metadata.version=22"]), Ok((22, None)));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_begins_with_the_newest_protocols_unless_told_otherwise() {
+    fn a_new_cluster_defaults_to_the_newest_protocols() {
         let shown = |named: &[&str]| {
             let named: Vec<String> = named.iter().map(|text| (*text).to_owned()).collect();
             let levels = Levels::parse(None, &named).map_err(|failure| failure.0).expect("known levels");

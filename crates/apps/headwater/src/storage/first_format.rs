@@ -8,7 +8,7 @@ use headwater_base::config::node::NodeConfig;
 use crate::failure::Failure;
 use crate::storage::{self, Levels, Plan, Voter};
 
-/// Formats the directories if none of them is. `cluster_level` is configuration of all brokers to begin with.
+/// Formats the directories if none is formatted. `cluster_level` has the initial cluster-wide broker settings.
 pub fn if_new(
     config: &NodeConfig,
     cluster_id: &str,
@@ -19,7 +19,7 @@ pub fn if_new(
     for directory in storage::directories(config) {
         match storage::read_meta_properties(Path::new(&directory)) {
             Ok(found) => is_new &= found.is_none(),
-            // A disk that fails is no new one. What that means for the node is its own to say.
+            // An unreadable directory must not be treated as new. The node handles the error when it starts.
             Err(_) => is_new = false,
         }
     }
@@ -61,7 +61,7 @@ pub fn with_voters(
     let mut said = Vec::new();
     let outcome = storage::format_directories(&plan, &mut said);
     for line in said {
-        // Whoever looks at the log of a first start wants to see more than the first records.
+        // Log the long list of bootstrap records at DEBUG, so that it does not dominate the log of a first start.
         match line.starts_with("Bootstrap metadata") {
             true => tracing::debug!(what = %line, "storage is formatted"),
             false => tracing::info!(what = %line, "storage is formatted"),

@@ -20,7 +20,7 @@ use super::random_uuid;
 use super::voters::{self, Voter};
 use crate::failure::Failure;
 
-/// What is to be formatted, and how.
+/// The directories to format, and their initial contents.
 #[derive(Debug)]
 pub struct Plan {
     /// `cluster.id`.
@@ -31,17 +31,17 @@ pub struct Plan {
     pub directories: Vec<String>,
     /// The metadata log's directory.
     pub metadata_directory: String,
-    /// The quorum's first members, for a dynamic quorum that is formatted with them.
+    /// The initial voters, if a dynamic quorum is formatted with them.
     pub initial_voters: Option<Vec<Voter>>,
     /// Name of the controller's listener.
     pub controller_listener: String,
-    /// Feature levels to begin with.
+    /// The initial feature levels.
     pub levels: Levels,
-    /// Configuration of all brokers to begin with.
+    /// The initial cluster-wide broker settings.
     pub cluster_level: BTreeMap<String, String>,
-    /// SCRAM users to begin with.
+    /// The initial SCRAM users.
     pub credentials: Vec<UserScramCredentialRecord>,
-    /// Skip what is formatted.
+    /// Skip directories that are already formatted.
     pub ignore_formatted: bool,
 }
 
@@ -69,14 +69,14 @@ pub fn standalone(config: &NodeConfig) -> Result<Voter, Failure> {
     })
 }
 
-/// What is known of one directory before it is formatted.
+/// The state of a directory before formatting.
 enum Found {
     Formatted,
     Empty,
     Unreadable,
 }
 
-/// Formats what is not formatted.
+/// Formats the directories that are not formatted yet.
 pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Failure> {
     let mut empty = Vec::new();
     let mut formatted = Vec::new();
@@ -88,7 +88,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Fail
             Found::Unreadable => unreadable.push(directory),
         }
     }
-    // The reference names the one that its map of directories gives first: a copy of a sorted one, as large as it must be.
+    // Kafka reports the first directory of a `HashMap` that is copied from a sorted map. Reproduce that map's capacity and order.
     formatted.sort();
     let capacity = formatted.len() * 4 / 3 + 1;
     let formatted = hash_order_sized(formatted, capacity, |directory| string_hash(directory));
@@ -111,7 +111,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Fail
     let levels = plan.levels.records();
     let configs = configs(plan);
     out.push(format!("Bootstrap metadata: {}", shown(&levels, &configs, plan)));
-    // The metadata log comes last: a node whose other directories are not formatted has none.
+    // Format the metadata directory last, so that a node has a metadata log only if all other directories are formatted.
     empty.sort_by_key(|directory| **directory == plan.metadata_directory);
     let credentials = plan.credentials.iter().cloned().map(MetadataRecord::from);
     let records = levels.into_iter().map(MetadataRecord::from);
@@ -187,7 +187,7 @@ fn format_one(
         .map_err(|error| Failure(format!("Error while writing meta.properties file {directory}: {error}")))
 }
 
-/// The configuration with which it begins; that of all brokers is that of the broker without a name.
+/// The bootstrap config records. Cluster-wide settings use the broker resource with an empty name.
 fn configs(plan: &Plan) -> Vec<ConfigRecord> {
     let record = |(name, value): (&String, &String)| ConfigRecord {
         resource_type: ResourceType::BROKER.0,
@@ -198,7 +198,7 @@ fn configs(plan: &Plan) -> Vec<ConfigRecord> {
     plan.cluster_level.iter().map(record).collect()
 }
 
-/// The records as Java shows them, but for what is stored of passwords.
+/// The records in the format of Java's `toString`, without the stored SCRAM secrets.
 fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -> String {
     let levels = levels
         .iter()

@@ -8,13 +8,13 @@ use super::format::directories;
 use crate::failure::Failure;
 use crate::settings;
 
-/// What was found in the log directories of a configuration.
+/// The result of inspecting the configured log directories.
 pub struct Report {
-    /// The directories that are there.
+    /// The directories that exist.
     pub directories: Vec<String>,
-    /// What the first formatted one says of itself.
+    /// The `meta.properties` of the first formatted directory.
     pub metadata: Option<MetaProperties>,
-    /// What is wrong, a sentence each.
+    /// One sentence for each problem.
     pub problems: Vec<String>,
 }
 
@@ -25,7 +25,7 @@ pub fn run(config: &Path, out: &mut Vec<String>) -> Result<ExitCode, Failure> {
     Ok(if report.problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Looks at the directories that a configuration names.
+/// Inspects the log directories of a configuration file.
 pub fn inspect(config: &Path) -> Result<Report, Failure> {
     let config = settings::check(&settings::read(config)?)?;
     let mut found = Vec::new();

@@ -1,4 +1,4 @@
-//! `--add-scram`: users with which a cluster begins (`org.apache.kafka.metadata.storage.ScramParser`).
+//! `--add-scram`: the initial users of a cluster (`org.apache.kafka.metadata.storage.ScramParser`).
 //!
 //! ```text
 //! SCRAM-SHA-256=[name=alice,password=alice-secret]
@@ -14,7 +14,7 @@ use headwater_security::{base64, scram};
 
 use crate::failure::Failure;
 
-/// Reads one argument. What refuses it names no password.
+/// Parses one argument. Error messages never contain the password.
 pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
     let argument = argument.trim();
     let (name, list) = argument.split_once('=').ok_or_else(|| {
@@ -100,7 +100,7 @@ fn iterations(text: Option<&str>, mechanism: SaslMechanism) -> Result<i32, Failu
     }
 }
 
-/// Random digits and small letters.
+/// A random salt of digits and lower-case letters.
 pub fn random_salt() -> Result<Vec<u8>, Failure> {
     const SOURCE: &str = "/dev/urandom";
     let mut bytes = [0; 26];
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_is_refused_in_the_references_words_without_secrets() {
+    fn errors_match_the_reference_and_contain_no_secrets() {
         for (text, message) in [
             ("SCRAM-SHA-256", "Failed to find equals sign in SCRAM argument"),
             ("PLAIN=[name=a]", "The add-scram mechanism PLAIN is not supported."),

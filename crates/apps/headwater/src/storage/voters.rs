@@ -1,4 +1,4 @@
-//! The first members of a dynamic quorum, as the command line names them (`DynamicVoter`, `DynamicVoters`).
+//! Parses the initial voters of a dynamic quorum from the command line (`DynamicVoter`, `DynamicVoters`).
 
 use std::collections::BTreeSet;
 
@@ -7,10 +7,9 @@ use headwater_raft::{Endpoint, ReplicaKey, VoterNode, VoterSet};
 
 use crate::failure::Failure;
 
-/// One member: `id@host:port:directory`.
+/// One voter: `id@host:port:directory`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Voter {
-    /// Its node id.
     pub node_id: NodeId,
     /// Its host, without brackets.
     pub host: String,
@@ -21,7 +20,7 @@ pub struct Voter {
 }
 
 impl Voter {
-    /// Reads one member; the error is the reference's message.
+    /// Parses one voter, with Kafka's error messages.
     fn parse(text: &str) -> Result<Self, String> {
         let text = text.trim();
         let (id, rest) = text.split_once('@').ok_or("No @ found in dynamic voter string.")?;
@@ -55,7 +54,7 @@ impl Voter {
     }
 }
 
-/// Reads members between commas.
+/// Parses a comma-separated list of voters.
 pub fn parse(text: &str) -> Result<Vec<Voter>, Failure> {
     let mut voters = Vec::new();
     let mut ids = BTreeSet::new();
@@ -87,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_and_messages() {
+    fn voters_are_parsed_or_rejected() {
         let id = "JEXY6aqzQY-32P5TStzaFg";
         let voters = parse(&format!("0@example.com:8082:{id},1@[::1]:8083:{id}")).expect("valid");
         assert_eq!((voters[1].node_id, voters[1].host.as_str(), voters[1].port), (NodeId(1), "::1", 8083));

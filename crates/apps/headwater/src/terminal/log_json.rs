@@ -34,7 +34,7 @@ where
     }
 }
 
-/// An object under way.
+/// A JSON object that is being built.
 struct Object {
     text: String,
 }
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_plain_is_escaped() {
+    fn special_characters_are_escaped() {
         let mut object = Object { text: String::from("{") };
         object.text("a\"b", "x\\y\n\u{1}ä");
         object.number("n", -5);

@@ -24,17 +24,17 @@ pub enum LogFormat {
     Json,
 }
 
-/// What it was started with, and how to change it.
+/// The logger's initial filter and arguments, and a function that replaces the filter.
 struct Running {
     targets: Targets,
     arguments: [String; 2],
     change: Box<dyn Fn(Targets) + Send + Sync>,
 }
 
-/// A process has one log.
+/// The process's only logger.
 static RUNNING: OnceLock<Running> = OnceLock::new();
 
-/// Turns logging on. The command line wins over the environment, and that over what suits the command.
+/// Starts logging. The command line's filter overrides `HEADWATER_LOG`, which overrides the command's default.
 pub fn start(filter: Option<&str>, default: &str, format: LogFormat) -> Result<(), Failure> {
     let from_environment = std::env::var("HEADWATER_LOG").ok();
     let text = filter.or(from_environment.as_deref()).unwrap_or(default);
@@ -57,7 +57,7 @@ pub fn arguments() -> &'static [String] {
     RUNNING.get().map_or(&[], |running| &running.arguments)
 }
 
-/// Standard error, where an event is one line: a client's names must not look like lines of ours.
+/// Writes each event to standard error as one line, so that client-supplied names cannot forge log lines.
 struct OneLine;
 
 impl Write for OneLine {
@@ -72,8 +72,8 @@ impl Write for OneLine {
     }
 }
 
-/// Writes out the control characters before the end of the line. Not the one that colours begin with: the subscriber
-/// writes those out that are not its own.
+/// Escapes the control characters before the final newline. ESC is kept for colours; the subscriber already escapes any ESC that is not
+/// its own.
 fn one_line(event: &[u8]) -> Cow<'_, [u8]> {
     let (line, end) = event.strip_suffix(b"\n").map_or((event, &b""[..]), |line| (line, &b"\n"[..]));
     let is_control = |byte: &u8| byte.is_ascii_control() && *byte != b'\x1b';
@@ -100,7 +100,7 @@ fn install<S: Subscriber + Send + Sync + 'static>(
     tracing::subscriber::set_global_default(lines.with(layer))
         .map_err(|error| Failure(format!("logging cannot start: {error}")))?;
     let change = Box::new(move |targets| {
-        // It fails only when the subscriber is gone, and nobody logs then.
+        // Reloading fails only if the subscriber has been dropped, and then nothing is logged.
         let _ = handle.reload(targets);
     });
     let _ = RUNNING.set(Running { targets, arguments, change });
@@ -124,7 +124,7 @@ fn targets(levels: &LogLevels) -> Targets {
     Targets::new().with_default(filter(levels.root)).with_targets(own)
 }
 
-/// Pairs of what is the same here and there.
+/// The `tracing` levels and their Kafka equivalents.
 const LEVELS: [(LevelFilter, LogLevel); 6] = [
     (LevelFilter::OFF, LogLevel::Fatal),
     (LevelFilter::ERROR, LogLevel::Error),
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_is_one_line_whatever_it_tells() {
+    fn an_event_with_control_characters_stays_on_one_line() {
         let text = |event: &str| String::from_utf8(one_line(event.as_bytes()).into_owned()).expect("text");
         assert_eq!(text("WARN topic=a é b\n"), "WARN topic=a é b\n");
         assert_eq!(text("WARN topic=a\n2026 ERROR b\r\0 c\n"), "WARN topic=a\\n2026 ERROR b\\r\\x00 c\n");

@@ -1,4 +1,4 @@
-//! What commands print: log lines, and the format of reports.
+//! Command output: log lines, and the format of reports.
 
 mod log_json;
 pub mod logging;

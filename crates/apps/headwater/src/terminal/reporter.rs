@@ -8,7 +8,7 @@ use super::OutputFormat;
 
 pub struct Reporter {
     console: Console,
-    /// With the unit and the total that it shows.
+    /// The current progress line, with its unit and total.
     progress: Option<(String, u64, Progress)>,
     is_silent: bool,
 }

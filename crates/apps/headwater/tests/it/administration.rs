@@ -1,4 +1,4 @@
-//! What an administrator asks of the controller, and what it means for those who write and read meanwhile.
+//! Admin requests to the controller, and their effect on concurrent producers and consumers.
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
@@ -104,7 +104,7 @@ fn partitions_are_added_while_others_are_written_and_read() {
         for count in 2..=9 {
             assert_eq!(grow(&mut admin, "t", count), (ErrorCode::None, None));
             assert_eq!(grow(&mut admin, "quiet", count), (ErrorCode::None, None));
-            // Whoever got the answer finds the partition, at once and on any connection.
+            // After the response, the new partition is immediately available on any connection.
             let answer = node.client().produce("t", -1, &[(count - 1, batch(&["new"]))]).remove(0);
             assert_eq!((answer.error_code, answer.base_offset), (0, 0), "partition {}", count - 1);
         }
@@ -112,7 +112,7 @@ fn partitions_are_added_while_others_are_written_and_read() {
         writing.join().unwrap()
     });
     assert!(written > 0);
-    // Who waited for a record of a partition still waits for it, not for those that were added.
+    // A delayed fetch still waits for its own partition, and is not affected by the added ones.
     assert_eq!(admin.produce_one("quiet", batch(&["there"])).error_code, 0);
     let (_, answer): (i32, FetchResponse) = reader.receive_as(ApiKey::Fetch, 12);
     let data = &answer.responses[0].partitions[0];
@@ -131,7 +131,7 @@ fn partitions_are_added_while_others_are_written_and_read() {
 }
 
 #[test]
-fn a_controllers_listener_serves_what_controllers_know() {
+fn a_controller_listener_serves_only_controller_apis() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let described = quorum(&mut node.client());
@@ -157,15 +157,15 @@ fn a_controllers_listener_serves_what_controllers_know() {
         assert_eq!(configuration::described(client, kind, topic, "retention.ms"), ("5".to_owned(), 1));
     }
     assert_eq!(quorum(&mut controller).error_code, 0);
-    // A broker's requests end the connection here.
+    // The controller listener closes the connection on a broker-only request.
     controller.send(ApiKey::Metadata, 12, &MetadataRequest::default());
     assert!(controller.receive().is_none());
     node.stop();
 }
 
-/// A cluster whose voters stand in the file, so that kraft.version is 0.
+/// A cluster with static voters, so that kraft.version is 0.
 pub fn static_voters(folder: &Folder) -> (PathBuf, SocketAddr) {
-    // Nobody keeps the ports between here and the node; a test that loses one fails loudly.
+    // The ports are not reserved until the node binds them. If another process takes one, the test fails with a clear error.
     let free = || TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let (broker, controller) = (free(), free());
     let properties = folder.path().join("server.properties");

@@ -1,4 +1,4 @@
-//! Compaction beside what clients and administrators do meanwhile.
+//! Compaction concurrent with client and admin requests.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ fn fill(client: &mut Client, topic: &str, batches: usize) {
 const SLOW: [&str; 2] = ["log.cleaner.backoff.ms=10", "log.cleaner.io.max.bytes.per.second=200000"];
 
 #[test]
-fn nothing_is_compacted_behind_the_answer_that_changes_the_policy() {
+fn compaction_stops_once_a_policy_change_is_acknowledged() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &SLOW);
     let mut client = node.client();
@@ -38,14 +38,14 @@ fn nothing_is_compacted_behind_the_answer_that_changes_the_policy() {
     assert!(left > 1_000, "{left} records: the cleaner was through before");
     std::thread::sleep(Duration::from_secs(3));
     assert_eq!(client.read_all("t", 0).len(), left);
-    // And it goes on where it is wanted again.
+    // Compaction resumes when the policy is set again.
     assert_eq!(alter(&mut client, TOPIC, "t", "cleanup.policy", Some("compact")), None);
     until("the rest being compacted", || client.read_all("t", 0).len() < left);
     assert!(!log_of(&folder).contains("ERROR"), "{}", log_of(&folder));
 }
 
 #[test]
-fn a_topic_may_go_and_come_back_while_its_log_is_compacted() {
+fn a_topic_can_be_deleted_and_recreated_during_compaction() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &[&SLOW[..], &["log.segment.delete.delay.ms=0"]].concat());
     let mut client = node.client();
@@ -60,9 +60,9 @@ fn a_topic_may_go_and_come_back_while_its_log_is_compacted() {
     assert!(!log.contains("ERROR") && !log.contains("WARN"), "{log}");
 }
 
-/// Age and size count for them from one round of the cleaner to the next, long before all logs are looked at.
+/// The cleaner applies time and size retention to compacted topics after each round, without waiting for the periodic retention check.
 #[test]
-fn what_has_expired_goes_from_compacted_topics_after_each_round() {
+fn retention_applies_to_compacted_topics_after_each_cleaner_round() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &["log.cleaner.backoff.ms=50", "log.initial.task.delay.ms=3600000"]);
     let mut client = node.client();

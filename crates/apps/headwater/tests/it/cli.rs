@@ -1,4 +1,4 @@
-//! The command line: what a person sees, and what is refused before anything starts.
+//! The command line: its output, and the validation before a node starts.
 
 use std::io::Read as _;
 use std::net::TcpStream;
@@ -18,7 +18,7 @@ fn run(arguments: &[&str]) -> Output {
     headwater(arguments).output().unwrap()
 }
 
-/// Runs what must fail with code 1 and nothing on standard output; gives what it said.
+/// Runs a command that must exit with code 1 and print nothing on standard output. Returns its standard error.
 fn refused(arguments: &[&str]) -> String {
     let output = run(arguments);
     let said = String::from_utf8(output.stderr).unwrap();
@@ -40,7 +40,7 @@ fn ready(child: &mut Child, port_file: &Path) -> u16 {
     }
 }
 
-/// SIGTERM; gives what was printed.
+/// Sends SIGTERM, and returns the process's standard output.
 fn stop(mut child: Child) -> String {
     let pid = child.id().to_string();
     assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
@@ -101,7 +101,7 @@ fn an_ephemeral_node_says_where_it_is_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn addresses_that_others_reach_need_a_word() {
+fn a_public_address_requires_allow_public() {
     let folder = Folder::new();
     let data = path(&folder, "data");
     for listen in ["0.0.0.0:0", ":0", "[::]:0"] {
@@ -123,7 +123,7 @@ fn addresses_that_others_reach_need_a_word() {
 }
 
 #[test]
-fn a_configuration_that_cannot_be_obeyed_is_refused() {
+fn an_invalid_configuration_is_refused() {
     let folder = Folder::new();
     let start =
         |pair: &str| refused(&["start", "--ephemeral", "--listen", "127.0.0.1:0", "--override", pair]);
@@ -148,7 +148,7 @@ fn a_configuration_that_cannot_be_obeyed_is_refused() {
 #[test]
 fn a_server_needs_formatted_storage_and_then_serves() {
     let folder = Folder::new();
-    // A key without effect: said, and no reason to stop.
+    // A setting without effect causes a warning, not a failure.
     let file = server_properties(&folder, "num.io.threads=3");
     let said = refused(&["server", "--config", &file]);
     assert!(said.contains("format the directory first with `headwater storage format`"), "{said}");
@@ -183,7 +183,7 @@ fn connections_are_limited_by_address() {
         stream.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
         stream
     };
-    // Nothing comes on a connection that is open; one that was refused ends.
+    // A read times out on an accepted connection, and ends at once on a refused one.
     let is_open = |stream: &mut TcpStream| match stream.read(&mut [0]) {
         Ok(0) => false,
         Ok(_) => panic!("nothing was asked"),

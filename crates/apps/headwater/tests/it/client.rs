@@ -1,4 +1,4 @@
-//! A client with no manners: it sends what it is told and waits for what comes.
+//! A minimal blocking client that sends requests exactly as given and waits for the responses.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -33,7 +33,7 @@ pub fn frame(key: ApiKey, version: i16, correlation_id: i32, body: &impl Message
     frame_of("it", key, version, correlation_id, body)
 }
 
-/// A frame of a client that gives itself a name.
+/// A request frame with the given client id.
 pub fn frame_of(
     client_id: &str,
     key: ApiKey,
@@ -100,7 +100,7 @@ impl Client {
         message
     }
 
-    /// True if the node still answers.
+    /// True if the node still responds.
     pub fn is_served(&mut self) -> bool {
         let answer: MetadataResponse = self.call(ApiKey::Metadata, 12, &MetadataRequest::default());
         !answer.brokers.is_empty()
@@ -162,7 +162,7 @@ impl Client {
         self.fetch_isolated(topic, partition, offset, 0)
     }
 
-    /// As consumers with `isolation.level=read_committed` do.
+    /// Fetches with `isolation.level=read_committed`.
     pub fn fetch_committed(&mut self, topic: &str, partition: i32, offset: i64) -> PartitionData {
         self.fetch_isolated(topic, partition, offset, 1)
     }

@@ -14,11 +14,11 @@ use crate::client::Client;
 use crate::node::{Folder, Node};
 
 const TOPIC: &str = "replicated";
-/// A busy machine takes its time to notice that a node is gone.
+/// The timeout is long, because failure detection is slow on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(120);
 const LOOK: Duration = Duration::from_millis(50);
 
-/// An address that is always free: the others on this machine use 127.0.0.1, and each process has one of its own.
+/// An address that is always free: each test process derives a loopback IP from its pid, and other programs use 127.0.0.1.
 fn controller_address(port: u16) -> SocketAddr {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     SocketAddr::from((Ipv4Addr::new(127, 64 + high % 64, middle, low), port))
@@ -54,7 +54,7 @@ impl Member {
         Member { folder, properties: path }
     }
 
-    /// Starts it and waits until it serves.
+    /// Starts the node and waits until it is ready.
     fn start(&self) -> Node {
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
         command.args(["--log", "info", "server", "--config"]).arg(&self.properties);
@@ -64,7 +64,7 @@ impl Member {
     }
 }
 
-/// The members, and those that run, by their ids from 1 on.
+/// The members and their running processes, in the order of their node ids, which start at 1.
 struct Cluster {
     members: Vec<Member>,
     nodes: Vec<Option<Node>>,
@@ -88,7 +88,7 @@ impl Cluster {
         self.nodes[index] = Some(self.members[index].start());
     }
 
-    /// Stops all in order, the controller last: the others ask it whether they may go.
+    /// Stops all nodes, the controller last, because the others need it for their controlled shutdown.
     fn stop(self) {
         self.nodes.into_iter().rev().flatten().for_each(Node::stop);
     }
@@ -97,7 +97,7 @@ impl Cluster {
         self.nodes[id as usize - 1].as_ref().unwrap().client()
     }
 
-    /// What clients need that know these brokers.
+    /// Client properties with these brokers as bootstrap servers.
     fn properties(&self, brokers: &[i32]) -> Properties {
         let address = |id: &i32| self.nodes[*id as usize - 1].as_ref().unwrap().address.to_string();
         let servers = brokers.iter().map(address).collect::<Vec<_>>().join(",");
@@ -121,7 +121,7 @@ async fn partitions(admin: &Admin) -> Vec<(i32, Vec<i32>)> {
     topics.flat_map(|it| it.partitions).map(|it| (it.leader.unwrap_or(-1), it.isr)).collect()
 }
 
-/// Waits until each partition has a leader and so many replicas in sync.
+/// Waits until each partition has a leader and an ISR of size `replicas`.
 async fn in_sync(runtime: &Runtime, admin: &Admin, replicas: usize) {
     let all_are = async || {
         let found = partitions(admin).await;
@@ -137,7 +137,7 @@ async fn create(admin: &Admin, name: &str, replicas: i16, min_in_sync: &str) -> 
     admin.create_topics(vec![topic], false).await?.remove(0).1.map(drop)
 }
 
-/// What was written, by partition: offsets and values.
+/// The offsets and values of the produced records, by partition.
 type Written = BTreeMap<i32, Vec<(i64, Vec<u8>)>>;
 
 async fn write(producer: &Producer, written: &mut Written, name: &str) -> Result<(), Error> {
@@ -149,14 +149,14 @@ async fn write(producer: &Producer, written: &mut Written, name: &str) -> Result
     Ok(())
 }
 
-/// Everything that was acknowledged is where it was said to be, and nothing else.
+/// Checks that the logs contain exactly the acknowledged records, at the acknowledged offsets.
 fn check(cluster: &Cluster, leaders: &[(i32, Vec<i32>)], written: &Written) {
     for (partition, (leader, _)) in (0..).zip(leaders) {
         let found = cluster.client(*leader).read_all(TOPIC, partition);
         let wanted = written.get(&partition).map(Vec::as_slice).unwrap_or_default();
         assert_eq!(found.len(), wanted.len(), "partition {partition}");
         for ((offset, value), (told, written)) in found.iter().zip(wanted) {
-            // Whoever had to ask twice is not told where the record is.
+            // A retried produce request may be acknowledged without an offset.
             assert!(
                 value == written && [*offset, -1].contains(told),
                 "partition {partition}, offset {offset}"
@@ -199,7 +199,7 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
 }
 
 #[test]
-fn records_are_written_while_a_controller_of_its_own_is_away() {
+fn records_are_written_while_a_dedicated_controller_is_down() {
     let mut cluster = Cluster::start(19_092, &["controller", "broker", "broker"]);
     let outcome: Result<(), Error> = headwater_client::run(|runtime| async move {
         let admin = Admin::from_properties(&runtime, &cluster.properties(&[2, 3]))?;

@@ -1,4 +1,4 @@
-//! Configuration that changes while the node runs: it holds from the answer on, and after a restart.
+//! Dynamic configuration: a change is in effect when the response arrives, and survives a restart.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
@@ -19,7 +19,7 @@ pub const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 const LOGGERS: i8 = 8;
 
-/// Sets a key, or forgets it; gives the error's message, if there was one.
+/// Sets a setting, or deletes it for `None`. Returns the error message, if any.
 pub fn alter(client: &mut Client, kind: i8, name: &str, key: &str, value: Option<&str>) -> Option<String> {
     let config = AlterableConfig {
         name: key.to_owned(),
@@ -43,7 +43,7 @@ fn forget(client: &mut Client, kind: i8, name: &str, key: &str) {
     assert_eq!(alter(client, kind, name, key, None), None, "{key}");
 }
 
-/// Value and source of a key.
+/// The value and the source of a setting.
 pub fn described(client: &mut Client, kind: i8, name: &str, key: &str) -> (String, i8) {
     let resource = DescribeConfigsResource {
         resource_type: kind,
@@ -56,7 +56,7 @@ pub fn described(client: &mut Client, kind: i8, name: &str, key: &str) -> (Strin
     (entry.value.unwrap_or_default(), entry.config_source)
 }
 
-/// The code with which a batch is taken or refused.
+/// Produces a batch and returns the error code.
 fn produced(client: &mut Client, topic: &str, values: &[&str]) -> ErrorCode {
     ErrorCode::from_code(client.produce_one(topic, batch(values)).error_code)
 }
@@ -69,7 +69,7 @@ fn last_codec(client: &mut Client, topic: &str, offset: i64) -> Codec {
 }
 
 #[test]
-fn a_topics_settings_hold_from_the_answer_on() {
+fn topic_settings_apply_as_soon_as_they_are_acknowledged() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -103,7 +103,7 @@ fn a_topics_settings_hold_from_the_answer_on() {
 }
 
 #[test]
-fn segments_are_rolled_by_the_size_and_age_that_hold_now() {
+fn segments_roll_by_the_current_size_and_age_settings() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -134,7 +134,7 @@ fn segments_are_rolled_by_the_size_and_age_that_hold_now() {
 }
 
 #[test]
-fn a_brokers_settings_win_over_those_of_all_and_survive_a_kill() {
+fn per_broker_settings_override_cluster_defaults_and_survive_a_kill() {
     let folder = Folder::new();
     let mut node = Node::start_with(&folder, &["message.max.bytes=900000"]);
     let mut client = node.client();
@@ -158,14 +158,14 @@ fn a_brokers_settings_win_over_those_of_all_and_survive_a_kill() {
     forget(&mut client, BROKER, "", "message.max.bytes");
     assert_eq!(described(&mut client, BROKER, id, "message.max.bytes"), ("900000".to_owned(), 4));
     assert_eq!(produced(&mut client, "t", &[&long]), ErrorCode::None);
-    // A topic's own value wins over all of them.
+    // A topic's own value overrides all broker settings.
     set(&mut client, TOPIC, "t", "max.message.bytes", "1000");
     set(&mut client, BROKER, id, "message.max.bytes", "5000");
     assert_eq!(produced(&mut client, "t", &[&long]), ErrorCode::MessageTooLarge);
 }
 
 #[test]
-fn a_broker_refuses_what_it_could_not_obey() {
+fn a_broker_refuses_settings_that_it_cannot_apply() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -186,7 +186,7 @@ fn a_broker_refuses_what_it_could_not_obey() {
 }
 
 #[test]
-fn the_logs_levels_change_while_it_runs() {
+fn log_levels_change_at_runtime() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();

@@ -4,13 +4,13 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 
 use crate::node::{Folder, Node, log_of};
 
-/// Where the controller of the latest start listens, as the log says it; and that something does.
+/// The controller address in the log of the latest start, once it accepts connections.
 fn controller(folder: &Folder) -> SocketAddr {
     for _ in 0..500 {
         let log = log_of(folder);
         let found =
             log.lines().rev().find_map(|line| line.split("CONTROLLER://").nth(1)?.split(['"', ',']).next());
-        // The node listens a moment before it says so, and an earlier start's line stands in the same log.
+        // The node logs the address shortly after binding it, and the log also has the line of an earlier start.
         if let Some(address) = found.map(|it| it.parse().unwrap()).filter(|it| TcpStream::connect(it).is_ok())
         {
             return address;
@@ -20,7 +20,7 @@ fn controller(folder: &Folder) -> SocketAddr {
     panic!("no controller in {}", log_of(folder));
 }
 
-/// Starts the node, looks where its controller is, and stops it.
+/// Starts and stops the node, and returns its controller address.
 fn started(folder: &Folder) -> SocketAddr {
     let node = Node::start(folder);
     let address = controller(folder);
@@ -35,7 +35,7 @@ fn the_controllers_port_is_kept_with_the_data() {
     let beside = Node::start(&other);
     assert_eq!(started(&folder), first);
     assert_ne!(controller(&other), first, "two nodes on one machine");
-    // Data of a build that kept none.
+    // Simulate the data of a release that did not store the port.
     std::fs::remove_file(folder.path().join("data/.headwater_controller_port")).unwrap();
     let now = started(&folder);
     assert_eq!(started(&folder), now);

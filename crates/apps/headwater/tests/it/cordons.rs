@@ -1,4 +1,4 @@
-//! Cordoned log directories (KIP-1066): what new partitions, moves, restarts and metrics make of them.
+//! Cordoned log directories (KIP-1066): their effect on new partitions, replica moves, restarts and metrics.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
@@ -10,12 +10,12 @@ use crate::log_directories::{alter, folders, lying, path, start, until};
 use crate::metrics::scrape;
 use crate::node::{Folder, Node};
 
-/// Sets the list of this broker, or takes it back.
+/// Sets this broker's `cordoned.log.dirs`, or deletes it for `None`.
 fn cordon(client: &mut Client, value: Option<&str>) {
     assert_eq!(configuration::alter(client, 4, "1", "cordoned.log.dirs", value), None);
 }
 
-/// The error's number.
+/// Creates a topic and returns the error code.
 fn create(client: &mut Client, name: &str) -> i16 {
     let topic = CreatableTopic {
         name: name.to_owned(),
@@ -55,7 +55,7 @@ fn cordoned_directories_get_nothing_new() {
     client.create_topic("c", 2, &[]);
     assert_eq!(counts(&folder), [4, 1, 4], "a restart forgets no cordon");
     cordon(&mut client, Some("*"));
-    // The controller hears of it with the next heartbeat; until then a topic may be made.
+    // The controller learns of the cordon from the next heartbeat. Until then a topic can still be created.
     until("the refusal", || {
         let error = create(&mut client, "d");
         if error == 0 {
@@ -66,7 +66,7 @@ fn cordoned_directories_get_nothing_new() {
     cordon(&mut client, Some(""));
     until("the end of it", || create(&mut client, "d") == 0);
     until("one more folder", || counts(&folder) == [4, 2, 4]);
-    // What a broker cordons itself with goes before its file, and the file counts again when that is taken back.
+    // The dynamic setting overrides the static one, which applies again when the dynamic one is deleted.
     node.stop();
     let dirs = [0, 1, 2].map(|number| path(&folder, number));
     let file = [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={},{}", dirs[1], dirs[2])];
@@ -80,7 +80,7 @@ fn cordoned_directories_get_nothing_new() {
 }
 
 #[test]
-fn the_files_cordons_hold_from_the_first_partition_on() {
+fn static_cordons_apply_from_the_first_partition() {
     let folder = Folder::new();
     let dirs = [0, 1, 2].map(|number| path(&folder, number));
     let file = [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={},{}", dirs[0], dirs[2])];
@@ -94,7 +94,7 @@ fn the_files_cordons_hold_from_the_first_partition_on() {
         assert_eq!(metrics.get(name, &[("logDirectory", dir.as_str())]), cordoned, "{dir}");
     }
     node.stop();
-    // All of them: the controller knows it from the first heartbeat on.
+    // If all directories are cordoned, the controller learns that from the first heartbeat.
     let all = [&file[0], "cordoned.log.dirs=*"];
     let node = Node::start_with(&folder, &all);
     let mut client = node.client();

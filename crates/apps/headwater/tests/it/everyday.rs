@@ -1,4 +1,4 @@
-//! The short commands for people: `topics`, `produce`, `consume`, `groups`.
+//! The short commands: `topics`, `produce`, `consume`, `groups`.
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use crate::node::{Folder, Node};
 
-/// Runs a command with this input; gives its exit code, and what it said on both streams.
+/// Runs a command with this input. Returns its exit code and the output of both streams.
 pub fn run(server: &str, line: &str, input: &str) -> (i32, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(line.split_whitespace()).env("BOOTSTRAP_SERVERS", server).env_remove("HEADWATER_LOG");
@@ -19,7 +19,7 @@ pub fn run(server: &str, line: &str, input: &str) -> (i32, String) {
 }
 
 #[test]
-fn a_day_with_topics_records_and_groups() {
+fn short_commands_manage_topics_records_and_groups() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
@@ -58,7 +58,7 @@ fn a_day_with_topics_records_and_groups() {
     assert_eq!(run("topics delete more", ""), (0, "Deleted topic more\n".to_owned()));
     let (code, said) = run("consume more", "");
     assert!(code == 1 && said.starts_with("There is no topic more."), "{said}");
-    // What went well is told, whatever else did not.
+    // Successes are reported even if other topics fail.
     assert_eq!(run("topics create last", "").0, 0);
     let (code, said) = run("topics delete more last", "");
     assert!(code == 1 && said.contains("Deleted topic last\n") && said.contains("no topic more."), "{said}");
@@ -96,13 +96,13 @@ fn shells_complete_the_command_line() {
 }
 
 #[test]
-fn what_was_typed_before_ctrl_c_is_written() {
+fn input_before_ctrl_c_is_produced() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
     let mut producer = Command::new(env!("CARGO_BIN_EXE_headwater"));
     producer.args(["kafka-console-producer", "--topic", "typed", "--bootstrap-server", &server]);
-    // It waits for more to come; here for longer than anybody does.
+    // The producer lingers for longer than the test waits.
     producer.args([
         "--command-property",
         "linger.ms=60000",

@@ -168,7 +168,7 @@ fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
     other.kill("");
     user.until("topics create t -r 2", "Created");
     other.ok("reset --yes");
-    // Formatted elsewhere, as `storage format` would: only the running node can notice.
+    // The directory is formatted at another address, as by `storage format`, so only the running node can detect the conflict.
     other.ok("start --background --listen HOST:21724");
     other.ok("stop");
     ended(other.spawn(first));
@@ -190,7 +190,7 @@ fn an_empty_node_at_a_voters_address_does_not_become_a_second_cluster() {
 #[test]
 fn a_cluster_is_finished_secured_and_shrunk() {
     let user = User::new();
-    // What Ctrl-C leaves while the directories are formatted.
+    // Simulate a first start that Ctrl-C interrupted during formatting.
     let text = "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                 listeners=PLAINTEXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2\n\
                 controller.quorum.bootstrap.servers=127.0.0.1:2\nlog.dirs=headwater-cluster/node-1\n";

@@ -1,4 +1,4 @@
-//! `headwater.faults`: what goes wrong because somebody asked for it.
+//! Fault injection with `headwater.faults`.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use crate::client::batch;
 use crate::node::{Folder, Node};
 
 #[test]
-fn requests_fail_come_late_and_are_dropped_as_often_as_asked() {
+fn requests_fail_are_delayed_and_are_dropped_as_configured() {
     let folder = Folder::new();
     let rules = "headwater.faults=produce:1x:NOT_ENOUGH_REPLICAS, produce:1x:300ms, produce:1x:drop";
     let node = Node::start_with(&folder, &[rules]);
@@ -20,7 +20,7 @@ fn requests_fail_come_late_and_are_dropped_as_often_as_asked() {
     let late = client.produce_one("t", batch(&["late"]));
     assert_eq!((late.error_code, late.base_offset), (0, 0), "what was refused was not written");
     assert!(begun.elapsed() >= Duration::from_millis(300));
-    // Its answer never comes, but it may be written.
+    // The dropped request gets no response, but its record may be written.
     let request = crate::client::produce_request("t", -1, &[(0, batch(&["dropped"]))]);
     client.send(headwater_protocol::ApiKey::Produce, 9, &request);
     assert!(client.receive().is_none(), "the connection ends");

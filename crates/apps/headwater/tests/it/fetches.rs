@@ -1,4 +1,4 @@
-//! How much a fetch brings, and when: whole batches within its limits (KIP-74), as soon as there is enough.
+//! The size and timing of fetch responses: whole batches within the limits (KIP-74), as soon as there are enough bytes.
 
 use std::time::{Duration, Instant};
 
@@ -13,7 +13,7 @@ use crate::node::{Folder, Node};
 const LARGE: usize = 50_000;
 const MUCH: i32 = 50 << 20;
 
-/// Partition, offset, and how many bytes of it at most.
+/// Partition, offset, and maximum bytes.
 type Wanted = (i32, i64, i32);
 
 pub fn request(topic: &str, wanted: &[Wanted]) -> FetchRequest {
@@ -28,7 +28,7 @@ pub fn request(topic: &str, wanted: &[Wanted]) -> FetchRequest {
     FetchRequest { max_bytes: MUCH, session_epoch: -1, topics, ..FetchRequest::default() }
 }
 
-/// Partitions and bytes that come; all of them are whole batches.
+/// Fetches, checks that all batches are complete, and returns the size of each partition's records.
 fn fetch(client: &mut Client, version: i16, request: &FetchRequest) -> (i32, Vec<(i32, usize)>) {
     let answer: FetchResponse = client.call(ApiKey::Fetch, version, request);
     let mut found = Vec::new();
@@ -45,7 +45,7 @@ fn fetch(client: &mut Client, version: i16, request: &FetchRequest) -> (i32, Vec
     (answer.session_id, found)
 }
 
-/// Two partitions with a large batch and one with a small one; gives the sizes.
+/// Writes a large batch to two partitions and a small one to a third. Returns the two sizes.
 fn fill(client: &mut Client) -> (usize, usize) {
     client.create_topic("t", 3, &[]);
     let (large, small) = (batch(&[&"x".repeat(LARGE)]), batch(&["small"]));
@@ -57,7 +57,7 @@ fn fill(client: &mut Client) -> (usize, usize) {
 }
 
 #[test]
-fn only_the_first_batch_of_an_answer_may_break_its_limits() {
+fn only_the_first_batch_of_a_response_may_exceed_the_limits() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -76,7 +76,7 @@ fn only_the_first_batch_of_an_answer_may_break_its_limits() {
 }
 
 #[test]
-fn a_session_gets_next_what_did_not_fit() {
+fn a_session_returns_the_omitted_partitions_next() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &["fetch.max.bytes=60000"]);
     let mut client = node.client();
@@ -91,7 +91,7 @@ fn a_session_gets_next_what_did_not_fit() {
 }
 
 #[test]
-fn a_fetch_waits_for_bytes_that_are_missing_not_for_those_that_have_no_room() {
+fn a_fetch_waits_for_missing_bytes_but_not_for_bytes_over_its_limit() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();

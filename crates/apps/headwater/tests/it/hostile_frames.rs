@@ -1,4 +1,4 @@
-//! Frames that no client sends. Beside each stands a healthy client that must not notice.
+//! Malformed and abusive frames. A well-behaved client on the same node must not be affected.
 
 use std::io::Write;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::client::{Client, batch, frame};
 use crate::node::{Folder, Node, log_of};
 
 #[test]
-fn p1_what_is_no_frame_closes_the_connection() {
+fn p1_an_invalid_frame_closes_the_connection() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
@@ -99,7 +99,7 @@ fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
     body.extend_from_slice(&[0, 0, 0, 1, 1, 0]);
     let mut hostile = node.client();
     hostile.send_raw(&raw_frame(ApiKey::CreateTopics, 5, &body)).unwrap();
-    // Refused as a whole, or answered topic by topic; in no case is the node in trouble.
+    // The node may reject the request or respond for each topic, but it must stay healthy.
     let _ = hostile.receive();
     assert!(healthy.is_served());
     let grown = node.resident_kib().saturating_sub(before);
@@ -144,7 +144,7 @@ fn p6_every_served_version_survives_a_cut_body() {
             for body in [&[][..], &[0], &[0xFF; 3], &[0xFF; 9], &[0x80; 40], &[0x7F; 40]] {
                 let mut hostile = node.client();
                 hostile.send_raw(&raw_frame(row.key, version, body)).unwrap();
-                // Closed, or answered with an error: both are Kafka's. Some bodies are requests by chance.
+                // Kafka either closes the connection or responds with an error. Some truncated bodies happen to be valid.
                 hostile.stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
                 hostile.stream.shutdown(std::net::Shutdown::Write).unwrap();
                 let _ = hostile.receive();
@@ -165,7 +165,7 @@ fn p7_unknown_keys_and_versions() {
     let own: Vec<_> =
         answer.api_keys.iter().map(|api| (api.api_key, api.min_version, api.max_version)).collect();
     assert_eq!(own, [(18, 0, 4)]);
-    // The same connection goes on with a version that is served.
+    // The connection remains usable with a supported version.
     let request =
         ApiVersionsRequest { client_software_name: "it".to_owned(), client_software_version: "1".to_owned() };
     let answer: ApiVersionsResponse = newer.call(ApiKey::ApiVersions, 4, &request);
@@ -222,9 +222,9 @@ fn a_request_longer_than_allowed_is_refused_by_its_length() {
     assert_eq!(<MetadataRequest as Message>::KEY, 3);
 }
 
-/// Everything of a hundred thousand partitions at once: the answer keeps to `fetch.max.bytes`, whatever is asked for.
+/// A fetch of 100,000 partitions. The response respects `fetch.max.bytes`, whatever limits the request has.
 #[test]
-fn p13_a_fetch_of_everything_is_answered_with_as_much_as_allowed() {
+fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
     const ALLOWED: usize = 1_000_000;
     let folder = Folder::new();
     let node = Node::start_with(&folder, &[&format!("fetch.max.bytes={ALLOWED}")]);

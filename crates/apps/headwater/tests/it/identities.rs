@@ -31,7 +31,7 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     for i in 0..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
-    // The last five: success, with the offset of then.
+    // Duplicates of the last five batches succeed, with their original offsets.
     for i in 2..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
@@ -42,14 +42,14 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     );
     assert_eq!(send(&mut client, producer, 0, 20, 1).0, ErrorCode::OutOfOrderSequenceNumber, "a gap");
     assert_eq!(client.read_all("t", 0).len(), 14);
-    // A new epoch begins at sequence 0, and ends the old one.
+    // A new epoch starts at sequence 0, and fences the old one.
     assert_eq!(send(&mut client, producer, 1, 5, 1).0, ErrorCode::OutOfOrderSequenceNumber);
     assert_eq!(send(&mut client, producer, 1, 0, 1), (ErrorCode::None, 14));
     assert_eq!(send(&mut client, producer, 0, 14, 1).0, ErrorCode::InvalidProducerEpoch);
 }
 
 #[test]
-fn r6_sequences_wrap_behind_the_largest() {
+fn r6_sequences_wrap_after_the_maximum() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();

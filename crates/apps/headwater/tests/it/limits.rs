@@ -1,4 +1,4 @@
-//! Limits of connections, as clients meet them (case E1).
+//! Connection limits, as clients observe them (case E1).
 
 use std::io::Read;
 use std::net::{SocketAddr, TcpListener};
@@ -14,15 +14,15 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use crate::client::{Client, frame};
 use crate::node::{Folder, Node, log_of};
 
-/// Longer than an answer takes.
+/// Longer than a normal response takes.
 const MOMENT: Duration = Duration::from_millis(400);
 
-/// Asks without waiting for the answer.
+/// Sends a request without waiting for the response.
 fn ask(client: &mut Client) {
     client.send_raw(&frame(ApiKey::Metadata, 12, 1, &MetadataRequest::default())).unwrap();
 }
 
-/// Whether an answer comes within `time`; the connection stays open either way.
+/// Whether a response arrives within `time`. The connection stays open either way.
 fn is_answered(client: &mut Client, time: Duration) -> bool {
     client.stream.set_read_timeout(Some(time)).unwrap();
     let mut length = [0; 4];
@@ -51,7 +51,7 @@ fn e1_a_connection_past_the_limit_waits_for_its_turn() {
 }
 
 #[test]
-fn e1_a_limit_that_is_raised_while_somebody_waits_lets_him_in() {
+fn e1_raising_the_limit_admits_a_waiting_connection() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &["max.connections=1"]);
     let mut client = node.client();
@@ -105,7 +105,7 @@ fn e1_an_address_with_too_many_connections_is_refused() {
     }
     assert!(clients.iter_mut().all(Client::is_served));
     clients.pop();
-    // The node hears of it in its own time.
+    // The node notices the closed connection asynchronously.
     let begun = Instant::now();
     loop {
         let mut next = node.client();
@@ -139,7 +139,7 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
 }
 
 #[test]
-fn e1_one_listener_can_have_limits_of_its_own_and_that_of_the_brokers_is_always_reached() {
+fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable() {
     let folder = Folder::new();
     let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let listeners =
@@ -160,7 +160,7 @@ fn e1_one_listener_can_have_limits_of_its_own_and_that_of_the_brokers_is_always_
     ask(&mut late);
     assert!(!is_answered(&mut late, MOMENT));
     assert!(busy.is_served());
-    // A broker comes, whatever the clients do; the one who was quiet for longest makes room.
+    // An inter-broker connection is accepted despite the limit, and the least recently used client connection is closed.
     let internal = SocketAddr::from(([127, 0, 0, 1], free));
     let mut broker = Client::connect(internal);
     assert!(broker.is_served());

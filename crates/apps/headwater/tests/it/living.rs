@@ -1,4 +1,4 @@
-//! Nodes of a person: in the background, listed, stopped, reset; and what is left of a node that ends in some other way.
+//! The life cycle of local nodes: background start, list, stop and reset, and the cleanup after other kinds of exit.
 
 use std::fs;
 use std::net::TcpListener;
@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use crate::node::Folder;
 
-/// A home of its own, so that nobody else's nodes are seen.
+/// A separate home directory, so that commands see only this test's nodes.
 pub struct Home(Folder);
 
 impl Home {
@@ -39,14 +39,14 @@ impl Home {
         command
     }
 
-    /// Exit code and what was said, on both streams.
+    /// Runs a command, and returns its exit code and the output of both streams.
     pub fn run(&self, line: &str) -> (i32, String) {
         let Output { status, stdout, stderr } = self.headwater(line).output().unwrap();
         let said = String::from_utf8(stdout).unwrap() + &String::from_utf8(stderr).unwrap();
         (status.code().unwrap(), said)
     }
 
-    /// A node for a test, and its port.
+    /// Starts an ephemeral node, and returns it with its port.
     fn ephemeral(&self, more: &str) -> (Child, String) {
         let line = format!("start --ephemeral --quiet --listen 127.0.0.1:0 {more} --port-file");
         let child = self.headwater(&line).arg(self.path("port")).stderr(Stdio::null()).spawn().unwrap();
@@ -58,7 +58,7 @@ impl Home {
         fs::read_to_string(self.path("port")).unwrap().trim().to_owned()
     }
 
-    /// Nothing in the temporary folder, and no port file.
+    /// Whether the temporary directory is empty and the port file is gone.
     fn is_clean(&self) -> bool {
         fs::read_dir(self.path("tmp")).unwrap().next().is_none() && !self.path("port").exists()
     }
@@ -95,7 +95,7 @@ fn a_node_lives_in_the_background() {
     let (code, again) = home.run("start --background --listen 127.0.0.1:0");
     assert!(code == 1 && again.contains("A node runs on"), "{again}");
 
-    // One of a test runs too, and is nobody's unless it is named.
+    // A node owned by a test runs too. Commands select it only if it is named.
     let (mut test, other) = home.ephemeral("--with-parent");
     let (_, listed) = home.run("list");
     assert!(listed.contains(&port) && listed.contains("of a test"), "{listed}");
@@ -127,7 +127,7 @@ fn a_node_lives_in_the_background() {
 }
 
 #[test]
-fn one_that_does_not_start_says_why() {
+fn a_failed_background_start_reports_the_cause() {
     let home = Home::new();
     let (code, said) = home.run("start --background --listen 127.0.0.1:0 --override log.dirs=/proc/none");
     assert!(code == 1 && said.contains("/proc/none"), "{said}");
@@ -143,18 +143,18 @@ fn nothing_is_left_of_a_node_for_a_test() {
     assert_eq!(killed.wait().unwrap().signal(), Some(9));
     wait_until("its folder and port file go", || home.is_clean());
 
-    // A terminal that is closed.
+    // SIGHUP, as when the terminal is closed.
     let (mut closed, _) = home.ephemeral("");
     signal("-HUP", closed.id());
     assert!(closed.wait().unwrap().success() && home.is_clean());
 
-    // The port of the node before is not read by whoever waits for this one.
+    // A stale port file is removed, so that a waiting process cannot read an earlier node's port.
     fs::write(home.path("port"), "1\n").unwrap();
     let port = home.path("port").display().to_string();
     let (code, said) = home.run(&format!("start --ephemeral --override num.partitions=x --port-file {port}"));
     assert!(code == 1 && home.is_clean(), "{said}");
 
-    // The test ends, in whatever way.
+    // The node exits with its parent process, however that ends.
     let start = format!(
         "{} start --ephemeral --with-parent --quiet --listen 127.0.0.1:0 --port-file {} & wait",
         env!("CARGO_BIN_EXE_headwater"),
@@ -229,7 +229,7 @@ fn a_command_ends_with_its_runner() {
     killed.kill().unwrap();
     killed.wait().unwrap();
     wait_until("the node's folder goes", || home.is_clean());
-    // The command lives on, as after any shell.
+    // The command survives its killed parent, as it would under a shell.
     let command = fs::read_to_string(home.path("pid")).unwrap();
     signal("-TERM", command.trim().parse().unwrap());
 }
@@ -237,7 +237,7 @@ fn a_command_ends_with_its_runner() {
 #[test]
 fn a_second_node_has_metrics_of_its_own() {
     let home = Home::new();
-    // The default port is this test's now, or somebody had it before.
+    // Occupy the default metrics port. If the bind fails, it is taken already.
     let _taken = TcpListener::bind("127.0.0.1:9404");
     let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let (code, banner) = home.run(&format!("start --background --port {port}"));

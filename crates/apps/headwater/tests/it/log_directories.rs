@@ -1,4 +1,4 @@
-//! Several log directories: where partitions are placed, what lies where, and moves between them, also across kills.
+//! Several log directories: partition placement, DescribeLogDirs, and moves between directories, also across kills.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,7 +20,7 @@ use crate::configuration;
 use crate::node::{Folder, Node, log_of};
 use crate::retention::delete_records;
 
-/// A node with so many directories, `d0` and so on.
+/// A node with `count` log directories, named `d0`, `d1` and so on.
 pub fn start(folder: &Folder, count: usize) -> Node {
     let paths: Vec<String> = (0..count).map(|number| path(folder, number)).collect();
     let dirs = format!("log.dirs={}", paths.join(","));
@@ -31,7 +31,7 @@ pub fn path(folder: &Folder, number: usize) -> String {
     folder.path().join(format!("d{number}")).to_str().unwrap().to_owned()
 }
 
-/// Directory, partition, size, lag, whether future; of one topic.
+/// The replicas of one topic: directory, partition, size, lag, and whether it is a future replica.
 pub fn lying(client: &mut Client, topic: &str) -> Vec<(String, i32, i64, i64, bool)> {
     let request = DescribeLogDirsRequest { topics: None };
     let answer: DescribeLogDirsResponse = client.call(ApiKey::DescribeLogDirs, 4, &request);
@@ -84,7 +84,7 @@ pub fn folders(folder: &Folder, number: usize) -> Vec<String> {
 }
 
 #[test]
-fn new_partitions_lie_where_there_are_fewest() {
+fn new_partitions_go_to_the_directory_with_the_fewest() {
     let folder = Folder::new();
     let node = start(&folder, 3);
     let mut client = node.client();
@@ -102,9 +102,9 @@ fn new_partitions_lie_where_there_are_fewest() {
     assert_eq!(lying(&mut node.client(), "b"), before);
 }
 
-/// Housekeeping writes files by name, and a deletion takes the names away.
+/// Background tasks write files by path, while a topic deletion removes those paths.
 #[test]
-fn topics_may_go_while_their_logs_are_written_down() {
+fn topics_can_be_deleted_during_flushes_and_checkpoints() {
     let folder = Folder::new();
     let restless = [
         "log.flush.offset.checkpoint.interval.ms=1",
@@ -158,7 +158,7 @@ fn a_partition_is_moved_with_all_that_belongs_to_it() {
     assert_eq!(lying(&mut client, "t").len(), 1);
     until("the old folder being gone", || folders(&folder, 0).is_empty());
     assert_eq!(folders(&folder, 1), ["t-0"]);
-    // A duplicate is known there too, and the next sequence goes on.
+    // The producer state has moved too: a duplicate is detected, and the next sequence is accepted.
     let again = client.produce_one("t", sequenced(producer, 0, 49, &["0123456789".repeat(100).as_str()]));
     assert_eq!((again.error_code, again.base_offset), (0, 49));
     let next = client.produce_one("t", sequenced(producer, 0, 50, &["next"]));
@@ -223,7 +223,7 @@ fn moves_lose_nothing_while_producers_write() {
 }
 
 #[test]
-fn moves_go_on_after_kills_and_can_be_called_off() {
+fn moves_resume_after_kills_and_can_be_cancelled() {
     let folder = Folder::new();
     let mut node = start(&folder, 2);
     let mut client = node.client();
@@ -250,7 +250,7 @@ fn moves_go_on_after_kills_and_can_be_called_off() {
         until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     }
     assert!(was_seen_under_way, "no move was ever caught");
-    // Called off: back to where it is.
+    // Requesting the current directory cancels a move.
     let mut client = node.client();
     let here = there(&mut client);
     let other = if here == "d0" { "d1" } else { "d0" };
@@ -259,7 +259,7 @@ fn moves_go_on_after_kills_and_can_be_called_off() {
     until("an end", || lying(&mut client, "t").iter().all(|it| !it.4));
     until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     assert_eq!(client.read_all("t", 0).len(), 30);
-    // And with its topic.
+    // Deleting the topic cancels a move too.
     assert_eq!(alter(&mut client, "t", folder.path().join(other).to_str().unwrap()), 0);
     client.delete_topic("t");
     until("no folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 0);
@@ -268,12 +268,12 @@ fn moves_go_on_after_kills_and_can_be_called_off() {
 #[test]
 fn e5_more_logs_than_files_may_be_open() {
     let folder = Folder::new();
-    // A process may have 240 files here, of which 180 are for logs.
+    // The process may open 240 files, of which 180 are for logs.
     let node = Node::start_limited(&folder, 240);
     let mut client = node.client();
     client.create_topic("t", 400, &[]);
-    // All at once: more than may be open. How many are refused depends on how quickly others are closed meanwhile; on a busy machine
-    // it may be none.
+    // Write to more partitions at once than can have open files. The number of refusals depends on how quickly other files are closed,
+    // and may be zero on a busy machine.
     let all: Vec<_> = (0..400).map(|partition| (partition, batch(&["x"]))).collect();
     let mut ends = [0; 400];
     let mut refused = 0;
@@ -313,7 +313,7 @@ fn e5_more_logs_than_files_may_be_open() {
     node.stop();
 }
 
-/// Lets moves copy so many bytes a second.
+/// Limits moves between directories to `rate` bytes a second.
 fn throttle(client: &mut Client, rate: Option<&str>) {
     let key = "replica.alter.log.dirs.io.max.bytes.per.second";
     assert_eq!(configuration::alter(client, 4, "1", key, rate), None);
@@ -339,7 +339,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
             ["t", "u"].map(|topic| lying(client, topic).iter().filter(|it| it.4).map(|it| it.2).sum::<i64>());
         both[0] + both[1]
     };
-    // Both moves together, not each of them.
+    // The throttle applies to the sum of both moves.
     throttle(&mut client, Some("400000"));
     let begun = Instant::now();
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
@@ -349,7 +349,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let bytes = copied(&mut client);
     let most = 3_000_000 + (400_000.0 * begun.elapsed().as_secs_f64()) as i64;
     assert!(bytes < most && bytes < 6_000_000, "{bytes} bytes in {:?}", begun.elapsed());
-    // Slower than one would wait for, and then no limit: that is felt within a second.
+    // Set a very low rate and then remove it. Each change takes effect within a second.
     throttle(&mut client, Some("1"));
     std::thread::sleep(Duration::from_millis(1_500));
     let before = copied(&mut client);
@@ -363,10 +363,10 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
 }
 
 #[test]
-fn so_many_partitions_are_moved_at_a_time() {
+fn concurrent_moves_are_limited_by_the_thread_setting() {
     let folder = Folder::new();
     let dirs = [path(&folder, 0), path(&folder, 1)].join(",");
-    // Nor does the broker ask for leave to stop: what it has is complete all the same.
+    // Controlled shutdown is disabled too. The data must still be complete after a stop.
     let file = [
         &format!("log.dirs={dirs}"),
         "num.replica.alter.log.dirs.threads=1",
@@ -397,7 +397,7 @@ fn so_many_partitions_are_moved_at_a_time() {
     assert_eq!(place_of(&mut client, "u"), "d0");
 }
 
-/// What a kill leaves has to be synced before it is visible again.
+/// After a kill, unsynced data must be synced before it is visible again.
 #[test]
 fn e5_a_start_gets_through_with_more_unsynced_logs_than_files_may_be_open() {
     let folder = Folder::new();

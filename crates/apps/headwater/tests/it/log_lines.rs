@@ -1,4 +1,4 @@
-//! What a node logs of refusals and of its start.
+//! The log lines for rejected requests and for a node's start.
 
 use std::process::Command;
 
@@ -6,7 +6,7 @@ use crate::client::{batch, sequenced};
 use crate::node::{Folder, Node, command_logging, log_of};
 
 #[test]
-fn refusals_are_lines_and_a_flood_is_a_number() {
+fn rejections_are_logged_and_repeats_are_counted() {
     let folder = Folder::new();
     let node = Node::start_logging(&folder, "info");
     let mut client = node.client();
@@ -35,7 +35,7 @@ fn refusals_are_lines_and_a_flood_is_a_number() {
 }
 
 #[test]
-fn a_start_tells_what_it_found() {
+fn a_start_logs_the_recovered_state() {
     let folder = Folder::new();
     let node = Node::start_logging(&folder, "info");
     node.client().create_topic("t", 2, &[]);
@@ -49,7 +49,7 @@ fn a_start_tells_what_it_found() {
 }
 
 #[test]
-fn every_line_can_be_an_object() {
+fn every_log_line_can_be_json() {
     let folder = Folder::new();
     let mut node = command_logging(&folder, &[], "debug").args(["--log-format", "json"]).spawn().unwrap();
     let port = folder.path().join("port");

@@ -1,4 +1,4 @@
-//! The binary as its users meet it: started as a process, spoken to over sockets, killed.
+//! End-to-end tests, which start the binary as a process, connect to it over sockets, and kill it.
 //!
 //! Tests named after a case of the reliability list (`p1_…`, `r6_…`, `d15_…`) show that case's expected result.
 #![allow(clippy::unwrap_used, clippy::expect_used)]

@@ -1,4 +1,4 @@
-//! Clusters that people start, grow and shrink from the command line.
+//! Starting, growing and shrinking clusters from the command line.
 
 use std::io::Write as _;
 use std::net::Ipv4Addr;
@@ -14,10 +14,10 @@ const PATIENCE: Duration = Duration::from_secs(120);
 const SAFE: &str = "at risk   nothing if one more node is lost";
 const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 
-/// A user's folder and nodes. These are killed at the end.
+/// A user's directory and nodes. The nodes are killed on drop.
 pub struct User {
     pub folder: Folder,
-    /// An address that this process has for itself, so that ports can be chosen; `HOST` in commands.
+    /// A loopback address unique to this process, so that tests can use fixed ports. It replaces `HOST` in commands.
     pub host: String,
 }
 
@@ -59,7 +59,7 @@ impl User {
         assert!(!is_ok && said.contains(why), "{words}: {said}");
     }
 
-    /// Repeats a command until it says something.
+    /// Repeats a command until its output contains `wanted`.
     pub fn until(&self, words: &str, wanted: &str) -> String {
         let begun = Instant::now();
         loop {
@@ -82,7 +82,7 @@ impl User {
         succeeded(producer);
     }
 
-    /// The process ids of the nodes whose directories end so.
+    /// The process ids of the nodes whose data directories have this suffix.
     pub fn pids(&self, folder: &str) -> Vec<String> {
         let (_, listed) = ended(self.spawn("list"));
         let own = listed.lines().filter(|row| {
@@ -91,7 +91,7 @@ impl User {
         own.map(|row| row.split_whitespace().nth(2).unwrap().to_owned()).collect()
     }
 
-    /// SIGKILL for the nodes whose folders end so.
+    /// Sends SIGKILL to the nodes whose data directories have this suffix.
     pub fn kill(&self, folder: &str) {
         while let alive @ [_, ..] = self.pids(folder).as_slice() {
             Command::new("kill").arg("-KILL").args(alive).output().unwrap();
@@ -105,7 +105,7 @@ impl Drop for User {
     }
 }
 
-/// Whether it went well, and what it said, which fits into its pipes.
+/// Waits for a command, and returns whether it succeeded, with its output. The output must fit into the pipes.
 pub fn ended(mut child: Child) -> (bool, String) {
     let begun = Instant::now();
     while child.try_wait().unwrap().is_none() && begun.elapsed() < PATIENCE {
@@ -175,7 +175,7 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
 }
 
 #[test]
-fn a_member_listens_where_an_earlier_build_wrote_down() {
+fn a_member_listens_at_the_address_that_an_earlier_build_stored() {
     let user = User::new();
     let released = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released");
     unpack(&released.join("ac9e3a4/start-clean.tar.zst"), user.folder.path());
@@ -227,7 +227,7 @@ fn two_nodes_serve_without_the_one_that_stopped_last() {
     user.status(SAFE);
     user.ok("stop 21061");
     user.ok("stop 21062");
-    // No controller has seen node 3 go.
+    // Without a quorum, no controller records that node 3 is down.
     user.kill("node-3");
     let start = |id| user.spawn(&format!("start --background --data headwater-cluster/node-{id}"));
     drop([1, 2].map(start).map(succeeded));
@@ -297,7 +297,7 @@ fn a_cluster_in_a_terminal_outlives_a_node_and_ends_with_its_command() {
 }
 
 #[test]
-fn a_folder_of_another_cluster_does_not_join() {
+fn a_directory_of_another_cluster_does_not_join() {
     let user = User::new();
     user.ok("start --background --data other --listen HOST:21031");
     user.ok("stop");
@@ -326,7 +326,7 @@ fn controllers_from_files_are_changed_with_kafkas_tool() {
     for port in 21041..=21043 {
         user.until("list", &format!("{port}  ready"));
     }
-    // The one that does not lead.
+    // Use the controller that is not the leader.
     let tool = |words: &str| format!("kafka-metadata-quorum --bootstrap-controller HOST:21043 {words}");
     let add = tool("--command-config 3.properties add-controller");
     user.until(&tool("describe --replication"), "Observer");

@@ -9,7 +9,7 @@ use headwater_protocol::messages::metadata_response::MetadataResponse;
 use crate::client::Client;
 use crate::node::{Folder, Node};
 
-/// Error of the whole, and for each topic its name, id and error.
+/// The top-level error, and each topic's name, id and error.
 type Answer = (ErrorCode, Vec<(Option<String>, Uuid, ErrorCode)>);
 
 fn ask(client: &mut Client, version: i16, topics: &[(Option<&str>, Uuid)]) -> Answer {

@@ -11,7 +11,7 @@ use crate::client::Client;
 /// How long a node may take to be ready on a busy machine.
 const READY: Duration = Duration::from_secs(30);
 
-/// A folder that is removed at the end.
+/// A temporary directory that is removed on drop.
 pub struct Folder(PathBuf);
 
 impl Folder {
@@ -65,7 +65,7 @@ impl Node {
         Node::start_as(folder, command(folder, overrides))
     }
 
-    /// A node that may open so many files.
+    /// Starts a node with a limit of `files` open files.
     pub fn start_limited(folder: &Folder, files: usize) -> Node {
         let whole = command(folder, &[]);
         let mut limited = Command::new("sh");
@@ -74,12 +74,12 @@ impl Node {
         Node::start_as(folder, limited)
     }
 
-    /// A node that logs what `filter` says.
+    /// Starts a node with this log filter.
     pub fn start_logging(folder: &Folder, filter: &str) -> Node {
         Node::start_as(folder, command_logging(folder, &[], filter))
     }
 
-    /// Starts what `command` says and waits until it serves.
+    /// Runs `command` and waits until the node is ready.
     pub fn start_as(folder: &Folder, mut command: Command) -> Node {
         let port_file = folder.path().join("port");
         let _ = std::fs::remove_file(&port_file);
@@ -99,7 +99,7 @@ impl Node {
         Node { child, address: SocketAddr::from(([127, 0, 0, 1], port)) }
     }
 
-    /// `headwater server` on a formatted folder.
+    /// Runs `headwater server` on a formatted directory.
     pub fn serve(folder: &Folder, properties: &Path, address: SocketAddr) -> Node {
         let log = std::fs::File::options().create(true).append(true).open(folder.path().join("log")).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
@@ -115,7 +115,7 @@ impl Node {
         node
     }
 
-    /// Where the node's log says that metrics are. It serves a moment before it says so.
+    /// The metrics address from the node's log. It polls, because the line appears shortly after the node is ready.
     pub fn metrics(&self, folder: &Folder) -> SocketAddr {
         for _ in 0..500 {
             let log = log_of(folder);

@@ -295,7 +295,7 @@ fn a_backup_of_format_1_is_restored() {
 }
 
 #[test]
-fn the_commands_of_the_doctor_cure_what_it_finds() {
+fn the_commands_that_doctor_suggests_fix_its_findings() {
     let user = User::with_own_address();
     user.ok("start --cluster 3 --listen HOST:9092 --background");
     user.ok("topics create single -r 1");

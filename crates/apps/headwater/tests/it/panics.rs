@@ -1,7 +1,7 @@
-//! Case X4: a bug anywhere ends the process, and the next one finds everything.
+//! Case X4: a panic anywhere ends the process, and a restart recovers all acknowledged data.
 //!
-//! The shipped binary has no switch for bugs, so a child of the test runs the node of the binary inside itself and is told
-//! where to panic.
+//! The shipped binary has no switch for panics, so a child process of the test runs the node in-process. An environment variable
+//! selects where it panics.
 
 use std::collections::BTreeMap;
 use std::os::unix::process::ExitStatusExt;
@@ -18,7 +18,7 @@ use crate::node::{Folder, Node};
 const CASE: &str = "HEADWATER_PANIC_AT";
 const DATA: &str = "HEADWATER_PANIC_DATA";
 
-/// Not a test by itself: what the children run.
+/// The entry point of the child processes, not a test.
 #[test]
 fn child() {
     let (Ok(case), Ok(data)) = (std::env::var(CASE), std::env::var(DATA)) else { return };
@@ -29,7 +29,7 @@ fn child() {
     ground.block_on(|runtime| async move {
         let node = node::start(&runtime, config).await.unwrap();
         let address = node.bound()[0].address;
-        // Acknowledged before the bug, and under way while it happens.
+        // Produce continuously, so that some records are acknowledged before the panic and others are in flight.
         let working = std::thread::spawn(move || {
             let mut client = Client::connect(address);
             for number in 0.. {

@@ -14,8 +14,8 @@ use crate::client::{batch, frame, produce_request};
 use crate::node::{Folder, Node};
 
 #[test]
-fn p8_answers_that_nobody_reads_mute_the_connection_and_keep_their_order() {
-    // Twice as many bytes of answers as the node may grow by.
+fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
+    // The responses total twice the allowed growth of the node's memory.
     const REQUESTS: i32 = 25_000;
     let folder = Folder::new();
     let node = Node::start(&folder);
@@ -28,7 +28,7 @@ fn p8_answers_that_nobody_reads_mute_the_connection_and_keep_their_order() {
     let mut stream = client.stream.try_clone().unwrap();
     stream.set_nonblocking(true).unwrap();
 
-    // As much as the node and the system's socket buffers take without being read.
+    // Send as many requests as the node and the socket buffers accept while no response is read.
     let request =
         |id| frame(ApiKey::Metadata, 12, id, &MetadataRequest { topics: None, ..MetadataRequest::default() });
     let mut rest: Vec<u8> = Vec::new();
@@ -54,7 +54,7 @@ fn p8_answers_that_nobody_reads_mute_the_connection_and_keep_their_order() {
     assert!(grown < 24 * 1024, "memory grew by {grown} KiB");
     assert!(healthy.is_served());
 
-    // Read on, and write the others meanwhile.
+    // Read the responses while another thread sends the remaining requests.
     stream.set_nonblocking(false).unwrap();
     let writer = std::thread::spawn(move || {
         stream.write_all(&rest).unwrap();
@@ -70,7 +70,7 @@ fn p8_answers_that_nobody_reads_mute_the_connection_and_keep_their_order() {
 }
 
 #[test]
-fn records_for_many_new_partitions_keep_their_order_with_those_behind_them() {
+fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     const PARTITIONS: i32 = 40;
     const ROUNDS: i64 = 3;
     let folder = Folder::new();
@@ -78,7 +78,7 @@ fn records_for_many_new_partitions_keep_their_order_with_those_behind_them() {
     let mut client = node.client();
     client.create_topic("t", PARTITIONS, &[]);
     let all: Vec<_> = (0..PARTITIONS).map(|partition| (partition, batch(&["x"]))).collect();
-    // A request for all of them, whose files an I/O thread creates, and right behind it one for the last alone.
+    // One request for all partitions, whose files an I/O thread creates, immediately followed by one for only the last partition.
     let mut sent = Vec::new();
     for _ in 0..ROUNDS {
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all)));
@@ -100,9 +100,9 @@ fn a_long_poll_does_not_keep_the_next_request_from_starting() {
     a_poll_of(1);
 }
 
-/// So many are read on an I/O thread, round by round.
+/// A fetch of this many partitions is read on an I/O thread, in several rounds.
 #[test]
-fn a_long_poll_of_very_many_partitions_hears_of_the_last_of_them() {
+fn a_long_poll_of_many_partitions_is_woken_by_the_last_one() {
     a_poll_of(700);
 }
 
@@ -127,7 +127,7 @@ fn a_poll_of(partitions: i32) {
     };
     let (begun, last) = (Instant::now(), partitions - 1);
     let first = client.send(ApiKey::Fetch, 12, &fetch);
-    // The produce behind it is started, and wakes it up.
+    // The produce request after the delayed fetch is processed, and completes the fetch.
     let second = client.send(ApiKey::Produce, 9, &produce_request("t", -1, &[(last, batch(&["x"]))]));
     let (answered, fetched): (i32, FetchResponse) = client.receive_as(ApiKey::Fetch, 12);
     assert_eq!(answered, first);

@@ -36,7 +36,7 @@ fn set(node: &Node, entity: &[(&str, Option<&str>)], key: &str, value: f64) {
     assert_eq!(answer.entries[0].error_code, 0, "{:?}", answer.entries[0].error_message);
 }
 
-/// Asks as a client with this name. It does not obey `throttle_time_ms`.
+/// Sends a request with this client id. The client ignores `throttle_time_ms`.
 fn call<M: Message>(client: &mut Client, name: &str, key: ApiKey, version: i16, body: &impl Message) -> M {
     client.send_raw(&frame_of(name, key, version, 1, body)).unwrap();
     let frame = client.receive().expect("an answer");
@@ -52,8 +52,8 @@ fn write(client: &mut Client, name: &str, topic: &str) -> i32 {
     answer.throttle_time_ms
 }
 
-/// Whether the node leaves a client's next request where it is. It would answer within a moment, and the test makes sure that
-/// it has to wait for very much longer.
+/// Whether the node has muted the connection. A short timeout is enough, because responses are normally fast and the tests' throttle
+/// times are much longer.
 fn is_muted(client: &mut Client, name: &str) -> bool {
     client.send_raw(&frame_of(name, ApiKey::ApiVersions, 0, 2, &ApiVersionsRequest::default())).unwrap();
     client.stream.set_read_timeout(Some(Duration::from_millis(200))).unwrap();
@@ -61,13 +61,13 @@ fn is_muted(client: &mut Client, name: &str) -> bool {
 }
 
 #[test]
-fn e2_a_client_beyond_its_quota_is_left_alone_and_its_neighbour_is_served() {
+fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let metrics = node.metrics(&folder);
     let mut neighbour = node.client();
     neighbour.create_topic("t", 1, &[]);
-    // A kilobyte is worth a quarter of an hour.
+    // At one byte a second, a kilobyte throttles a client for a quarter of an hour.
     set(&node, &[("client-id", Some("writer"))], "producer_byte_rate", 1.0);
     set(&node, &[("user", Some("ANONYMOUS")), ("client-id", Some("reader"))], "consumer_byte_rate", 1.0);
     let (mut writer, mut reader) = (node.client(), node.client());
@@ -88,7 +88,7 @@ fn e2_a_client_beyond_its_quota_is_left_alone_and_its_neighbour_is_served() {
         &[("resource", "Produce"), ("clientId", "writer")][..],
         &[("resource", "Fetch"), ("user", "ANONYMOUS"), ("clientId", "reader")],
     ] {
-        // The mean of the last windows; a very slow machine sees none of it any more.
+        // The rate is the mean of the recent windows, so it may be 0 again on a very slow machine.
         assert!(seen.get("kafka_server_quota_byte_rate", labels) >= 0.0);
         assert!(seen.find("kafka_server_quota_throttle_time", labels).is_some());
     }
@@ -99,12 +99,12 @@ fn e2_a_client_beyond_its_quota_is_left_alone_and_its_neighbour_is_served() {
 fn a_writer_gets_its_quota_within_a_tenth_and_its_neighbour_is_not_held_back() {
     const BYTES_A_SECOND: f64 = 20_000.0;
     let folder = Folder::new();
-    // The first windows allow a burst, so there are few.
+    // Use few quota windows, because the first ones allow a burst.
     let node = Node::start_with(&folder, &["quota.window.num=2"]);
     let (mut writer, mut neighbour) = (node.client(), node.client());
     neighbour.create_topic("t", 1, &[]);
     set(&node, &[("client-id", Some("writer"))], "producer_byte_rate", BYTES_A_SECOND);
-    // No wait for the disk, and few requests: a busy machine keeps up with them.
+    // Use acks=1 and a low request rate, so that a busy machine keeps up.
     let request = produce_request("t", 1, &[(0, batch(&[&"x".repeat(2_000)]))]);
     let bytes = frame_of("writer", ApiKey::Produce, 9, 1, &request).len() as f64;
     let (begun, mut answered) = (Instant::now(), Vec::new());
@@ -121,11 +121,11 @@ fn a_writer_gets_its_quota_within_a_tenth_and_its_neighbour_is_not_held_back() {
 }
 
 #[test]
-fn a_client_that_keeps_the_node_busy_is_told_to_wait() {
+fn a_client_over_its_request_quota_is_throttled() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
-    // A microsecond of each second.
+    // One microsecond of request time per second.
     set(&node, &[("client-id", None)], "request_percentage", 0.000_1);
     let mut client = node.client();
     let throttle_ms = (0..1_000).map(|_| write(&mut client, "busy", "t")).find(|time_ms| *time_ms > 0);
@@ -155,7 +155,8 @@ fn e4_changes_beyond_a_quota_are_refused() {
         (50_000..=99_000).contains(&throttle_ms),
         "9.9 partitions at one in ten seconds: {throttle_ms} ms"
     );
-    // That connection is muted for a minute and a half. A client that does not know the refusal is served, and told to wait.
+    // That connection is muted for 90 seconds. A request version that predates THROTTLING_QUOTA_EXCEEDED succeeds, with a throttle
+    // time.
     let mut client = node.client();
     let request = DeleteTopicsRequest {
         topic_names: vec!["first".to_owned()],
@@ -168,7 +169,7 @@ fn e4_changes_beyond_a_quota_are_refused() {
 }
 
 #[test]
-fn quotas_hold_after_a_restart_unless_it_is_said_that_they_do_not() {
+fn quotas_apply_after_a_restart_unless_disabled() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);

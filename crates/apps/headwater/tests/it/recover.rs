@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::membership::{User, ended, says, succeeded};
 
 const SAFE: &str = "at risk   nothing if one more node is lost";
-/// Partitions of a lost leader wait for its session.
+/// A short broker session, because the partitions of a lost leader are offline until its session expires.
 const SESSION: &str = "--override broker.session.timeout.ms=3000 --override broker.heartbeat.interval.ms=300";
 const FORMER_VOTER: &str = "must rejoin with an empty metadata log";
 
@@ -25,7 +25,7 @@ fn consumed(user: &User, topic: &str) -> String {
     found.join("\n")
 }
 
-/// The entries of a data directory whose names begin so.
+/// The entries of a data directory whose names start with `prefix`.
 fn entries(user: &User, directory: &str, prefix: &str) -> Vec<PathBuf> {
     let all = user.folder.path().join(directory).read_dir().unwrap().flatten();
     all.filter(|it| it.file_name().to_string_lossy().starts_with(prefix)).map(|it| it.path()).collect()
@@ -170,7 +170,7 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
     user.until("list", "21001  ready");
     let produce = |topic: &str, line: &str| user.produce(&format!("{topic} -s HOST:21004"), line);
     produce("t", "000");
-    // A restart makes it catch up, so it has the topic.
+    // A restart makes controller 1 catch up, so its log has the topic.
     stop(first);
     stop(ready_server(&user, 1));
     for line in ["001", "002"] {
@@ -192,7 +192,7 @@ fn a_survivor_that_missed_records_reuses_no_epoch_and_no_producer_id() {
         said.lines().filter(|line| line.starts_with("Leader")).collect::<String>()
     };
     let before = quorum();
-    // Twice: what they stored the first time must not help them.
+    // Start the former voters twice: state stored by the first attempt must not let them join.
     for _ in 0..2 {
         for former in [2, 3].map(|id| server(&user, id)) {
             says(&ended(former).1, &[FORMER_VOTER]);

@@ -33,7 +33,7 @@ fn r1_a_wrong_checksum_refuses_its_partition_alone() {
 }
 
 #[test]
-fn r2_lengths_that_lie() {
+fn r2_wrong_batch_lengths_are_refused() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -52,14 +52,14 @@ fn r2_lengths_that_lie() {
     assert_eq!(client.produce_one("t", batch(&["good"])).base_offset, 0);
 }
 
-/// Changes a batch and makes its checksum right again.
+/// Modifies a batch and recomputes its CRC.
 fn changed(mut batch: Vec<u8>, change: impl FnOnce(&mut [u8])) -> Vec<u8> {
     change(&mut batch);
     patch::set_crc(&mut batch);
     batch
 }
 
-/// Each is refused with its code, and the next good batch gets offset 0.
+/// Checks that each batch is rejected with an expected error, and that the next valid batch gets offset 0.
 fn all_refused(topic: &str, configs: &[(&str, &str)], cases: Vec<(&str, Vec<u8>, &[ErrorCode])>) {
     let folder = Folder::new();
     let node = Node::start(&folder);
@@ -82,7 +82,7 @@ fn good(client: &mut Client, topic: &str) -> i64 {
 }
 
 #[test]
-fn r3_counts_and_deltas_that_lie() {
+fn r3_wrong_record_counts_and_offset_deltas_are_refused() {
     let three = || batch(&["a", "b", "c"]);
     let with = |at: usize, value: i32| {
         changed(three(), |bytes| bytes[at..at + 4].copy_from_slice(&value.to_be_bytes()))
@@ -124,7 +124,7 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
             UNKNOWN,
         ));
     }
-    // 300 MB of one letter in some kilobytes.
+    // 300 MB of one letter, compressed to a few kilobytes.
     let bomb = compressed(Codec::Zstd, &"x".repeat(300 << 20));
     assert!(bomb.len() < 100_000, "{}", bomb.len());
     cases.push(("bomb", bomb, BOMB));
@@ -142,7 +142,7 @@ fn r5_control_and_transactional_batches_from_a_client() {
         base_sequence: 0,
         ..BatchOptions::default()
     });
-    // Without a transactional id nobody may write into a transaction: what the reference says before it looks at the state.
+    // A transactional batch needs a transactional id. Kafka rejects it before it checks the transaction's state.
     const FOREIGN: &[ErrorCode] = &[
         ErrorCode::InvalidTxnState,
         ErrorCode::TransactionalIdAuthorizationFailed,
@@ -155,7 +155,7 @@ fn r5_control_and_transactional_batches_from_a_client() {
     all_refused("t", &[], cases);
 }
 
-/// A batch that says that it belongs to a transaction of producer 7.
+/// A transactional batch of producer 7.
 fn transactional(base_sequence: i32) -> Vec<u8> {
     let options = BatchOptions {
         transactional: true,
@@ -296,7 +296,7 @@ fn acks_that_do_not_exist_and_topics_that_do_not_exist() {
     let refused = client.produce("nowhere", 1, &[(0, batch(&["x"]))]).remove(0);
     assert_eq!(code(&refused), ErrorCode::UnknownTopicOrPartition);
     client.create_topic("two", 1, &[("min.insync.replicas", "2")]);
-    // A partition of one replica cannot be asked for two, whatever its topic says.
+    // `min.insync.replicas` is capped at the replication factor, so one replica is enough.
     let taken = client.produce("two", -1, &[(0, batch(&["x"]))]).remove(0);
     assert_eq!(code(&taken), ErrorCode::None);
 }

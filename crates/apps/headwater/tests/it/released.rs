@@ -1,4 +1,4 @@
-//! Data directories that released builds wrote (`tests/released`): what is stored once is read by every later build.
+//! Every later build must read the data directories that released builds wrote (`tests/released`).
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -18,16 +18,16 @@ use crate::living::Home;
 use crate::node::{Folder, Node, command};
 use crate::status::{line, said, status};
 
-/// What the archive of a directory may hold, in bytes.
+/// The maximum unpacked size of an archive, in bytes.
 const UNPACKED_MAX: usize = 64 << 20;
 
 /// How long reading one partition may take on a busy machine.
 const READ_LIMIT: Duration = Duration::from_secs(120);
 
-/// Committed offsets of a group without members expire a week after their time, and these directories grow old.
+/// Keeps the offsets in the archives, which would otherwise expire after a week because their groups are empty.
 pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 
-/// A producer is forgotten at once, but not one with an open transaction.
+/// Expires producer state at once, except that of producers with an open transaction.
 const FORGET_PRODUCERS: &str = "producer.id.expiration.ms=1";
 
 pub fn unpack(archive: &Path, into: &Path) {
@@ -40,7 +40,7 @@ pub fn unpack(archive: &Path, into: &Path) {
     assert!(tar.wait().unwrap().success(), "{}", archive.display());
 }
 
-/// Opens what `headwater start` stored, or, where there is a `server.properties`, `headwater server`.
+/// Starts a node on the stored directory: with `headwater server` if it has a `server.properties`, otherwise with `headwater start`.
 fn open(folder: &Folder, name: &str) -> Node {
     let stored = folder.path().join(name);
     let properties = stored.join("server.properties");
@@ -79,11 +79,11 @@ impl Access {
     }
 }
 
-/// What a tool says on its standard output.
+/// Runs a tool and returns its standard output.
 fn tool(access: &Access, words: &str) -> String {
     let mut tool = Command::new(env!("CARGO_BIN_EXE_headwater"));
     let (name, words_behind) = words.split_once(' ').unwrap();
-    // Tools with commands want it in front of them.
+    // Tools with subcommands need the server option before the subcommand.
     tool.arg(name).arg(format!("--bootstrap-server={}", access.address));
     if let Some(file) = &access.client_file {
         tool.arg("--command-config").arg(file);
@@ -129,7 +129,7 @@ fn records(
     headwater_client::run(read).unwrap_or_else(|error| panic!("{partition} from {start}: {error:#}"))
 }
 
-/// How many there are, a checksum over all of them, and how the last one begins.
+/// The number of records, a checksum of all of them, and the start of the last one.
 fn summary(lines: &[String]) -> String {
     let last: String = lines.last().map_or("", String::as_str).chars().take(60).collect();
     format!("{} records, checksum {:08x}, the last: {last}", lines.len(), crc32c(lines.join("\n").as_bytes()))
@@ -165,7 +165,7 @@ fn contents(node: &Access) -> String {
         let read = |isolation| records(node, &key, start.parse().unwrap(), isolation);
         let found = read("read_uncommitted");
         let lines: Vec<String> = if topic == "compacted" {
-            // The last record of each key that is not deleted, whatever was compacted since, tombstones included.
+            // Keep the last record of each key and drop deleted keys, so that the result does not depend on compaction.
             let mut last: BTreeMap<String, String> = found.into_iter().collect();
             last.retain(|_, record| record.split(' ').nth(1) != Some("null"));
             last.into_iter().map(|(key, record)| format!("{key} {record}")).collect()
@@ -185,7 +185,7 @@ fn contents(node: &Access) -> String {
     text += &sorted(&tool(node, "kafka-consumer-groups --describe --all-groups"), 6);
     for entity in ["topics", "brokers --entity-default", "users", "clients"] {
         for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines() {
-            // What follows are the defaults of whoever reads.
+            // Drop the rest of the line, which has the defaults of the current build.
             text += line.split(" sensitive=").next().unwrap_or_default();
             text.push('\n');
         }
@@ -316,7 +316,7 @@ fn check_cluster(archive: &Path) {
     compare(archive, &found);
 }
 
-/// That release let anybody begin a transaction that nobody ends, and readers of committed records wait for it.
+/// That release let a client open a transaction that no coordinator ends, which blocks `read_committed` consumers.
 #[test]
 fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     const TOPIC: &str = "plain";
@@ -359,7 +359,7 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     assert_eq!(left.lines().count(), 1, "{left}");
     let seen = said(&status(&["--metrics", &metrics]));
     assert!(!seen.contains("transaction"), "{seen}");
-    // It stays so over a restart.
+    // The transaction stays ended after a restart.
     node.stop();
     let node = Node::start(&folder);
     let part = node.client().fetch_committed(TOPIC, PARTITION, 0);

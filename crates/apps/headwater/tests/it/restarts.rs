@@ -38,7 +38,7 @@ fn leader_epoch(client: &mut Client) -> i32 {
     answer.topics[0].partitions[0].leader_epoch
 }
 
-/// Where an epoch of the only partition ended, as OffsetForLeaderEpoch says it.
+/// The end of a leader epoch in the only partition, from OffsetForLeaderEpoch.
 fn end_of_epoch(client: &mut Client, topic: &str, leader_epoch: i32) -> (i32, i64) {
     let wanted = OffsetForLeaderPartition { leader_epoch, ..OffsetForLeaderPartition::default() };
     let topics = vec![OffsetForLeaderTopic { topic: topic.to_owned(), partitions: vec![wanted] }];
@@ -49,7 +49,7 @@ fn end_of_epoch(client: &mut Client, topic: &str, leader_epoch: i32) -> (i32, i6
     (found.leader_epoch, found.end_offset)
 }
 
-/// Offset and epoch of the first (−2) or behind the last record (−1), as ListOffsets says it.
+/// The earliest (−2) or latest (−1) offset and its epoch, from ListOffsets.
 fn offset_of(client: &mut Client, topic: &str, timestamp: i64) -> (i64, i32) {
     let wanted = ListOffsetsPartition { timestamp, ..ListOffsetsPartition::default() };
     let topics = vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![wanted] }];
@@ -60,7 +60,7 @@ fn offset_of(client: &mut Client, topic: &str, timestamp: i64) -> (i64, i32) {
     (found.offset, found.leader_epoch)
 }
 
-/// Where the batches end: zeros may follow, written ahead.
+/// The position where the batches end. Preallocated zeros may follow.
 fn batches_end(bytes: &[u8]) -> usize {
     let mut at = 0;
     while let Some(length) = bytes.get(at + 8..at + 12) {
@@ -81,7 +81,7 @@ fn d1_a_torn_tail_is_cut_and_nothing_acknowledged_is_lost() {
     fill(&mut client, "t", 0, 20);
     let epoch = leader_epoch(&mut client);
     node.kill();
-    // What a kill in the middle of a write leaves: half of a batch behind the last whole one.
+    // Simulate a kill during a write: a partial batch after the last complete one.
     let log = folder.path().join("data/t-0/00000000000000000000.log");
     let mut bytes = std::fs::read(&log).unwrap();
     let end = batches_end(&bytes);
@@ -99,8 +99,8 @@ fn d1_a_torn_tail_is_cut_and_nothing_acknowledged_is_lost() {
     assert!(log_of(&folder).contains(&told), "the cut is not in the log:\n{}", log_of(&folder));
 }
 
-/// A consumer that waits at the end of an idle topic asks after a restart where its epoch ended. If that is not known it
-/// takes its position for lost, and begins anew.
+/// After a restart, a consumer at the end of an idle topic requests the end offset of its epoch. If the broker does not know it, the
+/// consumer resets its position.
 #[test]
 fn an_epoch_ends_where_it_began_if_nothing_was_written_in_it() {
     let folder = Folder::new();
@@ -184,7 +184,7 @@ fn d15_a_second_process_on_a_directory_refuses_to_start() {
 }
 
 #[test]
-fn a_taken_port_is_said_clearly() {
+fn a_port_conflict_is_reported_clearly() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let other = Folder::new();
@@ -216,7 +216,7 @@ fn everything_is_there_after_many_stops_and_kills() {
     }
 }
 
-/// One node is all the nodes there are: killed, at acks=1 and without a sync that anybody waited for.
+/// A single node is killed after writes with acks=1 and without waiting for a sync.
 #[test]
 fn x5_a_killed_node_serves_at_once_and_has_everything() {
     let folder = Folder::new();
@@ -261,7 +261,7 @@ fn d9_damage_in_the_middle_is_no_torn_tail() {
     fill(&mut client, "t", 0, 20);
     fill(&mut client, "u", 0, 5);
     node.kill();
-    // A bit of a record in the middle, with whole batches behind it. The machine was not switched off in between.
+    // Flip a bit of a record that complete batches follow. The machine has not lost power, so this cannot be a torn write.
     let log = folder.path().join("data/t-0/00000000000000000000.log");
     let mut bytes = std::fs::read(&log).unwrap();
     let middle = batches_end(&bytes) / 2;
@@ -269,22 +269,22 @@ fn d9_damage_in_the_middle_is_no_torn_tail() {
     std::fs::write(&log, &bytes).unwrap();
     let node = Node::start(&folder);
     let mut client = node.client();
-    // Nothing is cut, nothing is served as if it were whole, and the others go on.
+    // The damaged log is neither truncated nor served, and other partitions keep working.
     assert_eq!(client.fetch("t", 0, 0).error_code, 56);
     check(&mut client, "u", 5);
     assert_eq!(std::fs::read(&log).unwrap(), bytes);
     assert!(log_of(&folder).contains("damaged at byte"), "{}", log_of(&folder));
 }
 
-/// A stop in order says that no log of the directory has to be looked through. It must not say so of one that could not be
-/// opened: a start would serve the damage, or take the room behind the last batch for damage.
+/// A clean shutdown lets the next start skip log recovery. That must not apply to a log that could not be opened: the start would serve
+/// the damage, or mistake the preallocated space after the last batch for damage.
 #[test]
-fn d9_damage_stays_known_after_a_stop_in_order_until_it_is_put_right() {
+fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("small", 1, &[]);
-    // With index entries behind the damage, so that nothing leads a start without recovery past it.
+    // With index entries after the damage, a start without recovery never reads the damaged part.
     client.create_topic("large", 1, &[("index.interval.bytes", "100")]);
     client.create_topic("whole", 1, &[]);
     fill(&mut client, "small", 0, 8);
@@ -321,10 +321,10 @@ fn d9_damage_stays_known_after_a_stop_in_order_until_it_is_put_right() {
     check(&mut Node::start(&folder).client(), "large", 202);
 }
 
-/// What a kill leaves in a folder that nobody claims is put right before the folder is set aside: whoever gives it its name
-/// back does so in a directory that says that all is in order.
+/// After a kill, an unassigned partition directory is recovered before it is renamed as stray. An operator may rename it back after a
+/// clean shutdown, when no recovery runs.
 #[test]
-fn a_folder_that_was_set_aside_after_a_kill_can_be_taken_back_after_a_stop() {
+fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -362,7 +362,7 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
     check(&mut client, "t", 0);
     fill(&mut client, "t", 0, 3);
     node.stop();
-    // What remains when a node dies between deleting a topic and renaming its folder.
+    // Simulate a kill between the deletion of a topic and the renaming of its directory.
     let data = folder.path().join("data");
     std::fs::create_dir(data.join("ghost-0")).unwrap();
     std::fs::copy(data.join("t-0/00000000000000000000.log"), data.join("ghost-0/00000000000000000000.log"))
@@ -380,9 +380,9 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
     assert!(names.iter().any(|name| name.starts_with("ghost-0.") && name.ends_with("-stray")), "{names:?}");
 }
 
-/// A topic is deleted and made again, and the node dies before the first one's folder has lost its name.
+/// A topic is deleted and recreated, and the node dies before the old topic's directory is renamed.
 #[test]
-fn a_folder_of_a_deleted_topic_makes_room_for_its_namesake() {
+fn a_recreated_topic_replaces_the_directory_of_the_deleted_one() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();

@@ -1,4 +1,4 @@
-//! What goes from a log in time, and what clients delete; asked for over the wire, with short intervals.
+//! Log retention and DeleteRecords, tested over the wire with short intervals.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -71,7 +71,7 @@ fn until(what: &str, mut happened: impl FnMut() -> bool) {
 const SMALL: (&str, &str) = ("internal.segment.bytes", "1000");
 
 #[test]
-fn segments_go_by_size_and_time_and_their_files_later() {
+fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &QUICK);
     let mut client = node.client();
@@ -105,7 +105,7 @@ fn segments_go_by_size_and_time_and_their_files_later() {
     let mut client = node.client();
     assert_eq!(offset_at(&mut client, "time", -1).0, 220);
     assert!(offset_at(&mut client, "size", -2).0 >= start);
-    // A kill between the deletion and the renaming of the files brings a segment back, until retention looks again.
+    // A kill between a segment's deletion and the renaming of its files brings it back until the next retention check.
     until("retention of what came back", || offset_at(&mut client, "all", -2) == (100, 0));
     assert_eq!(offset_at(&mut client, "all", -1), (100, 0));
 }
@@ -118,7 +118,7 @@ fn dated(timestamp: i64, key: &str, value: &str) -> Vec<u8> {
     builder.build()
 }
 
-/// Offset, time and value of all records, some of which compaction may have taken.
+/// The offset, timestamp and value of all records. Compaction may have left gaps.
 fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
     let (mut found, mut next) = (Vec::new(), 0);
     loop {
@@ -141,7 +141,7 @@ fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
 
 #[test]
 fn records_of_before_1970_are_kept_found_and_compacted() {
-    // Where the clocks of Go begin: what its programs send that set no time.
+    // Go's zero time, which Go programs send if they set no timestamp.
     const YEAR_1: i64 = -62_135_596_800_000;
     let folder = Folder::new();
     let quick = [&QUICK[..], &["log.cleaner.backoff.ms=10"]].concat();
@@ -155,7 +155,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
         let part = client.produce_one("old", dated(*time, "key", &offset.to_string()));
         assert_eq!((part.error_code, part.base_offset), (0, offset as i64), "{time}");
     }
-    // Retention by time takes what is dated in 1970. Where all is older, the time of the file's last write counts.
+    // Time retention deletes a record dated 1970. If all timestamps are earlier, it uses the file's modification time.
     client.create_topic("of-1970", 1, &[hour]);
     client.produce_one("of-1970", dated(0, "key", "value"));
     until("retention by time", || offset_at(&mut client, "of-1970", -2).0 == 1);
@@ -171,7 +171,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
 
     let compacted = [("cleanup.policy", "compact"), ("min.cleanable.dirty.ratio", "0.01"), SMALL];
     client.create_topic("table", 1, &compacted);
-    // The horizon of a tombstone stands where its batch had the first time.
+    // A tombstone's delete horizon replaces the base timestamp of its batch.
     client.produce_one("table", dated(YEAR_1, "gone", ""));
     for round in 1..40 {
         client.produce_one("table", dated(YEAR_1 + round, &format!("k{}", round % 2), &round.to_string()));
@@ -214,7 +214,7 @@ fn deleted_records_stay_deleted_after_a_kill() {
     let mut client = node.client();
     assert_eq!(offset_at(&mut client, "t", -2), (250, 0));
     assert_eq!(offset_at(&mut client, "t", -1), (401, 0));
-    // What lies before the start goes with its segments.
+    // The segments before the log start offset are deleted.
     let first =
         |folder: &Folder| files(folder, "t-0", ".log")[0].file_stem().unwrap().to_str().unwrap().parse();
     until("the old segments being gone", || matches!(first(&folder), Ok(200..=250)));
@@ -229,7 +229,7 @@ fn deleted_records_stay_deleted_after_a_kill() {
 }
 
 #[test]
-fn a_topic_of_an_old_name_begins_at_zero() {
+fn a_recreated_topic_starts_at_offset_zero() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -274,11 +274,11 @@ fn epochs_end_where_the_log_begins_now() {
     let first = before.iter().find(|it| it.2 == 20).copied().expect("the first epoch");
     assert!(before.iter().any(|it| it.2 == 40), "{before:?}");
     assert_eq!(delete_records(&mut client, "t", 0, 30), (30, 0));
-    // The epoch before the start is forgotten: what is asked for it ends where the first epoch that is known begins.
+    // The epoch before the log start offset is removed. A request for it returns the start offset of the first known epoch.
     assert_eq!(end_of(&mut client, first.1), (0, first.1, 30));
 }
 
-/// How long some records took that are acknowledged by the leader alone.
+/// Produces `count` records with acks=1, and returns the elapsed time.
 fn produce_at_one(client: &mut Client, topic: &str, count: usize) -> Duration {
     let begun = Instant::now();
     for _ in 0..count {
@@ -297,11 +297,11 @@ fn flush_messages_and_flush_ms_sync_in_both_modes() {
     client.create_topic("each-on-disk", 1, &[SMALL, ("flush.messages", "1")]);
     client.create_topic("third", 1, &[memory, SMALL, ("flush.messages", "3")]);
     client.create_topic("old", 1, &[memory, ("flush.ms", "100"), SMALL]);
-    // Each answer waits for its sync; what is asked with acks=all is answered too.
+    // Each response waits for its sync, and a request with acks=all completes too.
     produce_at_one(&mut client, "each", 20);
     produce_at_one(&mut client, "each-on-disk", 20);
     assert_eq!(client.produce_one("each", batch(&["x"])).error_code, 0);
-    // Those that are not the third one do not wait, and nobody waits for ever.
+    // Only every third record waits for a sync, and no request hangs.
     produce_at_one(&mut client, "third", 10);
     produce_at_one(&mut client, "old", 5);
     std::thread::sleep(Duration::from_millis(400));

@@ -1,4 +1,4 @@
-//! `server.properties` as editors save it.
+//! `server.properties` in the encodings and line endings that editors write.
 
 use std::path::Path;
 use std::process::Command;
@@ -13,7 +13,7 @@ fn storage(file: &Path, words: &[&str]) -> (bool, String) {
 }
 
 #[test]
-fn a_configuration_names_the_same_folder_however_it_was_saved() {
+fn a_configuration_names_the_same_directory_in_every_encoding() {
     let folder = Folder::new();
     let data = folder.path().join("Größe");
     let text = format!(

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::node::Folder;
 
-/// A script's name in a folder of links, in an environment of its own.
+/// A command that runs a script through its link, in an isolated environment.
 fn script(folder: &Path, name: &str) -> Command {
     let mut command = Command::new(folder.join("bin").join(name));
     command
@@ -26,7 +26,7 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// A folder with the links, and a configuration whose storage is formatted.
+/// A directory with the links, and a configuration whose storage is formatted.
 fn prepared() -> (Folder, String) {
     let folder = Folder::new();
     let root = folder.path().to_path_buf();
@@ -61,7 +61,7 @@ fn wait_until(what: &str, holds: impl Fn() -> bool) {
 }
 
 #[test]
-fn a_daemon_is_found_and_stopped_in_order() {
+fn a_daemon_is_found_and_stopped_cleanly() {
     let (folder, file) = prepared();
     let root = folder.path();
     assert_eq!(run(root, "kafka-server-stop", &[]).status.code(), Some(1), "nothing runs yet");
@@ -89,7 +89,7 @@ fn a_daemon_is_found_and_stopped_in_order() {
 }
 
 #[test]
-fn what_is_refused_starts_nothing() {
+fn invalid_arguments_start_no_node() {
     let (folder, file) = prepared();
     let root = folder.path();
     let usage = run(root, "kafka-server-start", &[]);

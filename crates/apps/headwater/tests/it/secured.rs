@@ -1,4 +1,4 @@
-//! `headwater start --secure`: who has the folder's files comes in, nobody else does, and it stays so.
+//! `headwater start --secure`: only clients with the data directory's credentials can connect, also after restarts.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -25,9 +25,9 @@ fn stop(home: &Home) {
 }
 
 #[test]
-fn a_folder_that_is_secured_stays_secured_and_keeps_its_topics() {
+fn a_secured_directory_stays_secured_and_keeps_its_topics() {
     let home = Home::new();
-    // Such is a folder of somebody who thinks of security later.
+    // Start without security, so that an existing directory is secured later.
     assert_eq!(start(&home, "--topic before").0, "PLAINTEXT");
     stop(&home);
 
@@ -47,7 +47,7 @@ fn a_folder_that_is_secured_stays_secured_and_keeps_its_topics() {
         fs::write(home.path("client"), edit(fs::read_to_string(&client).unwrap())).unwrap();
         home.run(&format!("topics --server {address} --command-config {}", home.path("client").display()))
     };
-    // Taken elsewhere, the file is enough.
+    // A copy of the client file is enough to connect.
     assert_eq!(with(&|text| text).0, 0);
     let (code, said) = with(&|text| text.replace("password\\=\"", "password\\=\"x"));
     assert!(code == 1 && said.contains("Invalid username or password"), "{said}");
@@ -78,7 +78,7 @@ fn a_secured_directory_is_private_and_further_super_users_join_the_first() {
     assert!(code == 0 && said.contains("greetings"), "admin has its rights: {said}");
     stop(&home);
 
-    // As an earlier release left it.
+    // Simulate the permissions that an earlier release left.
     fs::set_permissions(home.path(FOLDER), fs::Permissions::from_mode(0o755)).unwrap();
     start(&home, &more);
     assert_eq!(mode(FOLDER), 0o700);
@@ -86,7 +86,7 @@ fn a_secured_directory_is_private_and_further_super_users_join_the_first() {
 }
 
 #[test]
-fn metrics_of_a_secured_folder_are_encrypted() {
+fn metrics_of_a_secured_node_are_encrypted() {
     let home = Home::new();
     let (code, banner) = home.run("start --background --secure --listen 127.0.0.1:0");
     let url = banner.split_whitespace().find(|word| word.ends_with("/metrics"));
@@ -98,7 +98,7 @@ fn metrics_of_a_secured_folder_are_encrypted() {
     }
     let (code, said) = home.run(&format!("status --metrics {address}"));
     assert!(code == 2 && said.contains(&format!("use --metrics https://{address}")), "{said}");
-    // Somebody else has neither the authority nor the token.
+    // Another user has neither the CA nor the token.
     let (code, said) = Home::new().run(&format!("status --metrics {url}"));
     assert!(code == 2 && said.contains("HEADWATER_METRICS_AUTHORITY"), "{said}");
     stop(&home);
@@ -109,7 +109,7 @@ fn a_copy_without_the_hidden_files_does_not_open() {
     let home = Home::new();
     start(&home, "--secure");
     stop(&home);
-    // The second is what a first start leaves that is killed halfway.
+    // The second case simulates a first start that was killed halfway.
     for name in [".headwater_authority.key", "metrics.token"] {
         fs::remove_file(home.path(FOLDER).join(name)).unwrap();
         let (code, said) = home.run("start --background --listen 127.0.0.1:0");
@@ -123,7 +123,7 @@ fn a_copy_without_the_hidden_files_does_not_open() {
 }
 
 #[test]
-fn tools_find_credentials_however_the_node_is_named_and_wherever_the_password_stands() {
+fn tools_find_credentials_for_any_node_address_and_password_location() {
     let home = Home::new();
     let (_, address) = start(&home, "--secure");
     let (_, endpoints) =

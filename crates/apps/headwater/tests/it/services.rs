@@ -256,7 +256,7 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     assert_has(&https(&url, "POST /crashes/use", ""), &["401 Unauthorized"]);
     // Eve has no ACL; the topic is seen by the services' principal.
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);
-    // Another header is checked anew, beginning with the mechanism that succeeded: PLAIN and SCRAM-SHA-256 missed only once.
+    // A different header is authenticated again, starting with the mechanism that succeeded, so PLAIN and SCRAM-SHA-256 fail only once.
     assert_has(&https(&url, "GET /services", &eve.replace("Basic", "basic")), &["200 OK"]);
     let denied = user.run(0, "why denied");
     assert_eq!(denied.matches("  once,").count(), 2, "{denied}");
@@ -264,7 +264,7 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
     let command_line = fs::read(format!("/proc/{}/cmdline", user.child_after(0))).unwrap();
     assert_eq!(command_line, b"headwater\0services\0--of-node\0--log=info\0--log-format=text\0");
 
-    // The command of its own finds the same setup, and a service named alone is at the root.
+    // The standalone command finds the same setup, and serves a single named service at the root path.
     let mut command =
         user.command(&format!("services crashes --bootstrap-server {} --listen 0", user.broker()));
     let mut alone = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();

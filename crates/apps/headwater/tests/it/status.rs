@@ -1,4 +1,4 @@
-//! `headwater status` beside a running node.
+//! `headwater status` against a running node.
 
 use std::net::SocketAddr;
 use std::process::{Command, Output, Stdio};
@@ -16,7 +16,7 @@ pub fn said(output: &Output) -> String {
     String::from_utf8(output.stdout.clone()).unwrap()
 }
 
-/// The lines that a word begins.
+/// The first line that starts with `word`.
 pub fn line<'a>(text: &'a str, word: &str) -> &'a str {
     let found = text.lines().find(|line| line.trim_start().starts_with(word));
     found.unwrap_or_else(|| panic!("no {word} in {text}"))
@@ -33,7 +33,7 @@ fn a_node_that_serves_is_healthy() {
     let seen = status(&["--metrics", &metrics]);
     let text = said(&seen);
     assert_eq!(seen.status.code(), Some(0), "{text}");
-    // A machine whose disk is nearly full is warned of, and healthy.
+    // A nearly full disk on the test machine is only a warning, so the node is still healthy.
     assert!(text.starts_with("● healthy"), "{text}");
     assert!(text.contains("node 1  headwater "), "{text}");
     assert!(!text.contains('\x1b'), "colours where no terminal is: {text}");
@@ -46,7 +46,7 @@ fn a_node_that_serves_is_healthy() {
         assert!(json.contains(part), "{part}: {json}");
     }
 
-    // Without metrics, in Kafka's protocol, as of any broker.
+    // Query through the Kafka protocol alone, as for any broker.
     let bootstrap = node.address.to_string();
     let seen = status(&["--bootstrap-server", &bootstrap]);
     let text = said(&seen);
@@ -64,7 +64,7 @@ fn a_node_that_serves_is_healthy() {
 }
 
 #[test]
-fn nothing_answers() {
+fn an_address_without_a_response_is_reported() {
     let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let folder = Folder::new();
     let node = Node::start(&folder);

@@ -1,4 +1,4 @@
-//! `headwater storage` beside Apache Kafka's kafka-storage: the same arguments, the same words, the same files.
+//! Compares `headwater storage` with Apache Kafka's kafka-storage: the same arguments must give the same output and files.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -10,19 +10,19 @@ use crate::node::Folder;
 
 const CLUSTER: &str = "4L6g3nShT-eMCtK--X86sw";
 
-/// Files with configurations; ROOT stands for the folder of the one who runs.
+/// Configuration files. ROOT is replaced with the test's directory.
 const CONFIGS: &[(&str, &str)] = &[
     ("fixed", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/fixed"),
     ("dynamic", "controller.quorum.bootstrap.servers=localhost:9093\nlog.dirs=ROOT/dynamic"),
     ("late", "controller.quorum.bootstrap.servers=localhost:9093\nlog.dirs=ROOT/late"),
     ("several", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/b,ROOT/a\nmetadata.log.dir=ROOT/m"),
-    // Beside `several`, with one directory more.
+    // Shares directories with `several`, and adds a new one.
     ("grown", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/a,ROOT/c\nmetadata.log.dir=ROOT/m"),
     ("other", "controller.quorum.voters=2@localhost:9093\nlog.dirs=ROOT/fixed\nnode.id=2"),
     ("file", "controller.quorum.voters=1@localhost:9093\nlog.dirs=ROOT/fixed.properties"),
 ];
 
-/// What is run, in this order; CONFIG.properties lies in ROOT.
+/// The commands, in execution order. Each configuration is in ROOT/CONFIG.properties.
 const RUNS: &[&str] = &[
     "info -c ROOT/fixed.properties",
     "format -t CLUSTER -c ROOT/fixed.properties",
@@ -71,8 +71,8 @@ fn arguments(run: &str, root: &Path) -> Vec<String> {
     text.split_whitespace().map(|word| word.replace("ROOT", root.to_str().unwrap())).collect()
 }
 
-/// Without what differs from run to run: the folder, ids of directories, and the order of lines. We format the metadata
-/// log's directory last, Apache Kafka first and the others in the order of a hash.
+/// Normalizes the parts that vary between runs: the root path, directory ids, and the line order. Headwater formats the metadata
+/// directory last; Apache Kafka formats it first, and the others in hash order.
 fn normal(text: &str, root: &Path) -> String {
     let text = text.replace(root.to_str().unwrap(), "ROOT");
     let mut parts = text.split("directory.id=");
@@ -87,7 +87,7 @@ fn normal(text: &str, root: &Path) -> String {
     lines.join("\n")
 }
 
-/// Each run with what it said and its end.
+/// The output and the exit code of each command.
 fn ours(root: &Path) -> Vec<String> {
     let run = |run: &&str| {
         let output = Command::new(env!("CARGO_BIN_EXE_headwater"))
@@ -134,7 +134,7 @@ fn theirs(jars: &Path, root: &Path) -> Vec<String> {
     said
 }
 
-/// Names of all files below a folder.
+/// The names of all files below a directory.
 fn files(root: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     let mut folders = vec![root.to_path_buf()];
@@ -151,7 +151,7 @@ fn files(root: &Path) -> BTreeSet<String> {
     found
 }
 
-/// The keys of a directory's meta.properties and those values that are not made up.
+/// The entries of a directory's meta.properties, without the random directory id.
 fn meta(root: &Path, directory: &str) -> BTreeSet<String> {
     let text = std::fs::read_to_string(root.join(directory).join("meta.properties")).unwrap();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
@@ -177,7 +177,7 @@ fn reference_storage_commands_say_and_write_the_same() {
         eprintln!("skipped: the reference's jars are absent");
         return;
     };
-    // One after the other in the same place: which of several directories is named depends on the hashes of their paths.
+    // Run both tools at the same path, one after the other, because the reported directory depends on the hashes of the paths.
     let folder = Folder::new();
     let (here, there) = (folder.path().join("place"), folder.path().join("theirs"));
     prepare(&here);

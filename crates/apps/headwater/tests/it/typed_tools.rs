@@ -1,4 +1,4 @@
-//! What people type first: Kafka's tools, ours, against a node that has just begun.
+//! The most common commands of Headwater's versions of Kafka's tools, against a new node.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 
 use crate::node::{Folder, Node};
 
-/// How long something may take on a busy machine.
+/// The timeout of all waits, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What a tool printed, and how it ended.
+/// A tool's exit code and output.
 struct Printed {
     code: Option<i32>,
     out: String,
@@ -51,7 +51,7 @@ fn rows(table: &str) -> Vec<Vec<&str>> {
     lines.map(|line| line.split_whitespace().collect()).collect()
 }
 
-/// A terminal with a consumer in it.
+/// A running console consumer, with the lines that it has printed.
 struct Terminal {
     child: Child,
     lines: Arc<Mutex<Vec<String>>>,
@@ -75,8 +75,7 @@ impl Terminal {
         self.lines.lock().unwrap().clone()
     }
 
-    /// Ctrl-C, as `timeout` and shells give it: to the process, and once more to its group. Gives the exit code and what was said at
-    /// the end.
+    /// Sends SIGINT twice, as `timeout` and shells do (to the process and to its group). Returns the exit code and standard error.
     fn interrupt(mut self) -> (Option<i32>, String) {
         let id = self.child.id().to_string();
         assert!(Command::new("kill").args(["-INT", &id, &id]).status().unwrap().success());
@@ -86,7 +85,7 @@ impl Terminal {
     }
 }
 
-/// Asks until the answer fits.
+/// Polls until the closure returns a value.
 fn until<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     let begun = Instant::now();
     loop {
@@ -100,7 +99,7 @@ fn until<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
 
 const DESCRIBE: &str = "kafka-consumer-groups --group=x --describe";
 
-/// Records with keys that lie in all three partitions.
+/// Records whose keys cover all three partitions.
 fn records(name: &str, count: usize) -> (String, Vec<String>) {
     let values: Vec<String> = (0..count).map(|index| format!("{name}{index:03}")).collect();
     (values.iter().map(|value| format!("{value}:{value}\n")).collect(), values)
@@ -145,13 +144,13 @@ fn topics_are_made_listed_and_described() {
 }
 
 #[test]
-fn several_terminals_share_a_topic_and_begin_again() {
+fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     tool(&node, "kafka-topics --create --topic=test --partitions=3");
     let consumer = "kafka-console-consumer --topic=test --group=x";
     let terminals: Vec<Terminal> = (0..3).map(|_| Terminal::open(&node, consumer)).collect();
-    // Each has one partition, at a known place, so nothing that is written from now on is missed.
+    // Wait until each consumer has one partition and a known offset, so that it misses no later record.
     until("three members with a partition each", || {
         let printed = tool_reading(&node, DESCRIBE, "");
         let rows = rows(&printed.out);
@@ -184,7 +183,7 @@ fn several_terminals_share_a_topic_and_begin_again() {
         assert_eq!(code, Some(130));
         assert!(said.ends_with(&format!("Processed a total of {count} messages\n")), "{said}");
     }
-    // They committed what they had shown, and left.
+    // The consumers committed the records that they printed, and left the group.
     let described = tool(&node, DESCRIBE);
     assert!(
         rows(&described).iter().all(|row| row[3] == row[4] && row[5] == "0" && row[6] == "-"),
@@ -220,7 +219,7 @@ fn a_consumer_that_waits_commits_what_it_has_shown() {
 }
 
 #[test]
-fn a_broker_that_is_down_is_named_and_the_exit_code_is_true() {
+fn a_broker_that_is_down_is_named_and_the_exit_code_shows_failure() {
     let unused = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(["kafka-consumer-groups", "--list", "--timeout=4000"]);

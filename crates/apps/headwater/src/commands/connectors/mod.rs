@@ -18,7 +18,7 @@ use crate::terminal::{self, OutputFormat};
 
 /// How long `apply` waits for the connector's tasks to run or fail.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
-/// A status counts when it has stayed the same for this long.
+/// A connector's status is considered stable when it has not changed for this long.
 const STATUS_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Arguments of `connectors`.
@@ -135,14 +135,14 @@ impl Worker {
         self.call("GET", path, query, None)
     }
 
-    /// `path` is below `/connectors`, and begins with the name.
+    /// Sends a request that changes a connector. `path` is relative to `/connectors`, and begins with the connector's name.
     fn change(&self, method: &str, path: &[&str], query: &str, done: &str) -> Result<(), Failure> {
         self.call(method, &[&["connectors"], path].concat(), query, None)?;
         let json = json!({ "name": path[0], "result": done.to_lowercase() });
         self.format.print(&format!("{done} connector {}.\n", path[0]), &json)
     }
 
-    /// Returns false if something has failed. `result` is what `apply` has done.
+    /// Returns false if the connector or a task has failed. `result` is the outcome of `apply`.
     fn show_status(&self, name: &str, result: Option<&str>) -> Result<bool, Failure> {
         let mut status = self.get(&["connectors", name, "status"], "")?;
         let lags =

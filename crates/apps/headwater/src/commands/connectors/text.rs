@@ -79,7 +79,7 @@ fn parts(status: &Value) -> impl Iterator<Item = &Value> {
     std::iter::once(&status["connector"]).chain(items(&status["tasks"]))
 }
 
-/// What a connector or task reports, the most urgent first. Of a Java stack trace it is the first line and the causes.
+/// The messages of a connector or task, the most urgent first. A Java stack trace is reduced to its first line and its causes.
 fn notes(part: &Value) -> Vec<String> {
     let trace = text(&part["trace"]).lines().filter(|line| !line.starts_with('\t')).map(str::to_owned);
     let retrying = part["retrying"].as_str().map(|cause| format!("retrying: {cause}"));

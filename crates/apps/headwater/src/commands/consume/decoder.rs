@@ -55,7 +55,7 @@ impl Decoder {
         let topic = headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic);
         match registry.decode_from(topic, part, frame, self.options).await {
             Ok(decoded) => return Ok(Some(decoded.json)),
-            // A small integer starts with a zero byte too.
+            // A small integer key starts with a zero byte, as the registry's wire format does, so keys cause no warning.
             Err(error) if error.is_bad_data() && (part == Part::Key || self.has_warned) => {}
             Err(error) if error.is_bad_data() => {
                 self.has_warned = true;

@@ -31,7 +31,7 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
     Ok(format!("{{{}}}", members.join(",")))
 }
 
-/// Bytes that are not UTF-8 are in Base64, under a name that says so.
+/// A JSON member. Bytes that are not UTF-8 are encoded in Base64, and the name gets the suffix `Base64`.
 fn member(name: &str, bytes: Option<&[u8]>) -> String {
     match bytes.map(|bytes| str::from_utf8(bytes).map_err(|_| bytes)).transpose() {
         Ok(text) => format!(r#""{name}":{}"#, Value::from(text)),

@@ -1,4 +1,4 @@
-//! `headwater consume TOPIC`: shows the committed records that are there, or all that come.
+//! `headwater consume TOPIC`: prints the existing committed records, and with `--follow` new ones too.
 
 mod decoder;
 mod json;
@@ -65,18 +65,18 @@ pub struct ConsumeArguments {
     pub selection: SelectionArguments,
 }
 
-/// Behind the last record may be markers and aborted records, which are not shown: nothing for so long is the end, once the broker
-/// has answered for each partition and the consumer gets no further.
+/// The poll timeout. Transaction markers and aborted records may follow the last visible record, so an empty poll means the end of the
+/// topic once the broker has responded for each partition and the lag no longer changes.
 const SILENCE: Duration = Duration::from_secs(1);
-/// A broker that says nothing for so many times as long has failed.
+/// The command fails after this many polls without a response from the broker.
 const MAX_SILENCES: u32 = 60;
-/// The cluster is diagnosed after each so many of them.
+/// The number of polls without a response between two diagnoses of the cluster.
 const SILENCES_PER_DIAGNOSIS: u32 = 5;
-/// By this factor `--tail` extends the range that it searches.
+/// The factor by which `--tail` extends its search range.
 const TAIL_GROWTH: i64 = 16;
 const ISOLATION_KEY: &str = "isolation.level";
 
-/// An offset for each of some partitions.
+/// Offsets by partition.
 type Offsets = BTreeMap<TopicPartition, i64>;
 
 pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
@@ -138,7 +138,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Reads the partitions of `ends` from now on, from their beginning unless `starts` has them.
+    /// Assigns the partitions of `ends`, and seeks each to its offset in `starts`, or else to its beginning.
     fn start(&mut self, starts: &Offsets, ends: Offsets) -> Result<(), Failure> {
         let partitions: Vec<TopicPartition> = ends.keys().cloned().collect();
         self.consumer.assign(partitions.clone());
@@ -149,8 +149,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Where the last `count` selected records of each partition begin, at or after its floor. Subtracting from the end would count
-    /// transaction markers and compacted records too, so a growing range is read until it has enough.
+    /// The offset at which the last `count` selected records of each partition begin, not below its entry in `floors`. Subtracting from
+    /// the end offset would count transaction markers and compacted records, so a growing range is read until it has enough records.
     async fn find_tails(
         &mut self,
         count: u32,
@@ -204,7 +204,7 @@ impl Reader<'_> {
             let (text, next_offsets) = self.format(&batch).await?;
             let mut out = io::stdout();
             match out.write_all(&text).and_then(|()| out.flush()) {
-                // Whoever pipes into `head` has seen enough.
+                // A closed pipe, as with `head`, is not an error.
                 Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
                 outcome => outcome.map_err(|error| Failure::about("standard output", error))?,
             }
@@ -228,7 +228,7 @@ impl Reader<'_> {
             }
             match self.open.keys().map(|partition| self.consumer.lag(partition)).sum::<Option<i64>>() {
                 Some(0) => return Ok(None),
-                // Records that are out of reach must not look like the end.
+                // An unavailable partition must not be mistaken for the end of the topic.
                 lag @ Some(_) if lag == earlier_lag => return self.watch.check().await.map(|()| None),
                 lag @ Some(_) => earlier_lag = lag,
                 None => {
@@ -292,7 +292,7 @@ async fn commit(admin: &Admin, group: &str, offsets: Offsets) -> Result<(), Fail
     }
 }
 
-/// Chooses what is read, and tells the consumer in `given`: the flag wins over the user's file, and that over the default.
+/// Chooses the isolation level and sets it in `given`. The flag overrides the user's properties file, which overrides the default.
 fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationLevel {
     if arguments.uncommitted {
         given.insert(ISOLATION_KEY.to_owned(), "read_uncommitted".to_owned());
@@ -303,7 +303,7 @@ fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationL
     }
 }
 
-/// Where reading begins. A partition without an entry is read from its beginning.
+/// The start offsets. A partition without an entry is read from its beginning.
 async fn starts(
     admin: &Admin,
     arguments: &ConsumeArguments,
@@ -337,7 +337,7 @@ async fn starts(
     Ok(starts)
 }
 
-/// Where each selected partition ends now.
+/// The current end offset of each selected partition.
 async fn ends(
     admin: &Admin,
     arguments: &ConsumeArguments,

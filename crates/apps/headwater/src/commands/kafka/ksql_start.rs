@@ -27,7 +27,7 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("ksql.insert.into.values.enabled", "true"),
     ("ksql.readonly.topics", ""),
     ("ksql.properties.overrides.denylist", ""),
-    // It also turns the REST API off.
+    // In ksqlDB this setting also turns the REST API off.
     ("ksql.queries.file", ""),
 ];
 
@@ -90,7 +90,7 @@ fn report_command_topic(plan: &Plan) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The plan, and the settings that are not part of it. The host warns of unknown ones that begin with `ksql.`.
+/// Returns the service configuration and the ignored settings. The service host warns of unknown settings that begin with `ksql.`.
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     file.retain(|_, value| !value.is_empty());
@@ -109,7 +109,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     let brokers: Vec<_> =
         brokers.as_deref().unwrap_or("localhost:9092").split(',').filter_map(servers::whole).collect();
     plan.client.insert("bootstrap.servers".to_owned(), brokers.join(","));
-    // Without the prefix, stores are those of both the listener and the Kafka clients.
+    // Without the prefix `ksql.streams.`, key and trust stores apply to both the listener and the Kafka clients.
     let is_of_client = |key: &str| {
         ["security.", "ssl.", "sasl."].iter().any(|it| key.starts_with(it)) && !key.starts_with("ssl.client.")
     };
@@ -137,7 +137,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
         );
     }
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
-    // ksqlDB listens where the file says, and by default on every interface.
+    // ksqlDB listens on any configured address, and by default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }

@@ -108,7 +108,7 @@ pub fn tools() -> Vec<&'static Tool> {
     all
 }
 
-/// The tool that a word names: its name, with `.sh` or not.
+/// Finds a tool by its name, with or without `.sh`.
 pub fn find(name: &str) -> Option<&'static Tool> {
     let bare = name.strip_suffix(".sh").unwrap_or(name);
     headwater_tools::find(name).or_else(|| OWN.iter().find(|tool| tool.name == bare))

@@ -25,7 +25,7 @@ const REGISTRY_SETTINGS: &[&[&str]] = &[
     &["mode.mutability"],
 ];
 
-/// Starts of the names of settings that restrict access or protect data, each with the value that turns it off.
+/// Name prefixes of settings that restrict access or protect data, each with the value that turns it off.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("authentication.method", "NONE"),
     ("ssl.client.authentication", "NONE"),
@@ -79,7 +79,7 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
     )
 }
 
-/// The plan, and the settings that are not part of it.
+/// Returns the service configuration and the ignored settings.
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     refuse_restrictions(&file)?;
@@ -117,12 +117,12 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), String> {
     listen(&mut file, &mut plan)?;
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
     plan.set_default("headwater.registry.leader.eligibility", "true");
-    // Confluent's registry listens where the file says, and by default on every interface.
+    // Confluent's registry listens on any configured address, and by default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");
     Ok((plan, file.into_keys().collect()))
 }
 
-/// The settings that ask for protection which we do not give: those of Confluent's HTTP server and registry, and `more`.
+/// The settings in `file` that enable an unsupported restriction: those of Confluent's HTTP server and registry, and those in `more`.
 pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> Vec<&'a str> {
     let restricts = |(key, value): &(&String, &String)| {
         // The settings of a named listener have the prefix `listener.name.NAME.`.

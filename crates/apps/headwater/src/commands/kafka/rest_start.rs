@@ -14,7 +14,7 @@ use crate::services::{self, ALLOW_PUBLIC, Plan};
 use crate::settings;
 use crate::terminal::logging::{self, LogFormat};
 
-/// Starts of the names of settings that restrict access, each with the value that turns it off.
+/// Name prefixes of settings that restrict access, each with the value that turns it off.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("kafka.rest.resource.extension.class", ""),
     ("confluent.rest.auth.", ""),
@@ -63,7 +63,7 @@ fn translate(mut file: Properties) -> Result<Plan, Failure> {
             let brokers = Vec::from_iter(value.split(',').filter_map(servers::whole));
             plan.client.insert(name.to_owned(), brokers.join(","));
         } else if ["security.", "ssl.", "sasl."].iter().any(|start| name.starts_with(start)) {
-            // The keys are sorted, so one with the prefix comes first and wins.
+            // The settings are sorted by name, so one with the prefix `client.` comes first and takes precedence.
             plan.client.entry(name.to_owned()).or_insert(value);
         } else {
             plan.set(

@@ -1,7 +1,7 @@
 //! `kafka-server-start [-daemon] server.properties [--override key=value]…` (`bin/kafka-server-start.sh`, `kafka.Kafka`).
 //!
-//! Different from the reference: the log goes to standard error; without a place in `LOG_DIR`, what a daemon says stands in the
-//! user's folder for state, since there is no folder of an installation; a daemon whose arguments are wrong is not started.
+//! Differences from Kafka: the log goes to standard error; without `LOG_DIR`, a daemon's output goes to the user's state directory,
+//! because there is no installation directory; a daemon with invalid arguments is not started.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
@@ -58,7 +58,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 
 type Texts = std::collections::BTreeMap<String, String>;
 
-/// The configuration: the file, and what the command line lays over it. That is also given as it was written.
+/// Returns the file's settings with the `--override` options applied, and those options as they were written.
 fn read(arguments: &[String], console: &mut Console) -> Result<(Texts, Vec<String>), Stop> {
     let has = |word: &str| arguments.iter().any(|it| it == word);
     let Some((file, rest)) = arguments.split_first().filter(|_| !has("--help")) else {
@@ -92,7 +92,7 @@ fn serve(texts: &Texts, console: &mut Console) -> Result<ExitCode, Failure> {
     launch::run(config, &Ready { command: "kafka-server-start", services, ..Ready::default() })
 }
 
-/// Where a daemon's output goes.
+/// The directory for a daemon's output.
 fn log_folder() -> Result<PathBuf, Failure> {
     let set = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
     let state = || set("XDG_STATE_HOME").or_else(|| set("HOME").map(|home| home.join(".local/state")));
@@ -101,7 +101,7 @@ fn log_folder() -> Result<PathBuf, Failure> {
     })
 }
 
-/// The same command as a process that nobody waits for.
+/// Runs `kafka-server-start` again as a detached process.
 fn start_daemon(file: &str, overrides: &[String]) -> Result<ExitCode, Failure> {
     let folder = log_folder()?;
     std::fs::create_dir_all(&folder).map_err(|error| Failure::about(folder.display(), error))?;
@@ -114,7 +114,7 @@ fn start_daemon(file: &str, overrides: &[String]) -> Result<ExitCode, Failure> {
         .args(["kafka-server-start", file])
         .stdout(output)
         .stderr(errors)
-        // What ends the terminal's processes does not end this one.
+        // In its own process group, the daemon does not get the terminal's signals.
         .process_group(0);
     hidden_overrides::spawn(&mut command, overrides)
         .map_err(|error| Failure::about(program.display(), error))?;

@@ -1,8 +1,8 @@
-//! `kafka-server-stop [--process-role=ROLES] [--node-id=ID]` (`bin/kafka-server-stop.sh`): a signal, by default SIGTERM, to the
-//! nodes that `kafka-server-start` started. They stop in order, which nobody waits for here.
+//! `kafka-server-stop [--process-role=ROLES] [--node-id=ID]` (`bin/kafka-server-stop.sh`): sends a signal, by default SIGTERM, to the
+//! nodes that `kafka-server-start` started. It does not wait for their graceful shutdown.
 //!
-//! Different from the reference: nodes are found by their files, not among all processes of the machine, so their folder does not
-//! matter; and an option that the tool does not know stops nothing.
+//! Differences from Kafka: nodes are found by their run files, not in the process list, so their directory does not matter; and with an
+//! unknown option no node is stopped.
 
 use std::process::Command;
 
@@ -10,7 +10,7 @@ use headwater_tools::console::Console;
 
 use crate::nodes::{self, Running};
 
-/// The command whose nodes are meant.
+/// Only nodes started by this command are stopped.
 const STARTER: &str = "kafka-server-start";
 const USAGE: &str = "USAGE: kafka-server-stop [--process-role=ROLES] [--node-id=ID]
 
@@ -22,7 +22,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         console.line(USAGE);
         return 0;
     }
-    // Scripts that give it a configuration file are many, and Kafka's tool passes over that.
+    // Many scripts pass a configuration file, which Kafka's tool ignores.
     let known = |word: &&String| {
         !word.starts_with('-') || ["--process-role=", "--node-id="].iter().any(|name| word.starts_with(name))
     };
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_id_counts_more_than_the_roles() {
+    fn the_node_id_takes_precedence_over_the_roles() {
         let (node_id, roles) = ("7".to_owned(), "broker,controller".to_owned());
         let running = Running { pid: 1, node_id, roles, ..Running::default() };
         let cases = [

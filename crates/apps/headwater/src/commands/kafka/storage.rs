@@ -1,6 +1,6 @@
-//! `kafka-storage` (`kafka.tools.StorageTool`): the commands of `headwater storage` with the reference's options and pages.
+//! `kafka-storage` (`kafka.tools.StorageTool`): the commands of `headwater storage` with Kafka's options and help texts.
 //!
-//! Different from the reference: what `crate::commands::storage` says of itself.
+//! `crate::commands::storage` lists the differences from Kafka.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -90,7 +90,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 }
 
-/// What the tool says without its class.
+/// The exception whose message the tool prints without the class name.
 const TERSE: &str = "kafka.tools.TerseFailure";
 
 fn terse(message: impl Into<String>) -> Stop {
@@ -154,7 +154,7 @@ fn config_path(values: &Values) -> PathBuf {
     PathBuf::from(values.text("config").unwrap_or_default())
 }
 
-/// A configuration that is refused, in the reference's class.
+/// The exception that Kafka throws for an invalid configuration.
 fn config_exception(failure: &Failure) -> Thrown {
     let class = if failure.0.starts_with("requirement failed") {
         "java.lang.IllegalArgumentException"
@@ -164,7 +164,7 @@ fn config_exception(failure: &Failure) -> Thrown {
     Thrown::new(class, failure.0.clone())
 }
 
-/// What the reference does not expect, it shows with its class.
+/// Maps a failure to Kafka's exception. Kafka's tool prints unexpected errors with their class name.
 fn refusal(failure: &Failure) -> Stop {
     let unexpected = ["Can't parse feature=level", "Invalid cluster.id in", "Stored node id"];
     if unexpected.iter().any(|beginning| failure.0.starts_with(beginning)) {
@@ -194,7 +194,7 @@ fn format_arguments(values: &Values) -> Result<FormatArguments, Stop> {
     })
 }
 
-/// What is not a feature and its level, in this tool's words.
+/// Parses `feature=level`, with the error messages of Kafka's tool.
 fn name_and_level(text: &str) -> Result<(&str, i16), String> {
     let (name, level) = text.split_once('=').ok_or_else(|| {
         format!("Invalid feature format: {text}. Expected format: 'feature=version' (e.g. 'group.version=1')")

@@ -59,18 +59,18 @@ fn parse_header(text: &str) -> Result<Header, &'static str> {
     Ok((name.to_owned(), Some(value.into())))
 }
 
-/// How much is read at once, and so written together.
+/// The size of the input buffer. The lines of one read are produced together.
 const BUFFER_BYTES: usize = 1 << 20;
 
 /// The default of `max.request.size`.
 const DEFAULT_REQUEST_BYTES: usize = 1 << 20;
 /// The default of `buffer.memory`, which must hold the largest record.
 const DEFAULT_BUFFER_MEMORY: usize = 32 << 20;
-/// More than a batch adds to the key and the value of its only record.
+/// An upper bound of the bytes that a batch adds to the key and the value of its only record.
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const REQUEST_SIZE_KEY: &str = "max.request.size";
 
-/// Runs the command. All that was read is written before more is waited for, so Ctrl-C loses no line.
+/// Runs the command. All lines read are produced before it waits for more input, so Ctrl-C loses no line.
 pub fn run(arguments: &ProduceArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
@@ -181,7 +181,7 @@ fn imported_record(arguments: &ProduceArguments, mut imported: headwater_import:
     }
 }
 
-/// A producer that fails soon where records cannot be written, and takes records as large as the topic allows.
+/// A producer that fails fast if records cannot be written, and accepts records as large as the topic allows.
 struct Writer<'a> {
     runtime: Runtime,
     given: Properties,
@@ -220,7 +220,7 @@ impl<'a> Writer<'a> {
         Err(Failure(format!("{problem}\n{written}")))
     }
 
-    /// A producer would wait for a partition that does not exist.
+    /// Fails if the partition does not exist, because the producer would wait for it.
     async fn require_partition(&mut self, line: u64, partition: i32) -> Result<(), Failure> {
         if partition >= self.partition_count {
             let topic = self.watch.run(async { Ok(self.producer.partitions_for(self.topic).await?) }).await?;
@@ -309,7 +309,7 @@ fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
     }
 }
 
-/// Editors and spreadsheets begin a text with a mark that belongs to no line.
+/// Strips the byte order mark that editors and spreadsheets write, and rejects UTF-16.
 fn without_mark(line: &[u8]) -> Result<&[u8], Failure> {
     match line {
         [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] => Err(Failure(
@@ -320,7 +320,7 @@ fn without_mark(line: &[u8]) -> Result<&[u8], Failure> {
     }
 }
 
-/// The first failure stands for all.
+/// Reports the first error and the number of failed records.
 fn check(failures: &[Error], lines: u64) -> Result<(), Failure> {
     match failures {
         [] => Ok(()),
@@ -335,7 +335,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_line_is() {
+    fn a_line_is_split_into_key_and_value() {
         let arguments = |separator: Option<&str>| ProduceArguments {
             server: ServerOption { server: None, command_config: None },
             topic: TopicArgument::default(),
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_belongs_to_no_line() {
+    fn a_byte_order_mark_is_stripped() {
         assert_eq!(without_mark(b"\xEF\xBB\xBFid\n").expect("UTF-8"), b"id\n");
         assert_eq!(without_mark(b"id\n").expect("UTF-8"), b"id\n");
         assert!(without_mark(b"\xFF\xFEi\0").expect_err("UTF-16").0.contains("iconv"));

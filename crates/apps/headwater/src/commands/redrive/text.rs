@@ -22,7 +22,7 @@ fn age(timestamp_ms: i64, now_ms: i64) -> String {
     }
 }
 
-/// The option that gets such letters sent.
+/// A hint at the option that sends dead letters skipped for this reason.
 fn remedy(reason: SkipReason) -> &'static str {
     match reason {
         SkipReason::FailedAgain => " A higher --max-redrives sends it.",

@@ -8,18 +8,18 @@ use crate::failure::Failure;
 use crate::remote::servers;
 use crate::services::{self, ALLOW_PUBLIC, Plan};
 
-/// Marks the settings of the Kafka clients.
+/// The prefix of Kafka client settings.
 const CLIENT: &str = "client.";
 
-/// Starts of variables that protect the pages or the data, each with the value that turns it off. Spring accepts several spellings, so
-/// names are compared by their letters and digits.
+/// Name prefixes of variables that protect the UI or the data, each with the value that turns it off. Spring accepts several spellings,
+/// so names are compared by their letters and digits.
 const RESTRICTIONS: &[(&str, &str)] = &[
     ("AUTHTYPE", "DISABLED"),
     ("AUTHENABLED", "false"),
     ("RBAC", ""),
     ("SERVERSSL", "false"),
     ("SERVERADDRESS", "0.0.0.0"),
-    // A configuration file can have any of the others.
+    // A Spring configuration file can set any of the other restrictions.
     ("SPRINGCONFIG", ""),
     ("SPRINGAPPLICATIONJSON", ""),
     ("KAFKACLUSTERS0MASKING", ""),

@@ -19,7 +19,7 @@ struct Role {
     settings: fn(&Properties) -> Result<Properties, Failure>,
     /// The port without a `listeners` or `port` setting.
     default_port: u16,
-    /// A request that fails if the service does not work.
+    /// The HTTP path for the health check.
     health_path: &'static str,
     run: fn(Properties) -> Result<(), Failure>,
 }
@@ -69,7 +69,7 @@ const ROLES: &[Role] = &[
     },
 ];
 
-/// Debezium's image has `BOOTSTRAP_SERVERS`, but so has any client.
+/// The variable that identifies a configuration for Debezium's image. `BOOTSTRAP_SERVERS` cannot, because any client has it.
 const DEBEZIUM_SELECTOR: &str = "CONFIG_STORAGE_TOPIC";
 /// The worker settings that Debezium's image takes without a prefix: variable, setting and default.
 const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[
@@ -85,7 +85,7 @@ const DEBEZIUM_SETTINGS: &[(&str, &str, Option<&str>)] = &[
     ("REST_PORT", "rest.port", None),
 ];
 
-/// Starts of variables that only a service's container has, each with the variable that would select its role.
+/// Name prefixes of variables that only a service's container has, each with the variable that would select its role.
 const SERVICE_VARIABLES: &[(&[&str], &str)] = &[
     (
         &["SCHEMA_REGISTRY_KAFKA", "SCHEMA_REGISTRY_HOST_NAME", "SCHEMA_REGISTRY_LISTENERS"],
@@ -120,7 +120,7 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// `None` is a node. Its variables win, because containers often share one file of variables.
+/// The selected service, or `None` for a node. A node's variables take precedence, because containers often share one environment file.
 fn select(variables: &Properties) -> Result<Option<&'static Role>, Failure> {
     if from_env::describes_node(variables) {
         return Ok(None);

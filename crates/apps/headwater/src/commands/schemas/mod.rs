@@ -20,7 +20,7 @@ use crate::remote::servers::ServerOption;
 use crate::schema_file::SchemaFileOptions;
 use crate::terminal::OutputFormat;
 
-/// The exit code of a check that has no verdict.
+/// The exit code of a compatibility check whose result is unknown.
 const NO_VERDICT: u8 = 2;
 
 /// Arguments of `schemas`.

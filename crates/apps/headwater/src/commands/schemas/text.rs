@@ -1,12 +1,12 @@
-//! Schemas and verdicts as text for people.
+//! Formats schemas and compatibility results for a terminal.
 
 use headwater_serdes::SchemaType;
 
-/// Above so many pairs of lines, a diff replaces the whole changed region.
+/// Above this many pairs of lines, a diff replaces the whole changed region.
 const MAX_COMPARED_PAIRS: usize = 16_000_000;
 const CONTEXT_LINES: usize = 3;
 
-/// A stored text in lines. The order of members and the digits of numbers stay as they are.
+/// Pretty-prints a stored schema. The order of members and the digits of numbers are preserved.
 pub fn pretty(format: SchemaType, stored: &str) -> String {
     if format == SchemaType::Protobuf {
         return stored.trim_end().to_owned() + "\n";
@@ -58,7 +58,7 @@ pub fn diff(old: &str, new: &str) -> String {
     out
 }
 
-/// By the longest common subsequence.
+/// Marks each line as unchanged, removed or added, using the longest common subsequence.
 fn marked_lines<'a>(old: &[&'a str], new: &[&'a str]) -> Vec<(char, &'a str)> {
     let head = old.iter().zip(new).take_while(|(a, b)| a == b).count();
     let tail = old[head..].iter().rev().zip(new[head..].iter().rev()).take_while(|(a, b)| a == b).count();

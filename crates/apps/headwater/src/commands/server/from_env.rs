@@ -1,9 +1,8 @@
-//! `headwater server --from-env`: the contract of the image `apache/kafka`, so that this program can stand in its place.
+//! `headwater server --from-env`: accepts the configuration of the image `apache/kafka`, so that this program can replace it.
 //!
-//! Configuration is what a mounted `server.properties` says, and above it the variables `KAFKA_…`, as `kafka.docker.KafkaDockerWrapper`
-//! reads them; `CLUSTER_ID` names the cluster when the first start formats the storage. Different from the image: replication factors
-//! of internal topics that nobody sets are 1, because there is one node; and where nobody says what roles the node has, it is alone and
-//! has both, whatever else is set.
+//! The `KAFKA_…` variables override a mounted `server.properties`, as in `kafka.docker.KafkaDockerWrapper`. `CLUSTER_ID` is used when
+//! the first start formats the storage. Differences from the image: on a single node, the replication factors of internal topics
+//! default to 1; and without `process.roles` the node is a single combined broker and controller, whatever else is set.
 
 mod bitnami;
 mod jaas_file;
@@ -41,21 +40,20 @@ const NOT_KEYS: &[&str] = &[
     "KAFKA_JMX_HOSTNAME",
 ];
 
-/// What holds for a node whose roles nobody names: `docker/server.properties` of Kafka, whose voters are static, so that its volumes
-/// open here.
+/// The defaults for a node without `process.roles`. They follow Kafka's `docker/server.properties`, with static voters, so that volumes
+/// of that image can be opened.
 const DEFAULTS: &[(&str, &str)] =
     &[("process.roles", "broker,controller"), ("node.id", "1"), ("controller.listener.names", CONTROLLER)];
 const CONTROLLER: &str = "CONTROLLER";
-/// Where it listens; the second one where clients have the first.
+/// The controller's port, and the fallback if a client listener uses the first.
 const CONTROLLER_PORTS: [u16; 2] = [9093, 19093];
 const ADVERTISED: &str = "PLAINTEXT://localhost:9092";
 
 type Texts = BTreeMap<String, String>;
 
-/// What the environment describes.
+/// The node configuration that the environment specifies.
 #[derive(Debug, PartialEq, Eq)]
 pub struct FromEnv {
-    /// The configuration.
     pub texts: Texts,
     /// `cluster.id` for a first start.
     pub cluster_id: String,
@@ -68,7 +66,7 @@ pub fn variables() -> Texts {
         .collect()
 }
 
-/// Whether a node's file is mounted, or a variable gives a node its identity or its listeners.
+/// Whether a `server.properties` is mounted, or a variable sets a node's identity or listeners.
 pub fn describes_node(variables: &Texts) -> bool {
     mounted_file().is_some()
         || has_node_variable(variables, PREFIX)
@@ -117,7 +115,7 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
     }
     secrets::resolve(&mut texts, secrets)?;
     jaas_file::apply(&mut texts, variables.get("KAFKA_OPTS").map_or("", String::as_str))?;
-    // With several controllers Kafka's own defaults hold: one replica of the offsets would be lost with its node.
+    // With several controllers Kafka's defaults apply, because a single replica of the offsets would be lost with its node.
     let has_several = |key: &&str| texts.get(*key).is_some_and(|controllers| controllers.contains(','));
     let is_cluster =
         ["controller.quorum.voters", "controller.quorum.bootstrap.servers"].iter().any(has_several);
@@ -130,8 +128,8 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
     Ok(FromEnv { texts, cluster_id: cluster_id.map_or(DEFAULT_CLUSTER_ID, String::as_str).to_owned() })
 }
 
-/// A variable's value as Kafka gets it: the image writes it into a properties file, so backslashes are escapes and continue lines. Unlike
-/// there, a line break without a backslash stays in the value, as a certificate in PEM needs it.
+/// A variable's value as Kafka reads it: the image writes it into a properties file, so backslashes are escapes and continue lines.
+/// Unlike in the image, a line break without a backslash stays in the value, which PEM certificates need.
 pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
     let mut entry = String::from("value=");
     let mut lines = value.trim_end_matches(['\n', '\r']).lines().peekable();
@@ -148,7 +146,7 @@ pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
     Ok(read.remove("value").unwrap_or_default())
 }
 
-/// Adds what a node needs that is alone.
+/// Adds the settings that a single-node cluster needs.
 fn alone(texts: &mut Texts) -> Result<(), Failure> {
     if texts.contains_key("zookeeper.connect") {
         return Err(Failure(
@@ -193,7 +191,7 @@ fn names(listeners: &str) -> impl Iterator<Item = &str> {
     listeners.split(',').filter_map(|listener| listener.trim().split(':').next())
 }
 
-/// The key of a variable: `_` stands for a dot, `__` for `_`, `___` for `-`.
+/// The setting name for a variable: `_` becomes a dot, `__` becomes `_`, and `___` becomes `-`.
 fn key(variable: &str) -> Option<String> {
     key_after(PREFIX, variable)
 }
@@ -205,13 +203,13 @@ pub fn key_after(prefix: &str, variable: &str) -> Option<String> {
     Some(key).filter(|key| !key.is_empty())
 }
 
-/// The variable of a key.
+/// The variable name for a setting.
 fn variable(key: &str) -> String {
     let name = key.replace('_', "__").replace('-', "___").replace('.', "_");
     format!("{PREFIX}{}", name.to_uppercase())
 }
 
-/// A failure that advises to set keys, for who sets variables.
+/// Rewrites the `--override` advice in an error message as environment variables.
 pub fn in_variables(failure: Failure) -> Failure {
     let mut pieces = failure.0.split("--override ");
     let mut text = pieces.next().unwrap_or_default().to_owned();
@@ -222,7 +220,7 @@ pub fn in_variables(failure: Failure) -> Failure {
     Failure(text)
 }
 
-/// Advertised listeners with every interface in place of their hosts.
+/// The advertised listeners with their hosts replaced by `0.0.0.0`.
 fn everywhere(advertised: &str) -> String {
     let listener = |listener: &str| match (listener.split_once("://"), listener.rsplit_once(':')) {
         (Some((name, _)), Some((_, port))) => format!("{name}://0.0.0.0:{port}"),
@@ -335,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_variables() {
+    fn variable_names_map_to_setting_names() {
         let cases = [
             ("KAFKA_NODE_ID", Some("node.id")),
             ("KAFKA_LISTENER_NAME_SASL__SSL_X", Some("listener.name.sasl_ssl.x")),
@@ -360,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn variables_win_over_the_file_and_some_are_none() {
+    fn variables_override_the_file_and_jvm_options_are_ignored() {
         let file = texts(&[("node.id", "1"), ("num.partitions", "3")]);
         let variables = texts(&[
             ("KAFKA_NODE_ID", "7"),
@@ -394,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_roles_is_alone() {
+    fn a_node_without_roles_is_a_single_node_cluster() {
         let of = |variables: &[(&str, &str)]| of(Texts::new(), texts(variables));
         let is = |found: FromEnv, expected: &[(&str, &str)]| {
             for (key, value) in expected {
@@ -411,7 +409,7 @@ mod tests {
             of(&[("KAFKA_NUM_PARTITIONS", "3")]).expect("valid"),
             &[("num.partitions", "3"), ("listeners", everywhere)],
         );
-        // What was written for a broker with ZooKeeper, without that.
+        // The configuration of a ZooKeeper-mode broker, without `zookeeper.connect`.
         let old = [
             ("KAFKA_BROKER_ID", "3"),
             ("KAFKA_ADVERTISED_LISTENERS", "IN://kafka:9093,OUT://localhost:9092"),

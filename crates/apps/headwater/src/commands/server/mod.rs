@@ -1,4 +1,4 @@
-//! `headwater server`: a node as its file, or its environment, describes it, with Kafka's defaults.
+//! `headwater server`: runs a node from a properties file or the environment, with Kafka's defaults.
 
 pub(super) mod from_env;
 
@@ -36,7 +36,7 @@ pub struct ServerArguments {
     pub port_file: Option<PathBuf>,
 }
 
-/// What the image `apache/kafka` prints when it serves, and those wait for who start it.
+/// The line that the image `apache/kafka` prints when it is ready. Tools that start the container wait for it.
 const RUNNING: &str = "The broker has been unfenced. Transitioning from RECOVERY to RUNNING.";
 
 pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {

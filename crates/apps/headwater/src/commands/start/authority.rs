@@ -1,4 +1,4 @@
-//! An authority of the node's own, and the certificate that it gives to the node.
+//! Generates a self-signed CA, and the node certificates that it issues.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -9,7 +9,7 @@ use rcgen::{
 
 use crate::failure::Failure;
 
-/// How long certificates are valid. That of the node is made anew at each start.
+/// The validity period of certificates. The node's certificate is reissued at each start.
 const YEARS: i32 = 10;
 
 /// A certificate with its key, both in PEM.
@@ -18,14 +18,14 @@ pub struct Issued {
     pub key: String,
 }
 
-/// Makes an authority.
+/// Generates a CA.
 pub fn new_authority() -> Result<Issued, Failure> {
     let key = new_key()?;
     let certificate = authority(&key)?.self_signed(&key).map_err(failed)?;
     Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
 }
 
-/// Makes a certificate for a node that is reached by these names and addresses.
+/// Issues a node certificate for these host names and IP addresses.
 pub fn new_node(authority_key: &str, names: &[String]) -> Result<Issued, Failure> {
     let authority_key = KeyPair::from_pem(authority_key).map_err(failed)?;
     let issuer = Issuer::new(authority(&authority_key)?, authority_key);
@@ -38,7 +38,7 @@ pub fn new_node(authority_key: &str, names: &[String]) -> Result<Issued, Failure
     Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
 }
 
-/// What the certificate of the authority with this key says. All authorities have one name, so theirs says whose it is.
+/// The certificate parameters of the CA with this key. The common name includes part of the public key, to distinguish CAs.
 fn authority(key: &KeyPair) -> Result<CertificateParams, Failure> {
     let mut authority = CertificateParams::new(Vec::new()).map_err(failed)?;
     let id: String = key.public_key_raw().iter().rev().take(4).map(|byte| format!("{byte:02x}")).collect();

@@ -1,4 +1,4 @@
-//! `headwater start --background`: the same command as a process that belongs to no terminal.
+//! `headwater start --background`: runs the node in a process that is detached from the terminal.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -15,16 +15,16 @@ use crate::launch::banner;
 use crate::launch::hidden_overrides;
 use crate::nodes::{self, Running};
 
-/// A log that is longer begins anew, with the old one beside it until the next time.
+/// A larger log file is rotated at the next start. One old file is kept.
 const MOST_LOG_BYTES: u64 = 10 << 20;
 
-/// How often the new process is looked at.
+/// The interval between readiness checks of the new process.
 pub const INTERVAL: Duration = Duration::from_millis(2);
 
-/// How often the cause is looked for while the node is not ready.
+/// The interval between diagnoses of a node that is not ready yet.
 const REPORT_INTERVAL: Duration = Duration::from_secs(3);
 
-/// Starts the process and returns when it is ready, or tells why it is not.
+/// Starts the process and waits until the node is ready, or reports why it is not.
 pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
     if let Some(node) = nodes::node_on(directory)? {
         let (port, program) = (node.port().unwrap_or_default(), banner::program());
@@ -36,7 +36,7 @@ pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
     let is_new_cluster = !data_directory::is_of_node(directory);
     let mut process =
         Detached::spawn(directory, std::env::args_os().skip(1).filter(|word| word != "--background"))?;
-    // However long it takes: a node that looks through its logs may need minutes, and Ctrl-C here leaves it alone.
+    // No timeout: log recovery may take minutes, and Ctrl-C here does not stop the node.
     let (mut next_report, mut reported) = (Instant::now() + REPORT_INTERVAL, None);
     let node = loop {
         if let Some(node) = process.ready()? {
@@ -62,7 +62,7 @@ pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
     Ok(node)
 }
 
-/// The log, and where this node's part of it begins.
+/// Opens the log file, and returns it with the position at which this run's output begins.
 fn open_log(directory: &Path) -> io::Result<(File, u64)> {
     let path = directory.join(LOG_FILE);
     if path.metadata().is_ok_and(|found| found.len() > MOST_LOG_BYTES) {
@@ -73,7 +73,7 @@ fn open_log(directory: &Path) -> io::Result<(File, u64)> {
     Ok((log, begin))
 }
 
-/// A node's process, which logs into its folder.
+/// A node's process, which logs to a file in its data directory.
 pub struct Detached {
     pub child: Child,
     pub directory: PathBuf,
@@ -81,12 +81,12 @@ pub struct Detached {
 }
 
 impl Detached {
-    /// This program with these arguments.
+    /// Starts this executable with the arguments `words`.
     pub fn spawn(directory: &Path, words: impl Iterator<Item = OsString>) -> Result<Self, Failure> {
         fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
         let (log, log_begin) =
             open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
-        // This very file, even when another release has its name by now.
+        // Use the running executable, even if an upgrade has replaced it on disk.
         let mut command = Command::new("/proc/self/exe");
         let (words, overrides) = apart(words);
         command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
@@ -105,7 +105,7 @@ impl Detached {
         })
     }
 
-    /// The node, once it says that it is ready. Fails when it has ended instead.
+    /// Returns the node once its run file shows that it is ready. Fails if the process has exited.
     pub fn ready(&mut self) -> Result<Option<Running>, Failure> {
         let failed = |error| Failure::about("the node's process", error);
         if self.child.try_wait().map_err(failed)?.is_some() {
@@ -116,7 +116,7 @@ impl Detached {
     }
 }
 
-/// The words without `--override`, and the values of that.
+/// Splits a command line into the other arguments and the values of `--override`.
 fn apart(mut words: impl Iterator<Item = OsString>) -> (Vec<OsString>, Vec<String>) {
     let (mut others, mut overrides) = (Vec::new(), Vec::new());
     while let Some(word) = words.next() {
@@ -131,7 +131,7 @@ fn apart(mut words: impl Iterator<Item = OsString>) -> (Vec<OsString>, Vec<Strin
     (others, overrides)
 }
 
-/// What a node that did not start has said, without the lines of its log that tell of what went well.
+/// The output of a node that failed to start, without the INFO and DEBUG lines.
 fn reasons(said: &str) -> String {
     let is_story = |line: &str| {
         let level = line.split_whitespace().nth(1);
@@ -143,7 +143,7 @@ fn reasons(said: &str) -> String {
     said.lines().filter(|line| !is_story(line)).collect::<Vec<_>>().join("\n")
 }
 
-/// What a log says from a place on, at most 64 KiB of it.
+/// Reads at most 64 KiB of a log file, starting at `from`.
 fn tail(path: &Path, from: u64) -> String {
     const MOST_BYTES: u64 = 64 << 10;
     let read = || {
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_reasons_are_told() {
+    fn a_failed_start_is_reported_without_info_lines() {
         let said = "2026-01-01T00:00:00Z  INFO headwater: storage is formatted\n\
                     {\"level\":\"INFO\",\"message\":\"x\"}\n\
                     2026-01-01T00:00:00Z  WARN headwater: something\n127.0.0.1:9092: the port is taken\n";

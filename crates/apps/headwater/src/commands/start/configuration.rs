@@ -1,4 +1,4 @@
-//! The configuration of a node, from its folder and the command line.
+//! Builds a node's configuration from its data directory and the command line.
 
 use std::path::Path;
 
@@ -21,7 +21,7 @@ pub fn stored_configuration(directory: &Path, overrides: &[String]) -> Result<No
     configuration(directory, &member, &arguments, secured.as_ref())
 }
 
-/// Checks all of it; nothing is written.
+/// Builds and validates the configuration. Nothing is written.
 pub fn configuration(
     directory: &Path,
     member: &Member,
@@ -42,7 +42,7 @@ pub fn configuration(
         secured.configure(&mut texts);
     }
     if member.listen.port == 0 {
-        // Who takes any port for clients has more than one node in mind.
+        // A client port of 0 suggests several nodes on this machine, so the metrics use a free port too.
         texts.insert("headwater.metrics.listener".to_owned(), "127.0.0.1:0".to_owned());
     }
     if !arguments.preparations.faults.is_empty() {

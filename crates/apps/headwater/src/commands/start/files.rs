@@ -7,11 +7,11 @@ use std::path::Path;
 
 use crate::failure::Failure;
 
-/// Files that others may read, and that only their owner may.
+/// The modes of world-readable and of owner-only files.
 pub const PUBLIC: u32 = 0o644;
 pub const SECRET: u32 = 0o600;
 
-/// Writes a file whole or not at all, and never with more rights than it shall have.
+/// Writes a file atomically. Its permissions are never wider than `mode`.
 pub fn put(folder: &Path, name: &str, mode: u32, text: &str) -> Result<(), Failure> {
     fs::create_dir_all(folder).map_err(|error| Failure::about(folder.display(), error))?;
     let (path, temporary) = (folder.join(name), folder.join(format!("{name}.tmp")));

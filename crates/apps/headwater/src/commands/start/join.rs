@@ -1,4 +1,4 @@
-//! `headwater start --join`: a folder becomes that of a new node of a running cluster.
+//! `headwater start --join`: prepares a data directory for a new node of a running cluster.
 
 use std::net::{IpAddr, TcpListener};
 use std::path::Path;
@@ -21,7 +21,7 @@ use crate::remote::connect;
 use crate::remote::{credentials, servers};
 use crate::storage::{self, first_format};
 
-/// How long a node may take to accept a connection, and a cluster to answer a new node or one that needs no answer.
+/// Timeouts for connecting, for the requests of a first join, and for those of a later start, which can proceed without a response.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const FIRST_TIMEOUT_MS: u32 = 15_000;
 const LATER_TIMEOUT_MS: u32 = 2_000;
@@ -29,7 +29,7 @@ const UNFINISHED: &str = "The node runs. `headwater cluster grow` continues from
 /// How many ports or node ids are tried, one after the other.
 const TRIES: u16 = 100;
 
-/// Formats a new folder for the cluster of the broker at `server`. One that has joined learns where the controllers are now.
+/// Formats a new directory for the cluster of the broker at `server`. If the node has already joined, updates its controller addresses.
 pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Result<(), Failure> {
     let server = &servers::whole(server).ok_or_else(|| Failure("--join: expected HOST:PORT".to_owned()))?;
     let occupied = |by: &str| {
@@ -52,7 +52,7 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
             enter(&mut member, &view);
             member.save(folder)
         }
-        // When all nodes start again, the others wait for this one.
+        // Start anyway: after a full cluster restart, the other nodes may be waiting for this one.
         Err(_) if member.controller_port.is_some() => Ok(()),
         Err(failure) => Err(failure),
     }
@@ -78,7 +78,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         }
         check_addresses(&view, server, &member)?;
         enter(&mut member, &view);
-        // What is refused is refused before an id is taken.
+        // Validate everything before a node id is claimed.
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         check_listeners(&session, &view, &config.listeners.inter_broker).await?;
         member.node_id = claim_id(&session, &view).await?;
@@ -88,7 +88,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
     })
 }
 
-/// The node serves: the cluster grows if this is its third.
+/// Completes the join once the node is ready, and grows the cluster if this is its third node.
 pub async fn complete(runtime: &Runtime, node: &Running, quiet: bool, balances: bool) -> Result<(), Failure> {
     let grown = async {
         let address = node.address().unwrap_or_default();
@@ -101,7 +101,7 @@ pub async fn complete(runtime: &Runtime, node: &Running, quiet: bool, balances: 
     grown.await.map_err(|failure| Failure(format!("{failure}\n{UNFINISHED}")))
 }
 
-/// The same for a node in another process, which Ctrl-C leaves running.
+/// Like [`complete`], for a node in another process, which Ctrl-C leaves running.
 pub fn complete_in_background(node: &Running, quiet: bool, balances: bool) -> Result<(), Failure> {
     headwater_client::run(async |runtime| {
         match select2(runtime.shutdown_signal(), complete(&runtime, node, quiet, balances)).await {
@@ -128,7 +128,7 @@ fn reach(server: &str) -> Result<IpAddr, Failure> {
     Ok(stream.local_addr().map_err(|error| Failure::about(server, error))?.ip())
 }
 
-/// How the node at `server` is opened for other machines. `taken` are the ports that other nodes are known to have.
+/// Instructions for making the node at `server` reachable from other machines. `taken` has the known ports of other nodes.
 fn reopening(server: &str, taken: &[u16]) -> String {
     let (host, port) = address::split(server).unwrap_or_default();
     let listen = if address::is_loopback(&host) {
@@ -160,7 +160,7 @@ async fn open(runtime: &Runtime, server: &str, given: Properties) -> Result<Sess
     opened.map_err(|failure| Failure(format!("{server} does not respond as a broker: {failure}{hint}")))
 }
 
-/// Kafka's port or the next one that is free, and that no node has which is down.
+/// The first port, from Kafka's default upwards, that is free and not registered by a node that is down.
 fn free_port(own: IpAddr, member: &Member, view: &View) -> Result<u16, Failure> {
     let known = || {
         view.members.values().filter_map(|it| it.broker.as_ref()).chain(view.controllers().map(|(_, at)| at))
@@ -175,7 +175,7 @@ fn free_port(own: IpAddr, member: &Member, view: &View) -> Result<u16, Failure> 
         .ok_or_else(|| Failure("No port is free: name one with --listen.".to_owned()))
 }
 
-/// All nodes have to reach each other: either all are for this machine alone, or none is.
+/// Checks that all nodes can reach each other: either all listen on loopback, or none does.
 fn check_addresses(view: &View, server: &str, member: &Member) -> Result<(), Failure> {
     let is_private = address::is_loopback(&member.listen.host);
     let is_near = address::split(server).is_ok_and(|(host, _)| address::is_loopback(&host));
@@ -205,7 +205,7 @@ fn check_addresses(view: &View, server: &str, member: &Member) -> Result<(), Fai
     Ok(())
 }
 
-/// Nodes find each other by the names of their listeners, which a cluster made from files may have chosen otherwise.
+/// Checks that the cluster uses this node's listener names, by which nodes connect. A manually configured cluster may use others.
 async fn check_listeners(session: &Session, view: &View, own: &str) -> Result<(), Failure> {
     if view.has_static_voters() {
         return Err(Failure(
@@ -230,7 +230,7 @@ async fn check_listeners(session: &Session, view: &View, own: &str) -> Result<()
     }
 }
 
-/// An id that no node has had. Of nodes that join at the same time only one can create the topic that stands for it.
+/// Claims a never-used node id by creating a topic named after it. If nodes join concurrently, only one can create that topic.
 async fn claim_id(session: &Session, view: &View) -> Result<i32, Failure> {
     let controllers = session.controllers(view).await?;
     let highest = view.members.keys().chain(controllers.keys()).max().map_or(0, |id| *id);
@@ -241,7 +241,7 @@ async fn claim_id(session: &Session, view: &View) -> Result<i32, Failure> {
             match outcome {
                 Err(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {}
                 Err(error) => return Err(Failure::about(name, error)),
-                // Another node has had the topic, has registered, and has deleted it.
+                // Another node has already claimed this id, registered, and deleted the topic.
                 Ok(_) if session.controllers(view).await?.contains_key(&id) => {
                     session.admin.delete_topics(std::slice::from_ref(&name)).await?;
                 }
@@ -259,7 +259,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_others_cannot_reach_is_named_with_the_way_out() {
+    fn an_unreachable_node_is_reported_with_a_remedy() {
         let check = |controller: &str, server: &str, own: &str| {
             let mut view = View::sample("v", &[]);
             for (_, at) in view.members.values_mut().filter_map(|it| it.controller.as_mut()) {
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn the_port_that_is_suggested_for_a_controller_is_no_other_nodes() {
+    fn the_suggested_controller_port_is_unused_by_other_nodes() {
         let mut view = View::sample("vb", &[]);
         for (_, at) in view.members.values_mut().filter_map(|it| it.controller.as_mut()) {
             at.host = "127.0.0.1".to_owned();

@@ -1,4 +1,4 @@
-//! What a folder remembers once its node is meant for a cluster: the others look for it where it was.
+//! The addresses that a cluster member stores in its data directory, so that the other nodes can reach it after a restart.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,15 +18,16 @@ const SHARED_SERVICES: &str = "shared.services";
 /// The name of the controllers' listener.
 pub const CONTROLLER: &str = "CONTROLLER";
 
-/// Who a node is, and where.
+/// A node's id and addresses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     pub node_id: i32,
-    /// Where clients connect.
+    /// The address of the client listener.
     pub listen: HostPort,
-    /// Its controller listens on the same host at this port, or with 0 at one that it keeps. Without one, on this machine only.
+    /// The controller's port on the same host; 0 picks a free port and persists it. With `None` the controller listens on loopback
+    /// only.
     pub controller_port: Option<u16>,
-    /// Where it asks for the quorum's leader, between commas.
+    /// The value of `controller.quorum.bootstrap.servers`, comma-separated.
     pub controllers: String,
     /// The services' directory of the first node, if this node runs services together with it. Connectors move between the nodes of a
     /// machine, so all use its files.
@@ -34,10 +35,10 @@ pub struct Member {
 }
 
 impl Member {
-    /// What the folder says, and the command line over it.
+    /// Reads the values stored in the data directory, and overrides them with the command line.
     pub fn of(folder: &Path, arguments: &StartArguments) -> Result<Self, Failure> {
         let file = folder.join(FILE);
-        // What is wrong with the folder is for the node to say.
+        // Errors are ignored here, because the node reports a broken directory when it starts.
         let formatted = storage::read_meta_properties(folder).ok().flatten();
         let is_kept = formatted.is_some() && file.exists();
         let mut kept = if is_kept { settings::read(&file)? } else { BTreeMap::new() };
@@ -55,7 +56,7 @@ impl Member {
         })
     }
 
-    /// A node that is meant to be alone remembers nothing.
+    /// Stores the addresses. A standalone node, which has no controller port, stores nothing.
     pub fn save(&self, folder: &Path) -> Result<(), Failure> {
         let Some(port) = self.controller_port else { return Ok(()) };
         let (listen, port) = (self.listen.to_string(), port.to_string());
@@ -66,7 +67,7 @@ impl Member {
         let text = properties::write(
             entries.into_iter().chain(shared.and_then(Path::to_str).map(|path| (SHARED_SERVICES, path))),
         );
-        // A node starts on a full disk too.
+        // Do not rewrite an unchanged file, so that a node can start on a full disk.
         if std::fs::read_to_string(folder.join(FILE)).is_ok_and(|found| found == text) {
             return Ok(());
         }
@@ -93,7 +94,7 @@ impl Member {
             };
             set("listeners", listeners(&self.listen.host));
             if self.listen.host.is_empty() {
-                // A controller on every interface would call itself localhost.
+                // A controller that binds every interface would otherwise advertise localhost.
                 set("advertised.listeners", listeners(&address::host_name()));
             }
         }

@@ -1,5 +1,5 @@
-//! `headwater start`: a node for people. Listens on this machine only, makes its storage on the first start, and gives a
-//! new cluster the defaults that suit its size. One file per step.
+//! `headwater start`: runs a node without a configuration file. It listens on loopback by default, formats its storage on the first
+//! start, and gives a new cluster the defaults that suit its size. One file per step.
 
 mod arguments;
 mod authority;
@@ -60,7 +60,7 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         } else {
             data_directory::choose(arguments.data.as_deref())?
         };
-        // What is refused is refused here, before anything is made.
+        // Validate the configuration in this process, before anything is created.
         let (member, secured) = (Member::of(&directory, arguments)?, Secured::of(&directory, arguments)?);
         let config = configuration(&directory, &member, arguments, secured.as_ref())?;
         services::plan(&member, arguments, &config, secured.as_ref())?;
@@ -96,12 +96,12 @@ fn check_before_start(directory: &Path, arguments: &StartArguments) -> Result<()
     Ok(())
 }
 
-/// The broker of `--join`, in the process that the person watches.
+/// The broker of `--join`, or `None` in a detached child process.
 fn joins(arguments: &StartArguments) -> Option<&str> {
     arguments.join.as_deref().filter(|_| arguments.detached_in.is_none())
 }
 
-/// An ephemeral node or cluster that ends with a command.
+/// Runs an ephemeral node or cluster until the companion command exits.
 pub fn run_beside(arguments: &StartArguments, companion: &Companion) -> Result<ExitCode, Failure> {
     if let Some(count) = arguments.cluster {
         return several::run(count, arguments, Some(companion));
@@ -116,7 +116,7 @@ pub fn run_demo(arguments: &StartArguments, applications: &Sequel) -> Result<Exi
     run_in(folder.path(), Some(&folder), Purpose::Demo(applications), arguments)
 }
 
-/// The command that starts the node, with what it runs beside it.
+/// The command that starts the node, with the work that it runs alongside the node.
 #[derive(Clone, Copy)]
 enum Purpose<'a> {
     Start,
@@ -199,10 +199,10 @@ fn prepare_storage(config: &NodeConfig, is_secured: bool) -> Result<(), Failure>
     if is_secured { Secured::protect_logs(config) } else { Ok(()) }
 }
 
-/// Where a first node wants to listen, a Kafka often does already.
+/// Adds a hint to a port conflict, because a Kafka broker often already uses the default port.
 fn with_way_out(failure: Failure) -> Failure {
     const WAY_OUT: &str = "`--listen 9192` takes another port, `headwater list` shows your nodes.";
-    // The failure of a cluster's node has it already.
+    // The error of a `--cluster` child process already has the hint.
     if !failure.0.contains("the port is taken") || failure.0.contains(WAY_OUT) {
         return failure;
     }

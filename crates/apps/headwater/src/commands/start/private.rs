@@ -1,4 +1,4 @@
-//! Where nobody has to log in, a node listens on this machine only, unless its user says otherwise.
+//! Restricts a node without authentication to loopback, unless the user passes `--allow-public`.
 
 use headwater_base::config::node::{Listener, NodeConfig};
 

@@ -1,8 +1,7 @@
-//! `headwater start --secure`: only who has a password comes in, and nobody reads along.
+//! `headwater start --secure`: password authentication and TLS.
 //!
-//! An authority, a first user and files that are ready for clients are made once and belong to the data: a later start of the
-//! folder is as secure, unless somebody says `--insecure`. The node's certificate is made anew at each start, for the names that
-//! it has then.
+//! A CA, an initial user and client configuration files are created once and kept in the data directory. Later starts stay secured
+//! unless `--insecure` is passed. The node's certificate is reissued at each start, for its current host names.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -25,10 +24,10 @@ use crate::services::Plan;
 use crate::settings;
 use crate::storage;
 
-/// What only the node reads.
+/// Files that only the node reads.
 const AUTHORITY_KEY_FILE: &str = ".headwater_authority.key";
 const NODE_FILE: &str = ".headwater_node.pem";
-/// What all nodes of a cluster have in common. The last one says that a folder is secured.
+/// The files that all nodes of a cluster share. The last one marks a directory as secured.
 const SHARED: [(&str, u32); 3] =
     [(AUTHORITY_FILE, PUBLIC), (CLIENT_FILE, SECRET), (AUTHORITY_KEY_FILE, SECRET)];
 
@@ -38,14 +37,14 @@ const SERVICES_USER: &str = "headwater-services";
 const MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 const LISTENER: &str = "SASL_SSL";
 
-/// The security of a data folder.
+/// A secured data directory, with the initial user's password.
 pub struct Secured {
     folder: PathBuf,
     password: String,
 }
 
 impl Secured {
-    /// That of the folder, or a new one if it is asked for. Nothing is written yet.
+    /// Loads the password of a secured directory, or generates one for `--secure`. Nothing is written yet.
     pub fn of(folder: &Path, arguments: &StartArguments) -> Result<Option<Self>, Failure> {
         let folder = std::path::absolute(folder).map_err(|error| Failure::about(folder.display(), error))?;
         let is_secured = folder.join(AUTHORITY_KEY_FILE).exists();
@@ -58,7 +57,7 @@ impl Secured {
             }
             return Ok(None);
         }
-        // A node with an authority of its own could not join the others.
+        // With `--join`, never create a new CA: the node could not connect to the others.
         if lacks_key && (!arguments.secure || arguments.join.is_some()) {
             return Err(Failure(format!(
                 "{} has the files of a secured node, but not {AUTHORITY_KEY_FILE}: it was copied without the files whose names \
@@ -74,7 +73,7 @@ impl Secured {
         Ok(Some(Self { folder, password }))
     }
 
-    /// That of a new node in the cluster of the broker at `server`. It is taken from that broker's folder if this user runs it.
+    /// The credentials of a node that joins the broker at `server`. They are copied from that broker's directory if this user runs it.
     pub fn of_joining(
         folder: &Path,
         server: &str,
@@ -95,12 +94,12 @@ impl Secured {
         Self::of(folder, arguments)
     }
 
-    /// Where clients on this machine find how to connect.
+    /// The properties file for clients on this machine.
     pub fn client_file(&self) -> PathBuf {
         self.folder.join(CLIENT_FILE)
     }
 
-    /// Has the node's listeners ask for a login over TLS, and its metrics for a token over TLS.
+    /// Configures SASL over TLS for the node's listeners, and a token over TLS for its metrics.
     pub fn configure(&self, texts: &mut BTreeMap<String, String>) {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
@@ -135,7 +134,7 @@ impl Secured {
         texts.extend(entries.map(|(key, value)| (key.to_owned(), value.to_owned())));
     }
 
-    /// The same on all nodes of a cluster. It does not give the password away.
+    /// The metrics token, a one-way hash of the password. It is the same on all nodes of a cluster.
     fn metrics_token(&self) -> String {
         base64::encode_url(&scram::salted_password(SaslMechanism::ScramSha256, &self.password, b"metrics", 1))
     }
@@ -166,7 +165,7 @@ impl Secured {
                 ("sasl.jaas.config", &login),
             ]);
         }
-        // The first user has only PLAIN, and each miss is a warning in the node's log.
+        // Try PLAIN first: the initial user has no other mechanism, and each failed attempt is a warning in the node's log.
         plan.set_default("headwater.services.basic.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
         if !plan.settings.keys().any(|key| key.starts_with("headwater.services.ssl.keystore.")) {
             plan.set("headwater.services.ssl.keystore.type", "PEM");
@@ -174,7 +173,7 @@ impl Secured {
         }
     }
 
-    /// Makes what is not there yet, and the node's certificate, which also has `more_names`.
+    /// Creates the missing files, and issues the node's certificate, which also covers `more_names`.
     pub fn write(&self, config: &NodeConfig, more_names: Vec<String>) -> Result<(), Failure> {
         files::make_private(&self.folder)?;
         let key_file = self.folder.join(AUTHORITY_KEY_FILE);
@@ -182,7 +181,7 @@ impl Secured {
             let authority = authority::new_authority()?;
             self.put(AUTHORITY_FILE, PUBLIC, &authority.certificate)?;
             self.write_clients(&authority.certificate)?;
-            // It says that the folder is secured, so it comes last.
+            // The CA key marks the directory as secured, so it is written last.
             self.put(AUTHORITY_KEY_FILE, SECRET, &authority.key)?;
         }
         if !self.folder.join(LIBRDKAFKA_FILE).exists() {
@@ -194,8 +193,8 @@ impl Secured {
         self.put(NODE_FILE, SECRET, &format!("{}{}", node.key, node.certificate))
     }
 
-    /// Does for the log directories, which overrides may put elsewhere, what [`Secured::write`] does for the data directory. They have the
-    /// records, and the metadata log has passwords that were set with `kafka-configs`. The node itself reports one that is missing.
+    /// Makes the log directories private, as [`Secured::write`] does the data directory; overrides may put them elsewhere. They contain
+    /// the records, and the metadata log has passwords that were set with `kafka-configs`. The node itself reports a missing directory.
     pub fn protect_logs(config: &NodeConfig) -> Result<(), Failure> {
         let directories = config.log_dirs.iter().chain([&config.metadata_log_dir]).map(Path::new);
         directories.filter(|directory| directory.is_dir()).try_for_each(files::make_private)
@@ -206,7 +205,7 @@ impl Secured {
         let client = [
             ("security.protocol", "SASL_SSL"),
             ("ssl.truststore.type", "PEM"),
-            // The text itself: the file can be taken to another machine.
+            // The certificate is inlined, so that the file can be copied to another machine.
             ("ssl.truststore.certificates", authority),
             ("sasl.mechanism", "PLAIN"),
             ("sasl.jaas.config", &login),
@@ -234,8 +233,8 @@ pub fn has_authority(folder: &Path) -> bool {
     folder.join(AUTHORITY_KEY_FILE).exists()
 }
 
-/// Adds two principals to `super.users`, also to a list of the user's own: the first user, as whom the node itself authenticates, and
-/// the services, which check each caller's ACLs.
+/// Adds two principals to `super.users`, even if the user has set it: the initial user, which the node itself authenticates as, and the
+/// services, which check each caller's ACLs.
 pub fn add_super_users(texts: &mut BTreeMap<String, String>) {
     let ours = [USER, SERVICES_USER].map(|user| format!("User:{user}"));
     let users = texts.entry("super.users".to_owned()).or_default();
@@ -257,9 +256,9 @@ pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failu
     Ok(())
 }
 
-/// Whether a folder has what only `--secure` writes, and what every copy takes along.
+/// Whether a directory has the non-hidden files that only `--secure` writes. They survive a copy that omits hidden files.
 fn was_secured(folder: &Path) -> bool {
-    // People give the same names to files of their own, which name the authority's file and do not hold its text.
+    // A user's own file may have the same name, but it refers to the CA's file and does not inline the certificate.
     let is_ours = |texts: BTreeMap<String, String>| texts.contains_key("ssl.truststore.certificates");
     let client = folder.join(CLIENT_FILE);
     folder.join(METRICS_TOKEN_FILE).exists()
@@ -268,7 +267,7 @@ fn was_secured(folder: &Path) -> bool {
             && settings::read(&client).map_or(true, is_ours))
 }
 
-/// Gives a folder the authority and the first user of another node of its cluster.
+/// Copies the CA and the initial user's credentials from another node's data directory.
 pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
     files::make_private(to)?;
     for (name, mode) in SHARED {
@@ -279,7 +278,7 @@ pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The first user's password, as clients have it.
+/// Reads the initial user's password from a client properties file.
 fn password_in(file: &Path) -> Result<String, Failure> {
     let texts = settings::read(file)?;
     let module = jaas::parse(texts.get("sasl.jaas.config").map_or("", String::as_str))
@@ -292,7 +291,7 @@ fn new_password() -> Result<String, Failure> {
     Ok(String::from_utf8_lossy(&storage::random_salt()?).into_owned())
 }
 
-/// By which clients may reach the node: this machine's own, and those that its listeners tell.
+/// The names for the node's certificate: those of this machine, and the hosts of its listeners.
 fn names(config: &NodeConfig, more: Vec<String>) -> Vec<String> {
     let mut names: Vec<String> = ["localhost", "127.0.0.1", "::1"].map(str::to_owned).into();
     names.push(address::host_name());
@@ -300,7 +299,7 @@ fn names(config: &NodeConfig, more: Vec<String>) -> Vec<String> {
     let listeners = config.listeners.bound.iter().chain(&config.listeners.advertised);
     names.extend(listeners.map(|it| it.address.host.clone()));
     names.extend(config.metrics_listener.iter().map(|it| it.host.clone()));
-    // Commands on this machine know the node by the address that it is bound to.
+    // Local commands connect to the IP address that the node is bound to.
     let bound =
         config.listeners.bound.iter().filter_map(|it| (it.address.host.as_str(), 0).to_socket_addrs().ok());
     names.extend(bound.flatten().map(|address| address.ip().to_string()));

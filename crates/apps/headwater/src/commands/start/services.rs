@@ -1,4 +1,4 @@
-//! Whether a node of `start` runs the services, and with what.
+//! Decides whether a node of `start` runs the services, and with which settings.
 
 use std::path::Path;
 
@@ -18,7 +18,7 @@ use crate::{address, settings};
 
 /// The value of `--services` without an address.
 pub const ON: &str = "on";
-/// The value with which `--cluster` tells its first node to act as a plain `start`.
+/// The value of `--services` that `--cluster` passes to its first node, which then behaves as with a plain `start`.
 const AUTO: &str = "auto";
 /// How soon the services of a cluster's node notice the first connector or query that another node has created.
 const RESUME_INTERVAL_MS: &str = "2000";
@@ -38,7 +38,7 @@ pub fn plan(
         Some(OFF) if arguments.usual_ports => {
             return Err(Failure("--usual-ports needs the services, and --services is off.".to_owned()));
         }
-        // A node on any free port has more than one node beside it.
+        // A client port of 0 suggests several nodes on this machine, so the services use a free port too.
         None | Some(ON) if demand == Demand::Asked && member.listen.port == 0 => {
             plan.set_default(LISTENER, "0")
         }
@@ -101,7 +101,7 @@ pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
     let choice = match &arguments.services {
         Some(choice) => choice,
         None if arguments.usual_ports => ON,
-        // The node is not told that its directory is temporary.
+        // The child process does not get `--ephemeral`, so turn its services off explicitly.
         None if arguments.ephemeral && !has_listener() => OFF,
         None => AUTO,
     };
@@ -109,7 +109,8 @@ pub fn arguments_of_first(arguments: &StartArguments) -> Vec<String> {
     std::iter::once(format!("--services={choice}")).chain(usual_ports).collect()
 }
 
-/// The same for another node. It runs the services if the first does, on a free port of the same host and with its own state.
+/// The services arguments for another node. It runs them if the first node does, on a free port of the same host and with its own
+/// state.
 pub fn arguments_of_other(first: Option<&Plan>, directory: &Path) -> Vec<String> {
     let Some(first) = first else { return vec![format!("--services={OFF}")] };
     let with_free_port = |setting| {
@@ -152,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_plain_start_runs_services_unasked() {
+    fn only_a_plain_start_runs_services_by_default() {
         let cases = [
             ("", 1, Demand::Default),
             ("--background --listen 0.0.0.0:9192 --allow-public", 1, Demand::Default),

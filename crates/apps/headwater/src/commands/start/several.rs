@@ -1,5 +1,5 @@
-//! `headwater start --cluster`: several nodes on this machine. Each is a process with a folder of its own, which `stop` and `start`
-//! take as any other.
+//! `headwater start --cluster`: several nodes on this machine. Each is a process with its own data directory, which `stop` and `start`
+//! treat like any other node.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -37,7 +37,7 @@ use crate::storage::first_format;
 use crate::storage::{self, Levels, Membership, Voter};
 use crate::{address, data_directory};
 
-/// How often nodes that serve are looked at.
+/// The interval between checks for nodes that have exited.
 const WATCH: Duration = Duration::from_millis(200);
 
 /// Runs the nodes until a signal, or until the end of `companion`.
@@ -107,7 +107,7 @@ fn prepare(
     for (index, folder) in (0..).zip(&folders) {
         let mut member = Member::of(folder, arguments)?;
         if (is_new || arguments.listen.is_some()) && member.listen.port > 0 {
-            // By id: a node keeps its port when one before it is removed.
+            // Derive the port from the node id, so that a node keeps its port when one with a lower id is removed.
             let offset = if is_new { Some(index) } else { u16::try_from(member.node_id - 1).ok() };
             member.listen.port = offset
                 .and_then(|offset| member.listen.port.checked_add(offset))
@@ -138,7 +138,7 @@ fn prepare(
 }
 
 fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArguments) -> Result<(), Failure> {
-    // Held until all are chosen, so that no two are the same.
+    // The ports stay bound until all are chosen, so that they are distinct.
     let mut ports = Vec::new();
     let mut voters = Vec::new();
     let voting = if members.len() < VOTERS { 1 } else { VOTERS };
@@ -162,7 +162,7 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
         let config = configuration(folder, member, arguments, Secured::of(folder, arguments)?.as_ref())?;
         let own = voters.iter().any(|it| it.node_id == config.node_id).then(|| voters.clone());
         let mut defaults = cluster_level_defaults(folders.len());
-        // They would win over what the command line says.
+        // Cluster-wide defaults would override the settings from the command line.
         defaults.retain(|key, _| !config.is_set(key));
         defaults.extend(secure::new_cluster_settings(&config).filter(|_| arguments.secure));
         member.save(folder)?;
@@ -171,11 +171,11 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
     Ok(())
 }
 
-/// The processes of this command; they are stopped with this value.
+/// The node processes that this command started. They are stopped on drop.
 struct Started(Vec<Detached>);
 
 impl Started {
-    /// Starts the nodes that do not run, all at once: none is ready before most are there.
+    /// Starts all nodes that are not running at the same time, because none is ready until a majority is up.
     async fn start(
         &mut self,
         runtime: &Runtime,
@@ -206,7 +206,7 @@ impl Started {
         }
     }
 
-    /// Until all have ended. The others go on when one does: that is what a cluster is tried for.
+    /// Waits until all nodes have exited. If one exits the others keep running, so that users can try out failover.
     async fn watch(&mut self, runtime: &Runtime, quiet: bool) {
         while !self.0.is_empty() {
             runtime.sleep(WATCH).await;
@@ -214,7 +214,7 @@ impl Started {
                 self.0.extract_if(.., |node| !matches!(node.child.try_wait(), Ok(None))).filter(|_| !quiet)
             {
                 let (program, folder) = (banner::program(), node.directory.display());
-                // The others go on when nobody reads.
+                // The other nodes keep running if standard output is closed.
                 let _ = writeln!(
                     std::io::stdout(),
                     "A node has ended. `{program} start --data {folder}` starts it again."
@@ -226,7 +226,7 @@ impl Started {
 
 impl Drop for Started {
     fn drop(&mut self) {
-        // The id of a process that was waited for may be another's by now.
+        // Signal only running children, because the pid of a reaped process may have been reused.
         self.0.retain_mut(|node| {
             matches!(node.child.try_wait(), Ok(None)) && terminate(node.child.id()).is_ok()
         });
@@ -236,7 +236,7 @@ impl Drop for Started {
     }
 }
 
-/// The command line of one node. The rest stands in its folder.
+/// The command line of one node. Its other settings are stored in its data directory.
 fn words(arguments: &StartArguments, services: Vec<String>) -> impl Iterator<Item = OsString> {
     let flags = [
         ("start", true),

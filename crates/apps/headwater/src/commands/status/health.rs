@@ -1,4 +1,4 @@
-//! What is known of a node, and what of it needs attention.
+//! The collected state of a node, and the problems found in it.
 
 pub use headwater_health::Severity;
 use headwater_health::unknown::Unknown;
@@ -20,14 +20,14 @@ use super::rows::traffic::Traffic;
 use super::rows::transactions::Transactions;
 use crate::failure::Failure;
 
-/// Everything that is shown. What the source does not know is `None` or empty.
+/// All data that `status` shows. Values that the source does not provide are `None` or empty.
 #[derive(Debug, Default)]
 pub struct Health {
     pub node_id: Option<String>,
     pub version: Option<String>,
     pub cluster_id: String,
     pub roles: String,
-    /// Where clients connect, for a node of this user.
+    /// The listeners, if this user runs the node.
     pub listeners: Vec<String>,
     pub uptime_s: Option<f64>,
     pub quorum: Option<Quorum>,
@@ -37,7 +37,7 @@ pub struct Health {
     pub groups: Option<Groups>,
     pub transactions: Option<Transactions>,
     pub traffic: Option<Traffic>,
-    /// What is measured, and its times.
+    /// The name of each measured operation, with its latency.
     pub latencies: Vec<(String, Latency)>,
     pub directories: Vec<Directory>,
     pub integrity: Integrity,
@@ -66,7 +66,7 @@ impl Health {
         silent.map_or(&[], Vec::as_slice)
     }
 
-    /// From two looks at the metrics, `seconds` apart.
+    /// Builds the state from two scrapes of the metrics, `seconds` apart.
     pub fn of_metrics(first: &Samples, second: &Samples, seconds: f64) -> Self {
         let info = |label: &str| second.label("headwater_info", label).map(str::to_owned);
         let mut health = Self {
@@ -82,7 +82,7 @@ impl Health {
         health
     }
 
-    /// Notes what is wrong with any row.
+    /// Collects the findings of all rows.
     pub fn judge(&mut self) {
         for row in ROWS {
             let found = (row.findings)(self);
@@ -90,7 +90,7 @@ impl Health {
         }
     }
 
-    /// Adds what the same node says in Kafka's protocol.
+    /// Merges in the state that the same node reports through the Kafka protocol.
     pub fn compare(&mut self, other: Result<Health, Failure>, bootstrap: &str) {
         match other {
             Ok(other) if other.cluster_id != self.cluster_id => {

@@ -1,11 +1,11 @@
-//! The same for programs.
+//! The JSON output of `status`.
 
 use std::fmt::Write as _;
 
 use super::health::{Health, Severity};
 use super::rows::ROWS;
 
-/// One JSON object on several lines; what is not known is `null`.
+/// One JSON object on several lines. Unknown values are `null`.
 pub fn text(health: &Health) -> String {
     let mut out = Object::default();
     out.field("healthy", health.is_healthy().to_string());
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_known_is_null() {
+    fn unknown_values_are_null() {
         let mut health = Health { cluster_id: "a\"b\n".to_owned(), ..Health::default() };
         health.problem("bad".to_owned());
         let text = text(&health);

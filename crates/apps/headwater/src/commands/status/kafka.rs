@@ -1,4 +1,4 @@
-//! Asks a broker in Kafka's protocol, each API in the newest version that both sides have.
+//! Queries a broker through the Kafka protocol, with the highest version of each API that both sides support.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,9 +21,9 @@ use crate::cluster::probe;
 use crate::failure::Failure;
 use crate::remote::connect;
 
-/// Asks the broker at `HOST:PORT` for all that can be known from outside. `given` says how to encrypt and log in.
+/// Collects all state that the broker at `HOST:PORT` exposes to clients. `given` has the TLS and authentication settings.
 pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<Health, Failure> {
-    // A client would try again for as long as it may.
+    // Fail fast if the broker is unreachable; the admin client would retry until its timeout.
     connect(bootstrap, timeout)?;
     let mut given = given.clone();
     given.insert("bootstrap.servers".to_owned(), bootstrap.to_owned());
@@ -117,13 +117,13 @@ impl Broker<'_> {
         }
         health.unknown = Unknown::list(Vec::new(), hidden_topics(&self.admin, &view, &directories).await?);
         health.leaderless.partitions = self.leaderless(&view).await;
-        // Last: without a leader it holds up the connection.
+        // DescribeQuorum is sent last, because it blocks the connection while the quorum has no leader.
         health.quorum = self.quorum(&mut view, &mut silent).await;
         health.nodes.view = view;
         Ok((health, silent))
     }
 
-    /// The partitions without a leader, with their eligible leader replicas, which Metadata does not tell.
+    /// The partitions without a leader, with their eligible leader replicas, which the Metadata response lacks.
     async fn leaderless(&self, view: &View) -> Vec<(String, PartitionDescription)> {
         let mut topics: Vec<String> =
             view.partitions.iter().filter(|it| it.leader < 0).map(|it| it.name.topic.clone()).collect();
@@ -142,7 +142,7 @@ impl Broker<'_> {
         partitions.filter(|(_, it)| it.leader.is_none()).collect()
     }
 
-    /// `None` where the broker has none, or does not tell this user.
+    /// The quorum's state. `None` if the cluster has no KRaft quorum, or the user may not describe it.
     async fn quorum(&self, view: &mut View, silent: &mut Vec<i32>) -> Option<Quorum> {
         match self.admin.describe_quorum().await {
             Ok((quorum, response)) => {
@@ -185,7 +185,7 @@ impl Broker<'_> {
         Ok(answer.map(|answer| answer.results).unwrap_or_default())
     }
 
-    /// `None` for what the broker does not offer.
+    /// Sends a request. Returns `None` if the broker does not support the API.
     async fn call<R: Request>(&self, broker: &Target, request: &R) -> Result<Option<R::Response>, Failure> {
         match self.admin.call(broker, request).await {
             Ok(answer) => Ok(Some(answer)),

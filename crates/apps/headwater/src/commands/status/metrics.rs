@@ -1,27 +1,27 @@
-//! A node's metrics, looked at twice: some numbers are rates.
+//! A node's metrics, scraped twice to compute rates.
 
 use headwater_health::Samples;
 
-/// Two looks.
+/// Two consecutive scrapes.
 pub struct Metrics<'a> {
     pub first: &'a Samples,
     pub second: &'a Samples,
-    /// The time between them; never zero.
+    /// The time between the scrapes; never zero.
     pub seconds: f64,
 }
 
 impl Metrics<'_> {
-    /// A number as of the second look; 0 if it is not there.
+    /// A metric's value in the second scrape, or 0 if it is absent.
     pub fn count(&self, name: &str) -> u64 {
         self.second.plain(name).map_or(0, |value| value as u64)
     }
 
-    /// Growth from the first look to the second.
+    /// A metric's increase between the scrapes.
     pub fn growth(&self, name: &str) -> f64 {
         (self.second.sum(name) - self.first.sum(name)).max(0.0)
     }
 
-    /// Growth per second of the samples that are wanted.
+    /// The increase per second of the samples whose labels match `wanted`.
     pub fn rate(&self, name: &str, wanted: impl Fn(&dyn Fn(&str) -> Option<String>) -> bool) -> f64 {
         let sum = |samples: &Samples| -> f64 {
             let each = samples.of(name).iter();

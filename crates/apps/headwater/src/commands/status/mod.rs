@@ -1,10 +1,9 @@
 //! `headwater status`: the health of a node and its cluster on one screen.
 //!
-//! The node is this user's, by its run file, unless an address is given. Numbers come from its metrics, looked at twice so that
-//! rates are those of now. With `--bootstrap-server` alone the node, or any broker of Kafka's, is asked in Kafka's protocol, which
-//! knows less.
+//! Without an address, the user's node is found by its run file. Its metrics are scraped twice to get current rates. With
+//! `--bootstrap-server` alone, the node or any Kafka broker is queried through the Kafka protocol, which provides less data.
 //!
-//! [`rows`] is the list of what is shown: the screen, the JSON object and the findings follow from it.
+//! [`rows`] defines the content of the screen, the JSON object and the findings.
 //!
 //! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response. A silent node needs attention.
 //! Topics that are hidden from the user make the state unknown, but do not change the exit code.
@@ -89,7 +88,7 @@ impl StatusArguments {
         self.node.clone().or(self.data.as_deref().map(directory_name))
     }
 
-    /// The broker to ask in Kafka's protocol, if the user has named a cluster.
+    /// The broker to query through the Kafka protocol, if the user has named a cluster.
     fn broker(&self, timeout: Duration) -> Result<Option<String>, Failure> {
         let flag = self.bootstrap_server.as_deref();
         if flag.is_none() && (self.node().is_some() || self.metrics.is_some()) {
@@ -102,7 +101,7 @@ impl StatusArguments {
     }
 }
 
-/// Nobody answered.
+/// The exit code if there is no response.
 const NO_ANSWER: u8 = 2;
 
 pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
@@ -122,7 +121,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
         }
     };
     match std::io::stdout().lock().write_all(text.as_bytes()) {
-        // Whoever pipes into `head` has seen enough.
+        // A closed pipe, as with `head`, is not an error.
         Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
             return Err(Failure::about("standard output", error));
         }
@@ -154,7 +153,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
             let mut health = match (&node.metrics, node.address()) {
                 (Some(metrics), address) => {
                     let mut health = look_twice(metrics, interval, timeout)?;
-                    // A broker that asks for a login which this user does not have is shown by its metrics alone.
+                    // If the broker requires credentials that this user lacks, only its metrics are shown.
                     let is_open = node.client_config.is_some()
                         || arguments.command_config.is_some()
                         || node
@@ -185,7 +184,7 @@ fn not_serving(node: &nodes::Running) -> Failure {
     Failure(format!("Process {} does not serve yet.{cause}", node.pid))
 }
 
-/// How to encrypt and log in.
+/// The client's TLS and authentication settings.
 fn security(arguments: &StatusArguments, address: &str) -> Result<Properties, Failure> {
     credentials::of(arguments.command_config.as_deref(), address)
 }

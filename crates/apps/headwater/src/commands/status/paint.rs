@@ -1,23 +1,23 @@
-//! Colours of a terminal, or none.
+//! Optional terminal colours.
 
-/// How a word is to look.
+/// A text style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
     /// A heading.
     Title,
-    /// What matters less.
+    /// Secondary information.
     Faint,
-    /// What matters.
+    /// Important information.
     Strong,
-    /// As it should be.
+    /// A healthy state.
     Good,
-    /// Worth a look.
+    /// A state that may need attention.
     Warning,
-    /// Not as it should be.
+    /// A problem.
     Bad,
 }
 
-/// Paints, or does not.
+/// Applies styles if colours are enabled.
 #[derive(Clone, Copy, Debug)]
 pub struct Paint {
     colours: bool,
@@ -44,7 +44,7 @@ impl Paint {
         format!("\x1b[{code}m{text}\x1b[0m")
     }
 
-    /// A bar of `width` cells of which the share `part` is full.
+    /// A bar of `width` cells, filled to the fraction `part`.
     pub fn bar(self, width: usize, part: f64) -> String {
         let cells = (part.clamp(0.0, 1.0) * width as f64).round() as usize;
         let style = match part {

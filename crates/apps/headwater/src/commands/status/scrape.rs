@@ -1,4 +1,4 @@
-//! Asks a node for its metrics.
+//! Scrapes a node's metrics.
 
 use std::time::Duration;
 

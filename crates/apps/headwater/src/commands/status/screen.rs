@@ -1,11 +1,10 @@
-//! One screen of eighty columns for a person.
+//! The text output of `status`: one screen of eighty columns.
 
 use super::health::{Health, Severity};
 use super::paint::{Paint, Style};
 use super::rows::ROWS;
 use super::text::duration;
 
-/// Draws everything.
 pub fn draw(health: &Health, paint: Paint) -> String {
     let mut lines = vec![headline(health, paint)];
     lines.extend(who(health).map(|text| format!("  {}", paint.text(Style::Faint, text))));
@@ -155,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn a_healthy_node() {
+    fn the_screen_of_a_healthy_node() {
         let expected = "\
 ● healthy  node 1  headwater 0.1.0  up 1 d 2 h
   cluster 4L6g3nShT-eMCtK--X86sw  roles broker,controller
@@ -185,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn one_that_is_not() {
+    fn the_screen_of_an_unhealthy_node() {
         let mut health = healthy();
         health.cluster.offline = 2;
         health.transactions.as_mut().expect("a healthy node has them").late = 1;

@@ -1,8 +1,8 @@
-//! Numbers as people read them.
+//! Human-readable number formats.
 
 pub use headwater_health::words::{duration, number, size};
 
-/// A number per second: small ones with a fraction.
+/// Formats a rate, with one decimal place below 10.
 pub fn rate(value: f64) -> String {
     if value > 0.0 && value < 10.0 { format!("{value:.1}") } else { number(value) }
 }
@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers() {
+    fn numbers_are_human_readable() {
         assert_eq!(
             (number(-1.0), number(999.0), number(1_234_567.0)),
             ("-1".into(), "999".into(), "1,234,567".into())

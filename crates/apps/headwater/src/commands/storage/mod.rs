@@ -1,8 +1,7 @@
-//! `headwater storage`: kafka-storage's commands, with its options and its words.
+//! `headwater storage`: the commands of kafka-storage, with its options and messages.
 //!
-//! Different from kafka-storage: refused arguments are explained in this program's own words; features that are not
-//! implemented here have no level but 0; what is stored of passwords is not printed; `version-mapping` and `feature-dependencies` exist in
-//! `kafka-storage` alone.
+//! Differences from kafka-storage: the messages for invalid arguments differ; features that are not implemented support only level 0;
+//! stored SCRAM credentials are not printed; `version-mapping` and `feature-dependencies` exist only in `kafka-storage`.
 
 mod format;
 
@@ -38,7 +37,7 @@ pub enum StorageCommand {
     RandomUuid,
 }
 
-/// Runs one command and prints what it says.
+/// Runs one command and prints its output.
 pub fn run(arguments: &StorageArguments) -> Result<ExitCode, Failure> {
     let (lines, outcome) = execute(&arguments.command);
     let mut stdout = std::io::stdout().lock();
@@ -48,7 +47,7 @@ pub fn run(arguments: &StorageArguments) -> Result<ExitCode, Failure> {
     outcome
 }
 
-/// Runs one command. What was said before something failed is said all the same.
+/// Runs one command. Output from before a failure is returned too.
 pub fn execute(command: &StorageCommand) -> (Vec<String>, Result<ExitCode, Failure>) {
     let mut out = Vec::new();
     let outcome = match command {

@@ -201,7 +201,7 @@ fn a_missing_file_is_copied_again_or_costs_only_its_own_records() {
 }
 
 #[test]
-fn what_the_user_may_not_read_is_reported_and_not_taken_for_deleted() {
+fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     let topics = ["hidden", "open", "unreadable"];
@@ -231,7 +231,7 @@ fn what_the_user_may_not_read_is_reported_and_not_taken_for_deleted() {
 }
 
 #[test]
-fn an_offline_partition_does_not_cost_the_others() {
+fn an_offline_partition_does_not_prevent_the_backup_of_others() {
     let user = User::with_own_address();
     user.ok("start --cluster 3 --listen HOST:9092 --background --services off");
     let source = Node { user: &user, port: 9092 };

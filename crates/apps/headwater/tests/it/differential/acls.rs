@@ -1,4 +1,4 @@
-//! ACLs where no authorizer is set. What they allow is compared in `conformance/oracles/acls`.
+//! The ACL APIs without an authorizer. Authorization decisions are compared in `conformance/oracles/acls`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_acls_request::{AclCreation, CreateAclsRequest};
@@ -8,7 +8,7 @@ use headwater_protocol::messages::describe_acls_request::DescribeAclsRequest;
 use super::state::versions;
 use super::target::{Target, body};
 
-/// Codes of the protocol.
+/// Wire codes of the ACL enums.
 const ANY: i8 = 1;
 const TOPIC: i8 = 2;
 const LITERAL: i8 = 3;

@@ -1,4 +1,4 @@
-//! FindCoordinator, and batches of transactions. Late, because the reference creates internal topics for them.
+//! FindCoordinator and transactional batches. This chapter runs late, because Kafka creates internal topics for them.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ use headwater_records::BatchOptions;
 use super::state::{T0, batch_with, versions};
 use super::target::{Target, body};
 
-/// How often the reference is asked before its coordinators must be there.
+/// The maximum number of polls until Kafka's coordinators are available.
 const ATTEMPTS: usize = 300;
 
-/// The reference creates the internal topics at the first question and has no coordinators before they are there.
+/// Kafka creates the internal topics on the first FindCoordinator request, and has no coordinators until they exist.
 fn warm_up(target: &mut Target) {
     for key_type in [0, 1] {
         let request =
@@ -55,11 +55,11 @@ fn of_transaction(target: &Target, version: i16, id: Option<&str>, topics: &[&st
     ProduceRequest { transactional_id: id.map(str::to_owned), acks: -1, timeout_ms: 10_000, topic_data }
 }
 
-/// Transactions that nobody began.
+/// Produces transactional batches without an ongoing transaction.
 fn transactions(target: &mut Target) {
     let request = of_transaction(target, 9, Some("t"), &["plain"]);
     for _ in 0..ATTEMPTS {
-        // The reference's coordinator may still be reading its partition.
+        // Kafka's coordinator may still be loading its partition.
         let answer: ProduceResponse = target.call(ApiKey::Produce, 9, &request);
         if answer.responses[0].partition_responses[0].error_code != ErrorCode::NotEnoughReplicas.code() {
             break;

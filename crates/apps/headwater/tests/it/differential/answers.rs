@@ -1,4 +1,4 @@
-//! An answer's body as lines that can be compared.
+//! Converts a response body to lines that can be compared.
 
 use headwater_protocol::messages as m;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
@@ -201,7 +201,7 @@ fn share_fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String
     Ok(lines)
 }
 
-/// What nodes ask a controller.
+/// Decodes the responses to the requests that nodes send to a controller.
 fn of_nodes(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     match key {
         ApiKey::AlterPartition => {
@@ -244,7 +244,7 @@ fn lines<M: Message>(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String
     Ok(flatten(&format!("{message:#?}")))
 }
 
-/// The producers of a partition by their ids: the reference has them in a hash map's order.
+/// Sorts each partition's producers by id, because Kafka returns them in hash map order.
 fn describe_producers_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message = m::describe_producers_response::DescribeProducersResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;
@@ -254,7 +254,7 @@ fn describe_producers_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec
     Ok(flatten(&format!("{message:#?}")))
 }
 
-/// Rows by key, since the two serve different sets.
+/// Lists the entries by API key, because the two nodes support different sets.
 fn api_versions_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message = m::api_versions_response::ApiVersionsResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;
@@ -274,7 +274,7 @@ fn api_versions_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<Strin
     Ok(lines)
 }
 
-/// Instead of record bytes: the headers of the batches and a checksum of the rest.
+/// Replaces the record bytes with the batch headers and a checksum of the rest.
 fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message =
         m::fetch_response::FetchResponse::decode(reader, version).map_err(|error| error.to_string())?;
@@ -300,7 +300,7 @@ fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, Str
             let sum = headwater_records::crc32c(batch.payload());
             lines.push(format!("{path}.{i}.payload = {sum:08x}"));
         }
-        // Of a batch that the limit cut in two.
+        // The remainder is a partial batch, truncated by the size limit.
         lines.push(format!("{path}.rest = {rest}"));
     }
     Ok(lines)

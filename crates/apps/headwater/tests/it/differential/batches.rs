@@ -10,7 +10,7 @@ use super::state::{T0, batch, batch_with, compressed, produce_batch};
 use super::target::Target;
 use crate::client::now_ms;
 
-// Where the fields of a batch lie.
+// The byte positions of the batch header's fields.
 const LENGTH: usize = 8;
 const LEADER_EPOCH: usize = 12;
 const MAGIC: usize = 16;
@@ -25,7 +25,7 @@ const BASE_SEQUENCE: usize = 53;
 const RECORD_COUNT: usize = 57;
 const RECORDS: usize = 61;
 
-/// The batch with other bytes at a place; the checksum fits again if `signed`.
+/// Overwrites the batch at position `at`, and recomputes the CRC if `signed`.
 fn with(mut batch: Vec<u8>, at: usize, bytes: &[u8], signed: bool) -> Vec<u8> {
     batch[at..at + bytes.len()].copy_from_slice(bytes);
     if signed { sign(batch) } else { batch }
@@ -204,13 +204,13 @@ fn topics(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
     cases.push(("stamped, compressed", "stamped", compressed(Codec::Zstd, T0, &["a", "b"])));
 }
 
-/// The same for both nodes.
+/// The current time, read once so that both nodes get the same value.
 fn now() -> i64 {
     static NOW: OnceLock<i64> = OnceLock::new();
     *NOW.get_or_init(now_ms)
 }
 
-/// Against the broker's clock.
+/// Timestamps that are validated against the broker's clock.
 fn timestamps(target: &mut Target) {
     let hour = 3_600_000;
     let now = now();

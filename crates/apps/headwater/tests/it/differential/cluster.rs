@@ -1,4 +1,4 @@
-//! What concerns the cluster as a whole: its quorum, its brokers, its feature levels; and topics whose time is up.
+//! Cluster-level APIs: the quorum, brokers and feature levels; and topic requests whose timeout has expired.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::CreateTopicsRequest;
@@ -18,7 +18,7 @@ const UNSAFE: i8 = 3;
 
 /// A topic and partitions of it.
 type Asked<'a> = (&'a str, &'a [i32]);
-/// A feature, the level that is asked for, and the type of the upgrade.
+/// A feature, the requested level, and the upgrade type.
 type Update<'a> = (&'a str, i16, i8);
 
 pub fn chapter(target: &mut Target) {
@@ -132,7 +132,7 @@ fn features(target: &mut Target) {
             }
         }
     }
-    // No timeout is looked at here.
+    // UpdateFeatures ignores the timeout.
     let request = UpdateFeaturesRequest { timeout_ms: 0, ..UpdateFeaturesRequest::default() };
     target.ask_raw("features: in no time", ApiKey::UpdateFeatures, 2, &body(&request, 2));
 }

@@ -1,8 +1,8 @@
-//! What is asked of configuration. The notation is explained where it is read (`configs.rs`); `~` in a value is a blank.
+//! Test cases for the config APIs. `configs.rs` explains the notation; `~` in a value is a space.
 
-/// Tried only: most are refused.
+/// Changes sent with `validate_only`. Most are rejected.
 pub const REFUSED: &[&str] = &[
-    // Topics: keys and values.
+    // Topics: setting names and values.
     "topic:configured",
     "topic:configured retention.ms=x",
     "topic:configured retention.ms=",
@@ -69,7 +69,7 @@ pub const REFUSED: &[&str] = &[
     "topic:configured remote.log.delete.on.disable=true",
     "topic:configured local.retention.ms=1000000000000",
     "topic:configured local.retention.bytes=-3",
-    // Brokers: who and what.
+    // Brokers: resource names and setting names.
     "broker:1",
     "broker:",
     "broker:7 log.retention.ms=1",
@@ -179,10 +179,10 @@ pub const REFUSED: &[&str] = &[
     "broker:1 transaction.partition.verification.enable=false",
     "broker:1 sasl.enabled.mechanisms=PLAIN",
     "broker:1 sasl.jaas.config=x",
-    // What this build cannot do.
+    // Changes that this build does not support.
     "broker:1 listener.name.plaintext.ssl.keystore.location=3",
     "broker: listener.name.plaintext.max.connections=3",
-    // The log.
+    // Broker loggers.
     "loggers:1 root=INFO",
     "loggers:1 root=info",
     "loggers:1 root=OFF",
@@ -198,7 +198,7 @@ pub const REFUSED: &[&str] = &[
     "loggers:x root=INFO",
     "loggers:1 root=INFO root=WARN",
     "loggers:1 root=null",
-    // Other types.
+    // Other resource types.
     "0:x root=INFO",
     "1:x root=INFO",
     "99:x",
@@ -236,13 +236,13 @@ pub const REFUSED: &[&str] = &[
     "group:g nope=x",
     "group:g consumer.session.timeout.ms+=50000",
     "group: consumer.session.timeout.ms=50000",
-    // Several at a time.
+    // Several resources in one request.
     "topic:configured retention.ms?9=1; topic:nowhere retention.ms=1; metrics:m interval.ms=1000",
     "topic:configured retention.ms?9=1; broker:1 log.retention.ms=1",
     "topic:configured retention.ms=1; topic:nowhere retention.ms=1; broker:1 x=1; 0:x",
 ];
 
-/// Tried only, as replacements.
+/// Changes sent with `validate_only` through the legacy AlterConfigs API.
 pub const LEGACY: &[&str] = &[
     "topic:configured",
     "topic:configured retention.ms=x",
@@ -268,7 +268,7 @@ pub const LEGACY: &[&str] = &[
     "5:x",
 ];
 
-/// Carried out, one after the other; then what is looked at, and what the reference has to have heard of by then.
+/// Changes that are applied in order, each with the settings to describe afterwards and the value to wait for on Kafka's broker.
 pub const STEPS: &[(&str, &str, &str)] = &[
     (
         "topic:configured retention.ms=6000 cleanup.policy+=compact",

@@ -60,7 +60,7 @@ fn describe(version: i16, names: &[&str], keys: Option<&[&str]>, all: bool) -> V
     body(&request, version)
 }
 
-/// Everything of every kind of resource.
+/// Describes all settings of every resource type.
 fn describe_all(target: &mut Target, when: &str) {
     for name in ["topic:configured", "broker:1", "broker:", "metrics:m", "group:g"] {
         for version in versions::<DescribeConfigsRequest>() {
@@ -120,7 +120,7 @@ fn operation(word: &str) -> incremental::AlterableConfig {
     incremental::AlterableConfig { name: name.to_owned(), config_operation, value }
 }
 
-/// `type:name word word; type:name word`.
+/// Parses a case of the form `type:name operation operation; type:name operation`.
 pub(super) fn alteration(case: &str, validate_only: bool) -> incremental::IncrementalAlterConfigsRequest {
     let resources = case.split("; ").map(|part| {
         let mut words = part.split(' ');
@@ -162,7 +162,7 @@ fn refused(target: &mut Target) {
     target.expect_answers(true);
 }
 
-/// Changes that are carried out, each with a look at what became of it.
+/// Applies the changes, and describes the result of each.
 fn changes(target: &mut Target) {
     for (number, (case, look, settled)) in STEPS.iter().enumerate() {
         let what = format!("step {number}: {case}");
@@ -188,7 +188,7 @@ fn changes(target: &mut Target) {
     }
 }
 
-/// The reference answers before its broker has heard of the change: waits for `key=value` (`key` alone: no value).
+/// Waits for `key=value` (`key` alone: no value), because Kafka responds before its broker has applied the change.
 fn settle(target: &mut Target, look: &str, settled: &str) {
     let (key, value) = settled.split_once('=').map_or((settled, None), |(key, value)| (key, Some(value)));
     let (resource_type, resource_name) = resource(look.split(' ').next().expect("a resource"));
@@ -216,7 +216,7 @@ fn lists(target: &mut Target) {
     }
 }
 
-/// The chapters behind find what those before left.
+/// Resets all settings, because later chapters run against the same nodes.
 fn clean_up(target: &mut Target) {
     let all = replacement("topic:configured; broker:; broker:1; metrics:m; group:g", false);
     target.ask_raw("nothing is set", ApiKey::AlterConfigs, 2, &body(&all, 2));

@@ -1,5 +1,5 @@
-//! Groups of the consumer protocol (KIP-848): heartbeats in every state, what other APIs say of such groups, and groups
-//! that change their protocol.
+//! Groups of the consumer protocol (KIP-848): heartbeats in every state, other APIs on such groups, and groups that change their
+//! protocol.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use super::target::{Target, body};
 
 pub type Request = ConsumerGroupHeartbeatRequest;
 
-/// What a member says of itself when it joins; no topics are owned.
+/// The heartbeat of a joining member, which owns no partitions.
 pub fn joining(group: &str, member: &str, topics: &[&str]) -> Request {
     Request {
         group_id: group.to_owned(),
@@ -31,7 +31,7 @@ pub fn joining(group: &str, member: &str, topics: &[&str]) -> Request {
     }
 }
 
-/// A heartbeat in which nothing is new.
+/// A heartbeat without changes.
 pub fn alive(group: &str, member: &str, member_epoch: i32) -> Request {
     Request {
         group_id: group.to_owned(),
@@ -42,7 +42,7 @@ pub fn alive(group: &str, member: &str, member_epoch: i32) -> Request {
     }
 }
 
-/// As [`alive`], and these partitions are owned.
+/// Like [`alive`], with these owned partitions.
 pub fn owning(target: &Target, group: &str, member: &str, epoch: i32, owned: &[(&str, &[i32])]) -> Request {
     let topic = |(name, partitions): &(&str, &[i32])| TopicPartitions {
         topic_id: target.topic_id(name),
@@ -51,14 +51,14 @@ pub fn owning(target: &Target, group: &str, member: &str, epoch: i32, owned: &[(
     Request { topic_partitions: Some(owned.iter().map(topic).collect()), ..alive(group, member, epoch) }
 }
 
-/// One pair; gives the member's epoch.
+/// Sends a heartbeat, records the response, and returns the member epoch.
 pub fn beat(target: &mut Target, name: &str, request: &Request) -> i32 {
     let answer: Option<ConsumerGroupHeartbeatResponse> =
         target.ask(&format!("heartbeat: {name}"), ApiKey::ConsumerGroupHeartbeat, 1, request);
     answer.map_or(-9, |answer| answer.member_epoch)
 }
 
-/// Heartbeats that nobody notes, owning whatever is assigned, until the epoch and the assignment stay as they are.
+/// Sends unrecorded heartbeats that acknowledge each assignment, until the epoch and the assignment are stable.
 pub fn settle(target: &mut Target, group: &str, member: &str, epoch: i32) -> i32 {
     let mut request = alive(group, member, epoch);
     let mut quiet = 0;
@@ -95,7 +95,7 @@ pub fn chapter(target: &mut Target) {
     super::group_migrations::chapter(target);
 }
 
-/// A change of a request, under a name.
+/// A named modification of a request.
 type Change = (&'static str, fn(&mut Request));
 
 fn refused(target: &mut Target) {
@@ -131,11 +131,11 @@ fn refused(target: &mut Target) {
     ];
     for (what, change) in cases {
         for version in versions::<Request>() {
-            // Each on a group of its own.
+            // Each case uses its own group.
             let mut request =
                 joining(&format!("refused-{}-{version}", what.replace([' ', ','], "-")), "m", &["plain"]);
             change(&mut request);
-            // Version 0 gives ids to those who have none.
+            // In version 0 the coordinator generates a missing member id.
             if version == 0 && matches!(what, "no member id" | "a blank member id") {
                 continue;
             }
@@ -154,7 +154,7 @@ fn refused(target: &mut Target) {
     show(target, "no group", "nosuch");
 }
 
-/// What all APIs say of a group.
+/// Records the group's state through every API that reports it.
 pub fn show(target: &mut Target, what: &str, group: &str) {
     for version in versions::<ConsumerGroupDescribeRequest>() {
         for operations in [true, false] {
@@ -190,7 +190,7 @@ pub fn show(target: &mut Target, what: &str, group: &str) {
     target.ask_raw(&format!("list: {what}"), ApiKey::ListGroups, 3, &body(&ListGroupsRequest::default(), 3));
 }
 
-/// A group `modern` of one member; gives its epoch.
+/// Creates the group `modern` with one member, and returns the member epoch.
 fn one_member(target: &mut Target) -> i32 {
     let epoch = beat(target, "the first member joins", &joining("modern", "member-a", &["plain", "nowhere"]));
     beat(target, "the first member joins again", &joining("modern", "member-a", &["plain", "nowhere"]));

@@ -1,4 +1,4 @@
-//! What a controller's listener answers. Both nodes say where it is.
+//! Requests to the controller listener, whose address each node reports.
 
 use std::net::SocketAddr;
 
@@ -159,7 +159,7 @@ fn features(target: &mut Target) {
     }
 }
 
-/// What nodes of the cluster ask, from one that nobody knows.
+/// Broker-to-controller requests from an unregistered node.
 fn of_nodes(target: &mut Target) {
     const STRANGER: i32 = 7;
     const EPOCH: i64 = 1;
@@ -219,7 +219,7 @@ fn of_nodes(target: &mut Target) {
     );
 }
 
-/// What brokers do ends the connection here.
+/// The controller listener closes the connection on broker-only requests.
 fn not_served(target: &mut Target) {
     target.ask_raw("Metadata", ApiKey::Metadata, 12, &body(&MetadataRequest::default(), 12));
     target.ask_raw("Produce", ApiKey::Produce, 9, &body(&ProduceRequest::default(), 9));

@@ -1,5 +1,5 @@
-//! Cordoned log directories (KIP-1066), which need nodes of several directories: the same steps on both, and the same
-//! outcome of each. Needs no list of differences.
+//! Cordoned log directories (KIP-1066), which need nodes with several directories. Kafka and Headwater run the same steps and must give
+//! identical results, so there is no list of differences.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -20,14 +20,14 @@ use super::state::creatable;
 use super::target::Target;
 use crate::node::{Folder, Node};
 
-/// Where the directories are, and what the node is started with.
+/// The `log.dirs` and `cordoned.log.dirs` settings for a node.
 fn overrides(folder: &Folder, cordoned: &str) -> [String; 2] {
     let dirs = ["a", "b", "c"].map(|name| format!("{}/{name}", folder.path().display()));
     let cordoned = cordoned.replace('~', &folder.path().display().to_string());
     [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={cordoned}")]
 }
 
-/// What a node did, a line for each step.
+/// Runs the steps on both nodes and compares the results, one line for each step.
 fn compare(cordoned: &str, walk: fn(&mut Steps)) {
     let folders = [Folder::new(), Folder::new()];
     let [theirs, ours] = [0, 1].map(|number| overrides(&folders[number], cordoned));
@@ -57,7 +57,7 @@ struct Steps {
 }
 
 impl Steps {
-    /// `~` stands for the folder of the directories.
+    /// Replaces `~` with the parent of the log directories.
     fn real(&self, text: &str) -> String {
         text.replace('~', &self.root)
     }
@@ -98,8 +98,8 @@ impl Steps {
         lines
     }
 
-    /// Waits until so many directories are cordoned (the reference answers before its broker has heard of the change), and
-    /// writes down what is described.
+    /// Waits until `cordoned` directories are cordoned, and records their description. Kafka responds before its broker has applied the
+    /// change.
     fn settle(&mut self, cordoned: usize) {
         for _ in 0..500 {
             let described = self.described(5);
@@ -130,7 +130,7 @@ impl Steps {
         format!("{} {:?}", topic.error_code, topic.error_message)
     }
 
-    /// Creates a topic, and says where its partitions lie when all of them are there.
+    /// Creates a topic, and records the directories of its partitions once all exist.
     fn placed(&mut self, name: &str, partitions: i32) {
         let created = self.create(name, partitions, false);
         self.note(name, &created);
@@ -140,7 +140,7 @@ impl Steps {
         }
     }
 
-    /// Waits for what the controller thinks of new topics.
+    /// Waits until the controller refuses new topics, or accepts them if `refuses` is false.
     fn controller_refuses(&mut self, refuses: bool) {
         for _ in 0..500 {
             if self.create("tried", 1, true).starts_with('0') != refuses {
@@ -227,8 +227,8 @@ fn same_cordons_as_the_reference() {
 #[test]
 fn same_cordons_of_the_file_as_the_reference() {
     compare("~/a", |steps| {
-        // The reference's log manager hears of the file's cordons with the first dynamic change of any key: until then only
-        // its controller obeys them. We obey them from the start.
+        // Kafka's log manager applies static cordons only after the first dynamic change of any setting; until then only its controller
+        // does. Headwater applies them from the start.
         let any = alteration("broker: message.max.bytes=1000001", false);
         let _: m::incremental_alter_configs_response::IncrementalAlterConfigsResponse =
             steps.target.call(ApiKey::IncrementalAlterConfigs, 1, &any);
@@ -237,7 +237,7 @@ fn same_cordons_of_the_file_as_the_reference() {
         steps.alter("set=~/a,~/b", false);
         steps.settle(2);
         steps.placed("two", 2);
-        // Who asks the controller may only take entries away.
+        // A request sent directly to the controller may only remove entries.
         let broker = steps.target.address();
         let described: DescribeQuorumResponse = steps.target.call(ApiKey::DescribeQuorum, 2, &quorum());
         let listener = &described.nodes[0].listeners[0];

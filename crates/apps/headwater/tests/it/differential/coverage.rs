@@ -1,4 +1,4 @@
-//! Whether the corpus asks for all that is advertised, in every version.
+//! Checks that the corpus covers every advertised API version.
 
 use std::collections::BTreeSet;
 
@@ -17,11 +17,11 @@ const ELSEWHERE: &[(ApiKey, &str)] = &[
     (ApiKey::ListGroups, "groups"),
     (ApiKey::DeleteGroups, "groups"),
     (ApiKey::OffsetDelete, "groups"),
-    // It would leave a controller behind that is not there.
+    // The request would leave a nonexistent controller registered.
     (ApiKey::ControllerRegistration, "the scripts of `core/controller`"),
 ];
 
-/// The API versions that are advertised and that nobody asked for.
+/// The advertised API versions that the corpus never sends.
 pub fn holes(asked: &BTreeSet<(i16, i16)>) -> Vec<String> {
     let rows = ROWS.iter().filter(|row| !ELSEWHERE.iter().any(|(key, _)| *key == row.key));
     let all =

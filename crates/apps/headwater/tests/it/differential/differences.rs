@@ -1,7 +1,7 @@
-//! Comparing two runs, with the list of what differs on purpose.
+//! Compares two runs, allowing for the listed intentional differences.
 //!
-//! `differences.txt`: lines `# reason` followed by lines `PAIR | FIELD | REFERENCE | OURS`. `*` stands for any text, `-` for
-//! a field that is not there.
+//! `differences.txt` has `# reason` lines, each followed by `PAIR | FIELD | REFERENCE | OURS` lines. `*` matches any text, and `-`
+//! means an absent field.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ struct Entry {
     needed: usize,
 }
 
-/// Whether `pattern`, in which `*` is any text, is all of `text`.
+/// Whether `pattern`, in which `*` is a wildcard, matches all of `text`.
 fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
@@ -49,7 +49,7 @@ fn fields(lines: &[String]) -> BTreeMap<&str, &str> {
     lines.iter().map(|line| line.split_once(" = ").unwrap_or(("", line))).collect()
 }
 
-/// Fields in which two answers differ: name, the reference's value, ours.
+/// The fields in which two responses differ: name, Kafka's value, Headwater's value.
 fn differing<'a>(expected: &'a [String], found: &'a [String]) -> Vec<[&'a str; 3]> {
     let (expected, found) = (fields(expected), fields(found));
     let mut differing = Vec::new();

@@ -10,7 +10,7 @@ use super::target::{Target, body};
 pub const KEY: ApiKey = ApiKey::Fetch;
 const MUCH: i32 = 1 << 20;
 
-/// What one partition is asked for.
+/// The fetch parameters of one partition.
 #[derive(Clone, Copy)]
 pub struct Wanted<'a> {
     pub topic: &'a str,
@@ -25,7 +25,7 @@ pub fn want(topic: &str, partition: i32, offset: i64) -> Wanted<'_> {
     Wanted { topic, partition, offset, epoch: -1, last_epoch: -1, max_bytes: MUCH }
 }
 
-/// The id of a topic; names in angle brackets stand for ids that nobody has.
+/// The id of a topic. Names in angle brackets map to ids that no topic has.
 pub fn id_of(target: &Target, topic: &str) -> Uuid {
     match topic {
         "<zero>" => Uuid(0),
@@ -34,7 +34,7 @@ pub fn id_of(target: &Target, topic: &str) -> Uuid {
     }
 }
 
-/// Topics as version `version` names them.
+/// The request's topics, by name or by id as `version` requires.
 pub fn topics(target: &Target, version: i16, wanted: &[Wanted<'_>]) -> Vec<FetchTopic> {
     let topic = |wanted: &Wanted<'_>| FetchTopic {
         topic: if version < 13 { wanted.topic.to_owned() } else { String::new() },

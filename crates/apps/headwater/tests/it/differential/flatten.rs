@@ -1,8 +1,8 @@
-//! A message as lines `path = value`, from what `{:#?}` prints of it.
+//! Converts a message's `{:#?}` output to `path = value` lines.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Fields by which an element of an array is told from the others, the better ones first.
+/// Fields that identify an array element, in order of preference.
 const IDENTITIES: &[&str] = &[
     "name",
     "topic",
@@ -76,8 +76,8 @@ fn split_name(line: &str) -> (Option<&str>, &str) {
     }
 }
 
-/// Elements of arrays under what they are (a topic's name, a partition's index) instead of their place, since the order
-/// of most arrays means nothing. A second element of that name gets `#2`.
+/// Replaces array indexes with each element's identity (a topic's name, a partition's index), because the order of most arrays is not
+/// significant. A second element with the same identity gets `#2`.
 pub fn by_identity(lines: Vec<String>) -> Vec<String> {
     let mut identities: BTreeMap<String, (usize, String)> = BTreeMap::new();
     for line in &lines {

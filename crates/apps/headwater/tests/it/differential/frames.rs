@@ -1,4 +1,4 @@
-//! ApiVersions, versions and keys that are not served, and bodies that are none.
+//! ApiVersions, unsupported versions and API keys, and malformed request bodies.
 
 use headwater_protocol::messages as m;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
@@ -44,7 +44,7 @@ fn api_versions(target: &mut Target) {
             );
         }
     }
-    // The answer to a version that is not served has version 0.
+    // The response to an unsupported version uses version 0.
     for version in [5, 100, i16::MAX, -1] {
         let frame =
             raw_frame(target, ApiKey::ApiVersions.code(), version, &body(&software("corpus", "1"), 3));
@@ -52,9 +52,9 @@ fn api_versions(target: &mut Target) {
     }
 }
 
-/// A frame whose header has the form of version 1, whatever the API's version wants.
+/// A frame with a version 1 header, whichever header version the API requires.
 fn raw_frame(target: &mut Target, key: i16, version: i16, body: &[u8]) -> Vec<u8> {
-    // Takes a correlation id, which is the third field.
+    // Allocate a correlation id by building a frame and copying its third header field.
     let template = target.frame(ApiKey::Metadata, 1, &[]);
     let mut writer = Writer::new();
     let at = writer.begin_frame();
@@ -99,7 +99,7 @@ fn foreign_versions(target: &mut Target) {
     }
 }
 
-/// Bodies of a few requests, each of which is valid as it is.
+/// Valid bodies of a few requests.
 fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
     let metadata = m::metadata_request::MetadataRequest::default();
     let cluster = m::describe_cluster_request::DescribeClusterRequest::default();

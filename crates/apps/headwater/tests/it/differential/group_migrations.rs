@@ -1,5 +1,5 @@
-//! Groups that change between the classic and the consumer protocol while they have members, and what members of one
-//! protocol hear in a group of the other.
+//! Online migration of groups between the classic and the consumer protocol, and the responses to members of one protocol in a group of
+//! the other.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
@@ -11,11 +11,11 @@ use super::consumer_groups::{alive, beat, joining, settle, show};
 use super::groups::{heartbeat, join, sync};
 use super::target::{Target, body};
 
-/// The assignment of all of `plain` in the format of consumers.
+/// An assignment of all partitions of `plain`, in the consumer protocol's encoding.
 const ALL_OF_PLAIN: &[u8] =
     b"\0\0\0\0\0\x01\0\x05plain\0\0\0\x03\0\0\0\0\0\0\0\x01\0\0\0\x02\xff\xff\xff\xff";
 
-/// What members of the classic protocol hear of `group`.
+/// Sends the classic protocol's requests to `group`.
 pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &str, epoch: i32) {
     for (who, id) in [("a stranger", "stranger"), ("a member", member)] {
         let name = |request: &str| format!("{request}: {what}, {who}");
@@ -52,7 +52,7 @@ pub fn chapter(target: &mut Target) {
     connect_group(target);
 }
 
-/// A group without members takes the protocol of whoever comes.
+/// An empty group adopts the protocol of the next member that joins.
 fn empty_groups(target: &mut Target) {
     let member = classic_member(target, "turn");
     beat(
@@ -80,7 +80,7 @@ fn empty_groups(target: &mut Target) {
     show(target, "a group turned back", "turn");
 }
 
-/// A classic member with an assignment; gives its id. The pairs are those of [`super::groups`].
+/// Creates a classic member with an assignment, and returns its id. [`super::groups`] compares these responses.
 fn classic_member(target: &mut Target, group: &str) -> String {
     let asked: JoinGroupResponse = target.call(ApiKey::JoinGroup, 9, &join(group, ""));
     let member = asked.member_id;
@@ -91,7 +91,7 @@ fn classic_member(target: &mut Target, group: &str) -> String {
     member
 }
 
-/// A consumer comes to a classic member, and goes again.
+/// A consumer protocol member joins a classic member's group, and leaves again.
 fn up_and_down(target: &mut Target) {
     let member = classic_member(target, "mixed");
     let epoch =
@@ -140,7 +140,7 @@ fn up_and_down(target: &mut Target) {
     );
 }
 
-/// A classic group of another type of client stays as it is.
+/// A classic group with another protocol type is not converted.
 fn connect_group(target: &mut Target) {
     let mut worker = join("workers", "");
     worker.protocol_type = "connect".to_owned();

@@ -1,4 +1,4 @@
-//! Committing, fetching and deleting offsets, as a member and as nobody's member.
+//! Committing, fetching and deleting offsets, with and without group membership.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::offset_commit_request::{
@@ -14,11 +14,11 @@ use headwater_protocol::messages::offset_fetch_request::{
 use super::state::versions;
 use super::target::{Target, body};
 
-/// A topic of the shared state, and one that is not there.
+/// A topic of the shared state, and one that does not exist.
 const KNOWN: &str = "plain";
 const UNKNOWN: &str = "not-there";
 
-/// The first version whose topics come as ids.
+/// The first version that identifies topics by id.
 const TOPIC_IDS_FROM: i16 = 10;
 
 fn commit(
@@ -115,7 +115,7 @@ fn ask_fetches(target: &mut Target, what: &str, group: &str) {
     }
 }
 
-/// While the member of generation 1 consumes.
+/// Offset requests for a group with an active member in generation 1.
 pub fn of_member(target: &mut Target, group: &str, member: &str) {
     ask_fetches(target, "nothing yet", group);
     ask_commits(target, "a member", group, 1, member, &[KNOWN, UNKNOWN]);
@@ -144,7 +144,7 @@ fn ask_deletes(target: &mut Target, what: &str, group: &str) {
     target.ask_raw(&format!("delete offsets: {what}"), ApiKey::OffsetDelete, 0, &body(&request, 0));
 }
 
-/// Groups of those who assign themselves.
+/// Offset requests of consumers that use manual assignment.
 pub fn without_members(target: &mut Target) {
     ask_fetches(target, "no group", "nosuch");
     ask_fetches(target, "an empty group id", "");
@@ -157,7 +157,7 @@ pub fn without_members(target: &mut Target) {
     ask_fetches(target, "what is left", "simple");
 }
 
-/// With the epoch of a member of the consumer protocol.
+/// Offset requests with the epoch of a consumer protocol member.
 pub fn of_consumer(target: &mut Target, group: &str, member: &str, epoch: i32) {
     ask_commits(target, "a consumer's epoch", group, epoch, member, &[KNOWN, UNKNOWN]);
     ask_commits(target, "an older epoch", group, epoch - 1, member, &[KNOWN]);

@@ -1,4 +1,4 @@
-//! Groups of the classic protocol and committed offsets, behind the internal topics' making.
+//! Classic groups and committed offsets. This chapter runs after the internal topics have been created.
 
 use std::time::Duration;
 
@@ -84,8 +84,8 @@ pub fn chapter(target: &mut Target) {
     endings(target, &member);
 }
 
-/// A coordinator reads its partition first. Until then it refuses, and how long that takes is the machine's business. So
-/// many names fall on all fifty partitions.
+/// Waits until the coordinators have loaded their partitions, which takes a machine-dependent time. It uses enough group ids to cover
+/// all fifty partitions.
 fn await_coordinators(target: &mut Target) {
     let is_passing = |code: i16| {
         let passing = [
@@ -138,7 +138,7 @@ fn without_group(target: &mut Target) {
     list(target, "nothing");
 }
 
-/// A change of a request, under a name.
+/// A named modification of a request.
 type Change = (&'static str, fn(&mut JoinGroupRequest));
 
 fn refused_joins(target: &mut Target) {
@@ -151,7 +151,7 @@ fn refused_joins(target: &mut Target) {
     ];
     for (what, change) in cases {
         for version in versions::<JoinGroupRequest>() {
-            // Each on a group of its own: a refused member makes a group nevertheless.
+            // Each case uses its own group, because even a rejected join creates the group.
             let mut request = join(&format!("refused-{}-{version}", what.replace(' ', "-")), "");
             change(&mut request);
             target.ask_raw(&format!("join: {what}"), ApiKey::JoinGroup, version, &body(&request, version));
@@ -159,7 +159,7 @@ fn refused_joins(target: &mut Target) {
     }
 }
 
-/// A group `one` with a member in generation 1; gives the member's id.
+/// Creates the group `one` with a member in generation 1, and returns the member id.
 fn one_member(target: &mut Target) -> String {
     let asked: Option<JoinGroupResponse> =
         target.ask("join: without an id", ApiKey::JoinGroup, 9, &join("one", ""));

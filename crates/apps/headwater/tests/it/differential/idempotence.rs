@@ -8,10 +8,10 @@ use headwater_records::BatchOptions;
 use super::state::{T0, batch_with, produce};
 use super::target::{Target, body};
 
-/// One batch: what happens, partition, producer, epoch, first sequence, records.
+/// One batch: description, partition, producer id, epoch, base sequence, record count.
 type Step = (&'static str, i32, i64, i16, i32, usize);
 
-/// In this order; each producer's sequence goes on from what was accepted before.
+/// The steps run in order. Each producer's sequence continues from its last accepted batch.
 const STEPS: &[Step] = &[
     ("the first batch", 0, 5000, 0, 0, 2),
     ("the second batch", 0, 5000, 0, 2, 3),
@@ -57,7 +57,7 @@ pub fn chapter(target: &mut Target) {
     for (what, partition, id, epoch, sequence, count) in STEPS {
         step(target, what, 9, (*partition, *id, *epoch, *sequence, *count));
     }
-    // The same questions where the answer has other fields.
+    // Repeat the cases in each version whose response has different fields.
     for version in [3, 5, 8, 10, 12, 13] {
         for (what, sequence) in [("a gap", 9), ("again", 2), ("out of order", 1)] {
             step(target, &format!("{what}, for each version"), version, (0, 5000, 7, sequence, 1));

@@ -1,6 +1,6 @@
-//! What is asked of the logs themselves: DeleteRecords, DescribeLogDirs, AlterReplicaLogDirs, DescribeProducers.
+//! Log APIs: DeleteRecords, DescribeLogDirs, AlterReplicaLogDirs, DescribeProducers.
 //!
-//! Comes behind the chapters whose offsets it would change.
+//! This chapter runs after those whose offsets it would change.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_replica_log_dirs_request::{
@@ -18,13 +18,13 @@ use headwater_protocol::messages::describe_producers_request::{DescribeProducers
 use super::state::versions;
 use super::target::{Target, body};
 
-/// Partitions of a topic, and the offset before which their records go.
+/// Partitions of a topic, each with the offset before which records are deleted.
 type Deleted<'a> = (&'a str, &'a [(i32, i64)]);
 
 /// Partitions of a topic.
 type Named<'a> = (&'a str, &'a [i32]);
 
-/// A directory, and what is to be moved there.
+/// A directory, and the partitions to move there.
 type Moved<'a> = (&'a str, &'a [Named<'a>]);
 
 pub fn chapter(target: &mut Target) {

@@ -11,7 +11,7 @@ use headwater_protocol::messages::metadata_request::{MetadataRequest, MetadataRe
 use super::state::versions;
 use super::target::{Target, body};
 
-/// Names that no topic may have, and two that look like it.
+/// Invalid topic names, and a valid one that resembles them.
 const ODD_NAMES: &[(&str, &str)] = &[
     ("empty", ""),
     ("a dot", "."),
@@ -28,7 +28,7 @@ fn named(names: &[&str]) -> Option<Vec<MetadataRequestTopic>> {
 }
 
 fn metadata(version: i16, topics: Option<Vec<MetadataRequestTopic>>, create: bool) -> Vec<u8> {
-    // Before version 4 creation cannot be declined.
+    // Before version 4 a request cannot disable automatic topic creation.
     let allow_auto_topic_creation = create || version < 4;
     body(&MetadataRequest { topics, allow_auto_topic_creation, ..MetadataRequest::default() }, version)
 }

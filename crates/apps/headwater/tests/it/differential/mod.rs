@@ -1,11 +1,11 @@
-//! The same requests to Apache Kafka and to the binary, in the same state: the answers must be equal, field by field.
+//! Sends the same requests to Apache Kafka and to the binary, in the same state. The responses must be equal, field by field.
 //!
-//! The corpus is the list [`CORPUS`] of chapters. A chapter is carried out against one node after the other; each of its
-//! requests is a *pair* of (request, state) with a name and gives an [`target::Target`] one entry: the answer as lines
-//! `path = value`, or `closed`, or `silent`. What has to differ (ids, ports, times) is written as a word there.
+//! The corpus, [`CORPUS`], is a list of chapters that run against each node. Each request is a named *pair* of (request, state), and
+//! adds one entry to a [`target::Target`]: the response as `path = value` lines, or `closed`, or `silent`. Values that must differ
+//! (ids, ports, times) are replaced with placeholders.
 //!
-//! Where the answers differ on purpose stands in `differences.txt`, with the reason. The list is checked both ways: a
-//! difference that is not on it fails, and so does an entry that no difference needs any more.
+//! `differences.txt` lists the intentional differences, with reasons. The list is checked both ways: an unlisted difference fails, and
+//! so does an entry that no longer matches a difference.
 
 mod acls;
 mod addresses;
@@ -53,12 +53,12 @@ use crate::node::{Folder, Node};
 use reference_node::ReferenceNode;
 use target::Target;
 
-/// Names and answers of all pairs, and what was asked in which versions.
+/// The name and response of each request, and the API keys and versions that were sent.
 type Answers = (Vec<(String, Vec<String>)>, BTreeSet<(i16, i16)>);
 
 type Chapter = fn(&mut Target);
 
-/// Everything that is asked, in this order: a chapter finds the state that those before it left.
+/// All chapters, in execution order. Each starts in the state that the earlier ones left.
 const CORPUS: &[(&str, Chapter)] = &[
     ("state", state::prepare),
     ("frames", frames::chapter),
@@ -89,19 +89,19 @@ const CORPUS: &[(&str, Chapter)] = &[
     ("quotas", quotas::chapter),
 ];
 
-/// At least so many pairs must be compared, or something has cut the corpus.
+/// The minimum number of compared responses. Fewer means that part of the corpus did not run.
 const MIN_PAIRS: usize = 3_000;
 
-/// What both nodes are started with beside their defaults.
+/// The non-default settings of both nodes.
 const OVERRIDES: &[&str] = &[
     "log.retention.ms=-1",
-    // As `headwater start` has it.
+    // The default of `headwater start`.
     "leader.imbalance.check.interval.seconds=5",
     "num.partitions=1",
     "max.request.partition.size.limit=8",
     "socket.request.max.bytes=8000000",
     "group.initial.rebalance.delay.ms=0",
-    // Targets are computed at once: which heartbeat hears of them does not hang on the clock.
+    // Compute target assignments immediately, so that the heartbeat that receives them does not depend on timing.
     "group.consumer.assignment.interval.ms=0",
     "group.streams.assignment.interval.ms=0",
     "group.streams.initial.rebalance.delay.ms=0",
@@ -120,7 +120,7 @@ fn same_answers_as_the_reference() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, OVERRIDES);
     let begun = Instant::now();
-    // The two do not know each other, so they are asked at the same time.
+    // The two nodes are independent, so the corpus runs against both in parallel.
     let (expected, found, asked) = std::thread::scope(|scope| {
         let expected = scope.spawn(|| run(Target::new(reference.address)));
         let found = scope.spawn(|| run(Target::new(node.address)));
@@ -136,7 +136,7 @@ fn same_answers_as_the_reference() {
     assert!(missing.is_empty(), "nobody asks: {}", missing.join(", "));
 }
 
-/// Names and answers of all pairs, and the keys and versions that they asked.
+/// Runs the corpus against one node. Returns the named responses, and the API keys and versions that were sent.
 fn run(mut target: Target) -> Answers {
     for (name, chapter) in CORPUS {
         target.chapter = name;

@@ -11,7 +11,7 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 use super::state::{T0, versions};
 use super::target::{Target, body};
 
-/// One question: topic, partition, current leader epoch, timestamp.
+/// One lookup: topic, partition, current leader epoch, timestamp.
 type Wanted<'a> = (&'a str, i32, i32, i64);
 
 pub fn list(version: i16, isolation_level: i8, replica_id: i32, wanted: &[Wanted<'_>]) -> Vec<u8> {

@@ -18,12 +18,12 @@ use headwater_protocol::messages::metadata_request::{MetadataRequest, MetadataRe
 use super::state::{T0, append, batch, creatable, versions};
 use super::target::{Target, body};
 
-/// A topic, the count that is asked for, and the brokers of each new partition, if they are named.
+/// A topic, the requested partition count, and optionally the replicas of each new partition.
 type More<'a> = (&'a str, i32, Option<&'a [&'a [i32]]>);
 
 /// A topic and partitions of it.
 type Asked<'a> = (&'a str, &'a [i32]);
-/// A topic, and where partitions of it shall be.
+/// A topic, and the target replicas of some of its partitions.
 type Moved<'a> = (&'a str, &'a [(i32, Option<&'a [i32]>)]);
 
 pub fn chapter(target: &mut Target) {
@@ -94,7 +94,7 @@ fn more_partitions(target: &mut Target) {
             let bytes = body(&more(topics, *validate_only, 30_000), version);
             target.ask_raw(what, ApiKey::CreatePartitions, version, &bytes);
         }
-        // The time is up before the controller looks.
+        // The timeout expires before the controller handles the request.
         for timeout_ms in [0, -1] {
             let bytes = body(&more(&[(own, 99, None), ("nowhere", 2, None)], false, timeout_ms), version);
             target.ask_raw(&format!("in {timeout_ms} ms"), ApiKey::CreatePartitions, version, &bytes);
@@ -106,7 +106,7 @@ fn more_partitions(target: &mut Target) {
     }
 }
 
-/// What was added is there, empty, and takes records.
+/// The added partitions exist, are empty, and accept records.
 fn live_partitions(target: &mut Target) {
     target.learn_topics(&["grows-v3"]);
     let topic = MetadataRequestTopic { name: Some("grows-v3".to_owned()), ..MetadataRequestTopic::default() };

@@ -20,7 +20,7 @@ pub fn chapter(target: &mut Target) {
     }
     silent(target);
     many(target);
-    // The reference never answers these, so they cost time.
+    // Kafka never responds to these requests, so each costs a timeout.
     target.expect_answers(false);
     for (version, acks) in [(3, -1), (9, 1), (13, -1)] {
         let bytes = produce(target, version, "plain", acks, &[(2, Records::Null)]);

@@ -1,4 +1,4 @@
-//! Quotas of users, clients and addresses. What they do to a client is measured in `quotas.rs` of these tests.
+//! The quota APIs for users, clients and IP addresses. The top-level `quotas.rs` measures the throttling itself.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_client_quotas_request::{
@@ -15,7 +15,7 @@ use super::target::{Target, body};
 type Entity<'a> = &'a [(&'a str, Option<&'a str>)];
 /// Quotas of an entity; `None` removes one.
 type Quotas<'a> = &'a [(&'a str, Option<f64>)];
-/// What a description asks for: types of entities, match types and names.
+/// A DescribeClientQuotas filter: entity types, match types and names.
 type Filter<'a> = &'a [(&'a str, i8, Option<&'a str>)];
 
 const PRODUCE: &str = "producer_byte_rate";

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::node::Folder;
 
-/// The levels that `headwater start` gives, so that both clusters are alike.
+/// The feature levels of `headwater start`, so that both clusters match.
 const FEATURES: &str = "--feature eligible.leader.replicas.version=0";
 
 /// A running reference broker; stopped when dropped.
@@ -25,7 +25,7 @@ fn jars() -> Option<PathBuf> {
 }
 
 impl ReferenceNode {
-    /// `None`, and a line that says so, where the jars are absent and nobody requires them.
+    /// Starts Kafka. If its jars are absent and not required, prints a notice and returns `None`.
     pub fn start(overrides: &[&str]) -> Option<ReferenceNode> {
         if jars().is_none() {
             let required = std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
@@ -35,7 +35,7 @@ impl ReferenceNode {
         }
         let folder = Folder::new();
         let start = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/reference/start");
-        // Nobody keeps the port between this line and the broker; a test that loses it fails loudly.
+        // The port is not reserved until the broker binds it. If another process takes it, the test fails with a clear error.
         let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
         let address = free.expect("a free port");
         let output = Command::new(start)
@@ -55,7 +55,7 @@ impl ReferenceNode {
 impl Drop for ReferenceNode {
     fn drop(&mut self) {
         let Ok(pid) = std::fs::read_to_string(self.folder.path().join("pid")) else { return };
-        // Its data go with the folder, so it need not stop cleanly.
+        // The data directory is deleted anyway, so no clean shutdown is needed.
         let _ = Command::new("kill").args(["-KILL", pid.trim()]).status();
     }
 }

@@ -16,7 +16,7 @@ struct Session<'a> {
 }
 
 impl Session<'_> {
-    /// One request of the session; remembers the id that the answer has.
+    /// Sends one request of the session, and stores the session id from the response.
     fn ask(&mut self, what: &str, epoch: i32, wanted: &[Wanted<'_>], forgotten: &[(&str, i32)]) {
         let id = self.id;
         if let Some(answer) = self.ask_as(what, id, epoch, wanted, forgotten)
@@ -119,7 +119,7 @@ fn errors(target: &mut Target, version: i16) {
     session.ask("errors: closes", -1, &[], &[]);
 }
 
-/// A session that was opened with names goes on with ids, and the other way round.
+/// A session opened with topic names continues with topic ids, and vice versa.
 fn change_of_naming(target: &mut Target) {
     for (before, after) in [(12, 13), (13, 12)] {
         let mut session = Session { target: &mut *target, version: before, id: 0 };

@@ -22,7 +22,7 @@ use super::target::{Target, body};
 const GROUP: &str = "sharers";
 const TOPIC: &str = "shared";
 
-/// One pair.
+/// Sends a request and records the response.
 pub fn ask<R: Request>(target: &mut Target, name: &str, version: i16, request: &R) {
     target.ask_raw(&format!("{}: {name}", R::API.row().name), R::API, version, &body(request, version));
 }
@@ -121,7 +121,7 @@ fn members(target: &mut Target) {
     ask(target, "an unknown member leaves", 1, &heartbeat("b", -1));
     ask(target, "it joins again", 1, &heartbeat("a", 0));
     describe(target, "one member");
-    // Which partition it gets is the assignor's choice.
+    // The assignor chooses which partition the new member gets, so this response is not compared.
     let joined: ShareGroupHeartbeatResponse = target.call(ApiKey::ShareGroupHeartbeat, 1, &heartbeat("b", 0));
     assert_eq!(joined.assignment.expect("an assignment").topic_partitions[0].partitions.len(), 1);
     ask(target, "the second member leaves", 1, &heartbeat("b", -1));

@@ -15,7 +15,7 @@ use super::state::{append, batch};
 use super::target::Target;
 
 const TOPIC: &str = "queue";
-/// A fetch that is to find records returns as soon as it has them.
+/// The maximum wait of a fetch that expects records. It returns as soon as it has them.
 const LONG_WAIT_MS: i32 = 20_000;
 const ACCEPT: i8 = 1;
 const RELEASE: i8 = 2;

@@ -1,4 +1,4 @@
-//! The topics and records that the chapters find, and short ways to say requests.
+//! The topics and records that all chapters share, and helpers that build requests.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::{
@@ -11,7 +11,7 @@ use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, Header};
 
 use super::target::{Target, body};
 
-/// When the first record was made, in milliseconds.
+/// The timestamp of the first record, in milliseconds.
 pub const T0: i64 = 1_700_000_000_000;
 
 /// A topic: name, partitions, configuration.
@@ -23,7 +23,7 @@ const TOPICS: &[Topic] = &[
     ("empty", 2, &[]),
     ("data", 2, &[]),
     ("bad", 1, &[]),
-    // What we refuse and the reference takes, and what is asked for twice: whose offsets are compared nowhere else.
+    // Topics for batches that only Kafka accepts, and for duplicate entries in a request. Their offsets are compared nowhere else.
     ("odd", 1, &[]),
     ("odd-to-gzip", 1, &[("compression.type", "gzip")]),
     ("odd-to-none", 1, &[("compression.type", "uncompressed")]),
@@ -47,7 +47,7 @@ const TOPICS: &[Topic] = &[
     ("many.partitions", 10, &[]),
 ];
 
-/// A request for one topic.
+/// A CreateTopics entry for one topic.
 pub fn creatable(name: &str, partitions: i32, configs: &[(&str, &str)]) -> CreatableTopic {
     let config = |(name, value): &(&str, &str)| CreatableTopicConfig {
         name: (*name).into(),
@@ -104,7 +104,7 @@ pub fn produce_batch(target: &Target, version: i16, topic: &str, batch: Vec<u8>)
     produce(target, version, topic, -1, &[(0, Records::Bytes(batch))])
 }
 
-/// Sends what must succeed on both nodes.
+/// Produces a batch that both nodes must accept.
 pub fn append(target: &mut Target, topic: &str, partition: i32, batch: Vec<u8>) {
     let bytes = produce(target, 9, topic, -1, &[(partition, Records::Bytes(batch))]);
     let name = format!("records for {topic}-{partition} at {}", target.entries.len());
@@ -129,7 +129,7 @@ pub fn prepare(target: &mut Target) {
     {
         append(target, "data", 0, compressed(codec, T0 + i as i64 * 10_000, &["one", "two", "three"]));
     }
-    // data-1: a time that goes back, and a record without one.
+    // data-1: a decreasing timestamp, and a record without a timestamp.
     append(target, "data", 1, batch(T0 + 100_000, &["late"]));
     append(target, "data", 1, batch(T0, &["early", "early too"]));
     append(target, "data", 1, batch(-1, &["timeless"]));

@@ -1,4 +1,4 @@
-//! One of the two nodes: asks it, and notes what it answered.
+//! A connection to one of the two nodes, which sends requests and records the responses.
 
 use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
@@ -19,13 +19,13 @@ use headwater_protocol::{ApiKey, Message, Reader, Writer};
 use super::answers;
 use super::flatten::by_identity;
 
-/// How long an answer may take on a busy machine.
+/// The response timeout, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// How long it may take where none is expected of the reference.
+/// The timeout for requests to which Kafka is not expected to respond.
 const SHORT_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Times after this are not from the corpus, whose records lie in 2023: they are the broker's clock.
+/// Later timestamps come from the broker's clock, because the corpus's records are dated 2023.
 const CLOCK_FROM_MS: i64 = 1_750_000_000_000;
 
 pub struct Target {
@@ -33,11 +33,11 @@ pub struct Target {
     stream: TcpStream,
     patience: Duration,
     correlation_id: i32,
-    /// Text of a topic's id, and what is written instead.
+    /// Each topic id as text, with the placeholder that replaces it.
     ids: Vec<(String, String)>,
     pub chapter: &'static str,
     pub entries: Vec<(String, Vec<String>)>,
-    /// Keys and versions that were asked.
+    /// The API keys and versions that were sent.
     pub asked: BTreeSet<(i16, i16)>,
 }
 
@@ -63,18 +63,18 @@ impl Target {
         }
     }
 
-    /// Where the node is asked.
+    /// The address that requests are sent to.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// From here on another listener of the node is asked.
+    /// Sends all further requests to another listener of the node.
     pub fn redirect(&mut self, address: SocketAddr) {
         self.address = address;
         self.stream = connect(address, self.patience);
     }
 
-    /// One pair: sends the message, notes the answer and gives it, if there was one.
+    /// Sends a request, records the response, and returns it if there was one.
     pub fn ask<M: Message>(
         &mut self,
         name: &str,
@@ -88,7 +88,7 @@ impl Target {
         M::decode_message(&mut reader, version).ok()
     }
 
-    /// One pair in every version of `versions`.
+    /// Sends a request in each of `versions`, and records the responses.
     pub fn ask_each(
         &mut self,
         name: &str,
@@ -101,7 +101,7 @@ impl Target {
         }
     }
 
-    /// One pair of a body that need not be one.
+    /// Sends a raw body, which may be malformed, and records the response.
     pub fn ask_raw(&mut self, name: &str, key: ApiKey, version: i16, body: &[u8]) -> Option<Vec<u8>> {
         let frame = self.frame(key, version, body);
         self.send(name, key, version, &frame)
@@ -119,7 +119,7 @@ impl Target {
         writer.into_bytes()
     }
 
-    /// One pair of a whole frame, of which the answer is one to `key` and `version`.
+    /// Sends a whole frame, and records the response, decoded for `key` and `version`.
     pub fn send(&mut self, name: &str, key: ApiKey, version: i16, frame: &[u8]) -> Option<Vec<u8>> {
         self.asked.insert((key.code(), version));
         let answer = self.exchange(frame);
@@ -131,7 +131,7 @@ impl Target {
         answer.ok()
     }
 
-    /// One pair of a request that has no answer if all goes well: asks something else behind it.
+    /// Sends a request that normally has no response, followed by an ApiVersions probe, and records the outcome.
     pub fn ask_silent(&mut self, name: &str, key: ApiKey, version: i16, body: &[u8]) {
         let mut frames = self.frame(key, version, body);
         let probe = m::api_versions_request::ApiVersionsRequest::default();
@@ -147,13 +147,13 @@ impl Target {
         self.note(format!("{name} v{version}"), vec![outcome.to_owned()]);
     }
 
-    /// From here on the node may or may not be expected to answer.
+    /// Switches between the normal timeout and the short one for requests without a response.
     pub fn expect_answers(&mut self, expected: bool) {
         self.patience = if expected { PATIENCE } else { SHORT_PATIENCE };
         self.stream.set_read_timeout(Some(self.patience)).expect("a timeout");
     }
 
-    /// Sends without noting anything; for what a chapter needs before it begins.
+    /// Sends a setup request, whose response is not recorded.
     pub fn call<M: Message>(&mut self, key: ApiKey, version: i16, message: &impl Message) -> M {
         let frame = self.frame(key, version, &body(message, version));
         let answer = self.exchange(&frame).expect("the node closed the connection");
@@ -162,8 +162,8 @@ impl Target {
         M::decode_message(&mut reader, version).expect("an answer")
     }
 
-    /// Waits until the topics are there and every partition has its leader (the reference answers CreateTopics before
-    /// that). From now on the ids of all topics are written as their names.
+    /// Waits until the topics exist and every partition has a leader, because Kafka responds to CreateTopics earlier. Afterwards topic
+    /// ids are recorded as names.
     pub fn learn_topics(&mut self, expected: &[&str]) {
         let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
         for _ in 0..500 {
@@ -184,7 +184,7 @@ impl Target {
         panic!("{}: partitions are without a leader", self.chapter);
     }
 
-    /// Waits until the topics are gone, partitions and all (the reference answers DeleteTopics before that).
+    /// Waits until the topics and their partitions are deleted, because Kafka responds to DeleteTopics earlier.
     pub fn wait_until_gone(&mut self, topics: &[&str]) {
         let topic = |name: &&str| ListOffsetsTopic {
             name: (*name).to_owned(),
@@ -216,7 +216,7 @@ impl Target {
         answer.topics.iter().flat_map(|topic| &topic.partitions).all(|part| part.error_code == 0)
     }
 
-    /// The id of a topic that was learnt.
+    /// The id of a topic that [`Self::learn_topics`] has seen.
     pub fn topic_id(&self, name: &str) -> Uuid {
         let wanted = format!("<id of {name}>");
         let found = self.ids.iter().rev().find(|(_, word)| *word == wanted);
@@ -229,7 +229,7 @@ impl Target {
         self.entries.push((name, lines));
     }
 
-    /// The next answer, or why there is none; then the connection is opened anew.
+    /// Sends a frame and returns the response. If there is none, reconnects and returns the reason.
     fn exchange(&mut self, frame: &[u8]) -> Result<Vec<u8>, &'static str> {
         let answer = self.stream.write_all(frame).and_then(|()| {
             let mut length = [0; 4];
@@ -255,7 +255,7 @@ impl Target {
         match self.decoded(key, version, frame) {
             Ok(lines) => {
                 let lines = lines.into_iter().map(|line| self.masked(&line)).collect();
-                // The order of pages is part of their meaning.
+                // The order is significant in a paginated response.
                 if key == ApiKey::DescribeTopicPartitions { lines } else { by_identity(lines) }
             }
             Err(why) => vec![format!("not readable: {why}")],
@@ -276,7 +276,7 @@ impl Target {
         }
     }
 
-    /// Writes words for what differs between any two nodes.
+    /// Replaces values that differ between any two nodes with placeholders.
     fn masked(&self, line: &str) -> String {
         let mut line = line.to_owned();
         for (id, word) in &self.ids {
@@ -298,11 +298,11 @@ impl Target {
             ("port", Some(_)) if path.contains("listeners") => "<a controller's port>",
             ("port", Some(port)) if port == i64::from(self.address.port()) => "<its port>",
             ("session_id", Some(id)) if id > 0 => "<a session>",
-            // Those of the corpus begin at 5000.
+            // Mask only broker-assigned producer ids; those of the corpus start at 5000.
             ("producer_id", Some(id)) if (0..1000).contains(&id) => "<a producer>",
             ("finalized_features_epoch", Some(epoch)) if epoch >= 0 => "<an offset>",
             ("topic_id", _) if !value.starts_with('<') && value != Uuid::ZERO.to_string() => "<an id>",
-            // Not those that the corpus makes up: text of 16 random bytes.
+            // Mask only generated member ids, which encode 16 random bytes, and not those of the corpus.
             ("member_id", _) if value.len() == 24 && !value.contains('<') => "<a member>",
             ("cluster_id", _) if !matches!(value, "None" | "\"\"") => "<a cluster>",
             ("high_watermark" | "log_end_offset", Some(offset))
@@ -337,7 +337,7 @@ fn connect(address: SocketAddr, patience: Duration) -> TcpStream {
     stream
 }
 
-/// Member ids are the client's name and a random number.
+/// Masks classic member ids, which consist of the client id and a random UUID.
 fn without_member_ids(line: &str) -> String {
     const RANDOM: usize = 36;
     let mut parts = line.split("corpus-");

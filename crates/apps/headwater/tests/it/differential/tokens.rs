@@ -1,4 +1,4 @@
-//! Delegation tokens, asked for by a client that has not logged in. Tokens that are granted are compared in `conformance/scenarios/security`.
+//! Delegation token requests from an unauthenticated client. Granted tokens are compared in `conformance/scenarios/security`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_delegation_token_request::CreateDelegationTokenRequest;

@@ -1,5 +1,5 @@
-//! CreateTopics and DeleteTopics through the wire, and topics that are created by being asked for. What the
-//! controller decides has scripts of its own (`crates/core/controller/testdata`).
+//! CreateTopics, DeleteTopics and automatic topic creation over the wire. The controller's decisions have their own scripts
+//! (`crates/core/controller/testdata`).
 
 use headwater_base::Uuid;
 use headwater_protocol::ApiKey;
@@ -122,7 +122,7 @@ fn deletions(target: &mut Target) {
     }
 }
 
-/// What is said of topics that were there a moment ago.
+/// Requests for topics that have just been deleted.
 fn after_deletion(target: &mut Target) {
     target.wait_until_gone(&["doomed", "doomed-by-id"]);
     for version in [9, 12, 13] {
@@ -132,7 +132,7 @@ fn after_deletion(target: &mut Target) {
     }
     let bytes = offsets::list(7, 0, -1, &[("doomed", 0, -1, -1)]);
     target.ask_raw("offsets of what is gone", ApiKey::ListOffsets, 7, &bytes);
-    // A session whose topic goes and comes again under its name.
+    // A fetch session whose topic is deleted and recreated with the same name.
     let key = ApiKey::Fetch;
     for version in [12, 13] {
         let topic = format!("phoenix-v{version}");
@@ -170,7 +170,7 @@ fn auto_creation(target: &mut Target) {
         let request =
             MetadataRequest { topics: Some(vec![topic(&name), topic("plain")]), ..Default::default() };
         target.ask_raw("created by being asked for", ApiKey::Metadata, version, &body(&request, version));
-        // The reference has only begun to create it.
+        // Kafka creates the topic asynchronously.
         target.learn_topics(&[&*name]);
         target.ask_raw("asked for again", ApiKey::Metadata, version, &body(&request, version));
     }

@@ -1,6 +1,7 @@
-//! Transactions: every request in every state of a transactional id, from its producer, an older one, a newer one and another.
+//! Transactions: every request in every state of a transactional id, with the current, an older and a newer producer epoch, and with
+//! another producer id.
 //!
-//! Each pair has a transactional id of its own, because the request may change what the id is doing.
+//! Each case has its own transactional id, because the request may change the id's state.
 
 use std::time::Duration;
 
@@ -26,13 +27,13 @@ use m::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic, Wr
 use super::state::versions;
 use super::target::{Target, body};
 
-/// What a transactional id has done.
+/// The state of a transactional id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Unknown,
     Empty,
     Ongoing,
-    /// Ended in a version of EndTxn.
+    /// Ended with this version of EndTxn.
     Ended {
         committed: bool,
         version: i16,
@@ -49,7 +50,7 @@ const STATES: &[(&str, State)] = &[
     ("aborted in the second protocol", State::Ended { committed: false, version: 5 }),
 ];
 
-/// Who asks: what is added to the epoch, and whether the producer id is the one of the transactional id.
+/// The senders: a name, the epoch delta, and whether the producer id belongs to the transactional id.
 const PRODUCERS: &[(&str, i16, bool)] =
     &[("its producer", 0, true), ("an older one", -1, true), ("a newer one", 1, true), ("another", 0, false)];
 
@@ -64,7 +65,7 @@ struct Producer {
 }
 
 impl Producer {
-    /// A transactional id in a state. Its epoch is at least 1, so that there is an older one.
+    /// Brings a transactional id into a state. Its epoch is at least 1, so that an older epoch exists.
     fn prepare(target: &mut Target, name: &str, state: State) -> Producer {
         let mut producer = Producer { transactional_id: name.to_owned(), id: ANOTHER, epoch: 1 };
         if state == State::Unknown {
@@ -73,7 +74,7 @@ impl Producer {
         for _ in 0..2 {
             let request = InitProducerIdRequest { transaction_timeout_ms: 60_000, ..producer.init(false) };
             let mut answer: InitProducerIdResponse = target.call(ApiKey::InitProducerId, 4, &request);
-            // The reference's coordinator may still be reading its partition.
+            // Kafka's coordinator may still be loading its partition.
             while answer.error_code == ErrorCode::CoordinatorLoadInProgress.code() {
                 std::thread::sleep(Duration::from_millis(10));
                 answer = target.call(ApiKey::InitProducerId, 4, &request);
@@ -118,7 +119,7 @@ impl Producer {
         DescribeTransactionsRequest { transactional_ids: vec![self.transactional_id.clone()] }
     }
 
-    /// Of a producer that says who it was, or does not.
+    /// An InitProducerId request, with the current producer id and epoch if `says` is true.
     fn init(&self, says: bool) -> InitProducerIdRequest {
         InitProducerIdRequest {
             transactional_id: Some(self.transactional_id.clone()),
@@ -129,7 +130,7 @@ impl Producer {
         }
     }
 
-    /// Brokers may also just ask whether the partition belongs to the transaction.
+    /// With `verify_only`, which brokers use, the request only checks that the partition is in the transaction.
     fn add_partitions(&self, version: i16, verify_only: bool) -> AddPartitionsToTxnRequest {
         let topics = vec![AddPartitionsToTxnTopic { name: "plain".to_owned(), partitions: vec![0] }];
         if version < 4 {
@@ -187,10 +188,10 @@ impl Producer {
     }
 }
 
-/// The question of brokers alone.
+/// The name of the verify-only case, which only brokers send.
 const VERIFY: &str = "verify partitions";
 
-/// Asks one request of each version in all states, from all producers.
+/// Sends each version of a request in all states, from all producers.
 fn ask_all<M: Message>(target: &mut Target, what: &str, key: ApiKey, message: impl Fn(&Producer, i16) -> M) {
     for version in versions::<M>() {
         if what == VERIFY && version < 4 {

@@ -1,4 +1,5 @@
-//! Users who log in by SCRAM, and logins where nobody is asked who he is. Real logins are compared in `conformance/oracles/logins`.
+//! SCRAM credentials, and SASL requests on a listener without authentication. Real authentication is compared in
+//! `conformance/oracles/logins`.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::alter_user_scram_credentials_request::{
@@ -13,7 +14,7 @@ use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use super::state::versions;
 use super::target::{Target, body};
 
-/// A user, a mechanism, and how often the password is hashed; `None` deletes him.
+/// A user, a mechanism, and the iteration count; `None` deletes the credential.
 type Change<'a> = (&'a str, i8, Option<i32>);
 
 pub fn chapter(target: &mut Target) {

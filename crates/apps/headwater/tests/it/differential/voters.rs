@@ -1,4 +1,4 @@
-//! What voters say to each other, and what changes them, where none of it changes anything: the leader refuses.
+//! Raft requests between voters, and voter changes. The leader rejects them all, so the quorum does not change.
 
 use headwater_base::{METADATA_TOPIC, Uuid};
 use headwater_protocol::Request;
@@ -17,7 +17,7 @@ fn ask<R: Request>(target: &mut Target, name: &str, request: &R) {
         .ask_each(&format!("{:?} {name}", R::API), R::API, versions::<R>(), |version| body(request, version));
 }
 
-/// On a controller's listener. `epoch` is the leader's.
+/// Sends all cases to the controller listener. `epoch` is the leader's epoch.
 pub(super) fn ask_all(target: &mut Target, epoch: i32) {
     let cases = [
         ("of another cluster", Some("another"), METADATA_TOPIC, STRANGER, epoch),

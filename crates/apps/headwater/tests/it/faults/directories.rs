@@ -1,4 +1,4 @@
-//! Directories that disappear or cannot be read, and the one that nothing goes without.
+//! Log directories that disappear or become unreadable, including the metadata directory, without which the node cannot run.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -18,12 +18,12 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     let (b, away) = (it.folder.path().join("b"), it.folder.path().join("away"));
     std::fs::rename(&b, &away).unwrap();
-    // Open files are still there; the checkpoint finds nothing to write into.
+    // Open files still work, but the next checkpoint fails because the directory is missing.
     let _ = produce(&mut client, in_b, "second");
     eventually("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);
     eventually("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
-    // A topic that is created now lies where there is room for it.
+    // A new topic is placed in the remaining directory.
     client.create_topic("new", 2, &[]);
     for index in 0..2 {
         assert_eq!(client.produce("new", -1, &[(index, batch(&["v"]))]).remove(0).error_code, 0);
@@ -47,8 +47,7 @@ fn remove_files(folder: &Path) {
     }
 }
 
-/// Takes something away from below the open files of `b`: whatever is acknowledged afterwards would be gone with the
-/// process.
+/// Removes or replaces the open files of `b`. No later write may be acknowledged, because it would be lost when the process exits.
 fn nothing_is_acknowledged_after(take_away: impl FnOnce(&Path)) {
     let it = TwoDirectories::start();
     let [in_a, in_b] = it.partitions;
@@ -80,7 +79,7 @@ fn d5_a_directory_that_is_replaced_under_the_node_goes_offline() {
 }
 
 #[test]
-fn d5_without_the_files_of_the_metadata_the_node_ends_and_says_so() {
+fn d5_losing_the_metadata_files_stops_the_node_with_an_error() {
     let it = TwoDirectories::start();
     remove_files(&it.folder.path().join("a"));
     let request = InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
@@ -95,7 +94,7 @@ fn d5_without_the_files_of_the_metadata_the_node_ends_and_says_so() {
 }
 
 #[test]
-fn d5_without_the_metadata_directory_the_node_ends_and_says_so() {
+fn d5_a_failed_metadata_directory_stops_the_node_with_an_error() {
     let it = TwoDirectories::start();
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, it.partitions[1], "first"), 0);
@@ -117,7 +116,7 @@ fn d5_without_the_metadata_directory_the_node_ends_and_says_so() {
 }
 
 #[test]
-fn d5_records_that_take_the_metadata_directory_along_end_the_node() {
+fn d5_a_failed_partition_sync_in_the_metadata_directory_stops_the_node() {
     let it = TwoDirectories::start();
     let in_a = it.partitions[0];
     let mut client = it.node.client();
@@ -132,7 +131,7 @@ fn d5_records_that_take_the_metadata_directory_along_end_the_node() {
 }
 
 #[test]
-fn d5_a_directory_that_fails_at_the_start_is_done_without() {
+fn d5_a_node_starts_without_a_failed_directory() {
     let it = TwoDirectories::start();
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
@@ -157,7 +156,7 @@ fn d5_a_directory_that_fails_at_the_start_is_done_without() {
 }
 
 #[test]
-fn d5_all_directories_failing_at_the_start_is_said() {
+fn d5_failure_of_all_directories_at_startup_is_reported() {
     let it = TwoDirectories::start();
     let TwoDirectories { folder, shim, node, .. } = it;
     node.stop();
@@ -169,7 +168,7 @@ fn d5_all_directories_failing_at_the_start_is_said() {
     let output = command.output().unwrap();
     let words = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(1) && words.contains("/a"), "{words}");
-    // And as they are nothing was changed.
+    // The failed start changed nothing, so the node starts once the faults are gone.
     std::fs::set_permissions(&a, std::fs::Permissions::from_mode(0o755)).unwrap();
     shim.heal();
     start(&folder, &shim).stop();

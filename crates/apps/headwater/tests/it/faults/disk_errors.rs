@@ -15,7 +15,7 @@ use crate::node::log_of;
 
 const NOT_LEADER: i16 = 6;
 
-/// The directory `b` is gone and everybody knows it; `a` goes on.
+/// Checks that the directory `b` is offline and reported as such, and that `a` still works.
 fn b_is_offline(it: &TwoDirectories, why: &str) {
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
@@ -31,7 +31,7 @@ fn b_is_offline(it: &TwoDirectories, why: &str) {
     let online = metadata(&mut client, in_a);
     assert_eq!((online.error_code, online.leader_id), (0, 1));
     assert!(online.offline_replicas.is_empty());
-    // Still the storage's error, not that somebody else leads.
+    // The error is still KAFKA_STORAGE_ERROR, not NOT_LEADER_OR_FOLLOWER.
     assert_eq!(client.fetch("t", in_b, 0).error_code, STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_b, "later"), STORAGE_ERROR);
     let log = log_of(&it.folder);
@@ -49,11 +49,11 @@ fn d4_a_failed_sync_is_never_repeated_and_takes_its_directory_offline() {
         assert_eq!(produce(&mut client, in_a, value), 0);
     }
     let (file, before) = (format!("/b/t-{in_b}/"), it.shim.record().len());
-    // Once, then the system calls everything written.
+    // The sync fails only once: after that the kernel reports the data as written.
     it.shim.fail(&[("sync", EIO, 1, &file)]);
     assert_eq!(produce(&mut client, in_b, "third"), STORAGE_ERROR, "not acknowledged");
     b_is_offline(&it, "a sync failed");
-    // Longer than checkpoints and lazy syncs take to come round.
+    // Wait longer than the intervals of checkpoints and background syncs.
     std::thread::sleep(Duration::from_millis(1500));
     let syncs: Vec<String> = it.shim.record().split_off(before);
     let asked = syncs.iter().filter(|line| line.starts_with("asked") && line.contains(&file)).count();
@@ -68,13 +68,13 @@ fn d4_a_failed_sync_is_never_repeated_and_takes_its_directory_offline() {
 }
 
 #[test]
-fn d4_whoever_waits_hears_of_it_at_once() {
+fn d4_a_failed_background_sync_takes_the_directory_offline_promptly() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut waiting = it.node.client();
     it.shim.fail(&[("sync", EIO, 1, "/b/t-")]);
     let begun = std::time::Instant::now();
-    // Nobody waits for a disk at acks=1; the lazy sync fails behind the answer.
+    // With acks=1 the response does not wait for the disk, so the background sync fails after it.
     let answer = waiting.produce("t", 1, &[(in_b, batch(&["lost, and never promised"]))]).remove(0);
     assert_eq!(answer.error_code, 0);
     let mut client = it.node.client();
@@ -106,7 +106,7 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     it.shim.fail(&[("read", EIO, 0, &format!("/b/t-{in_b}/"))]);
-    // What the page cache holds needs no disk.
+    // A read from the page cache does not touch the disk.
     assert_eq!(client.fetch("t", in_b, 0).error_code, 0);
     let disk = RealDisk::open(&it.folder.path().join(format!("b/t-{in_b}"))).unwrap();
     let log = disk.open("00000000000000000000.log", OpenMode::Existing).unwrap();
@@ -114,7 +114,7 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     if !log.drop_from_cache() {
         return;
     }
-    // Asked for a page that it does not have, the system begins to read it. If that is done at once, nothing has failed.
+    // A cache miss makes the kernel start reading the page. If that completes at once, the injected error is not hit, so retry.
     eventually("the disk is asked", || {
         log.drop_from_cache();
         client.fetch("t", in_b, 0).error_code == STORAGE_ERROR
@@ -125,11 +125,11 @@ fn d5_a_failed_read_takes_the_directory_offline() {
 }
 
 #[test]
-fn d4_a_failed_sync_of_a_folder_counts_like_one_of_a_file() {
+fn d4_a_failed_directory_sync_is_handled_like_a_failed_file_sync() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
-    // The first record's sync is the folder's as well.
+    // The first record's sync also syncs the partition directory.
     let folder = format!("b/t-{in_b}");
     it.shim.fail(&[("sync", EIO, 2, &folder)]);
     assert_eq!(produce(&mut client, in_b, "first"), STORAGE_ERROR);
@@ -142,7 +142,7 @@ fn d4_a_failed_sync_of_a_folder_counts_like_one_of_a_file() {
 }
 
 #[test]
-fn e5_no_free_descriptor_is_no_failure_of_the_disk() {
+fn e5_running_out_of_file_descriptors_is_not_a_disk_failure() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
@@ -154,13 +154,13 @@ fn e5_no_free_descriptor_is_no_failure_of_the_disk() {
     assert!(!log_of(&it.folder).contains("goes offline"));
 }
 
-/// Clients may have taken all descriptors. That a sync could not be tried says nothing against the disk.
+/// Clients may have used all file descriptors. A sync that could not be attempted is not a disk failure.
 #[test]
 fn e5_a_sync_that_finds_no_descriptor_is_made_later() {
     let it = TwoDirectories::start();
     let in_b = it.partitions[1];
     let mut client = it.node.client();
-    // The first record's sync opens the folder, whose name is new, and the one that it lies in.
+    // The first record's sync opens the new partition directory and its parent.
     it.shim.fail(&[("open", EMFILE, 5, &format!("/b/t-{in_b}$"))]);
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     let tried = it.shim.record().iter().filter(|line| line.starts_with("failed open")).count();
@@ -175,7 +175,7 @@ fn d6_no_space_for_a_write_is_refused_and_recovers() {
     let in_b = it.partitions[1];
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
-    // What other programs leave when they take the reserve too.
+    // Simulate other programs filling the disk, including the reserve.
     it.shim.fail(&[("write", ENOSPC, 0, "/b/t-")]);
     for _ in 0..5 {
         assert_eq!(produce(&mut client, in_b, "refused"), STORAGE_ERROR);
@@ -188,7 +188,7 @@ fn d6_no_space_for_a_write_is_refused_and_recovers() {
 }
 
 #[test]
-fn d6_a_partition_that_had_no_room_for_its_folder_gets_it_later() {
+fn d6_a_partition_directory_is_created_once_there_is_space() {
     let it = TwoDirectories::start();
     it.shim.fail(&[("mkdir", ENOSPC, 0, "/new-")]);
     let mut client = it.node.client();
@@ -205,7 +205,7 @@ fn d5_a_file_system_that_becomes_read_only_takes_its_directory_offline() {
     let in_b = it.partitions[1];
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
-    // A file system that met an error: everything that changes something is refused.
+    // Simulate a file system that became read-only after an error: all modifications fail.
     let changes = ["write", "sync", "truncate", "rename", "mkdir"];
     it.shim.fail(&changes.map(|change| (change, EROFS, 0, "/b/")));
     assert_eq!(produce(&mut client, in_b, "second"), STORAGE_ERROR);

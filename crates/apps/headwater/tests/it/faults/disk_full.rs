@@ -1,7 +1,7 @@
 //! Case D6 on the running node: file systems that are really full, or really read-only.
 //!
-//! The node gets a small file system in memory, in a mount namespace of its own, so that nothing stays behind. Where the
-//! system does not allow that, the tests say so and end.
+//! The node gets a small in-memory file system in its own mount namespace, so that nothing is left over. If the system does not allow
+//! that, the tests print a notice and are skipped.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -20,7 +20,7 @@ struct OnSmallDisk {
 }
 
 impl OnSmallDisk {
-    /// `None` where nobody may mount anything.
+    /// Returns `None` if mount namespaces are unavailable.
     fn start(size: &str, overrides: &[&str]) -> Option<OnSmallDisk> {
         let allowed = Command::new("unshare").args(["-Urm", "true"]).stderr(Stdio::null()).status();
         if !allowed.is_ok_and(|status| status.success()) {
@@ -51,7 +51,7 @@ impl OnSmallDisk {
         Path::new(&format!("/proc/{}/root", self.node.pid())).join(disk.strip_prefix("/").unwrap()).join(name)
     }
 
-    /// Mounts the file system anew with these options.
+    /// Remounts the file system with these options.
     fn remount(&self, options: &str) {
         let target = self.node.pid().to_string();
         let disk = self.folder.path().join("disk");
@@ -63,7 +63,7 @@ impl OnSmallDisk {
         assert!(status.unwrap().success());
     }
 
-    /// Produces until it is refused; how many batches were taken.
+    /// Produces until the disk is full, and returns the number of accepted batches.
     fn fill(&self, client: &mut Client, value: &str) -> usize {
         for count in 0..100_000 {
             match client.produce_one("t", batch(&[value])).error_code {
@@ -77,7 +77,7 @@ impl OnSmallDisk {
 }
 
 #[test]
-fn d6_a_full_disk_refuses_records_and_goes_on_with_the_rest() {
+fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
     let Some(it) = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"]) else {
         return;
     };
@@ -90,7 +90,7 @@ fn d6_a_full_disk_refuses_records_and_goes_on_with_the_rest() {
     }
     let taken = it.fill(&mut client, &value);
     assert!(taken > 100, "{taken}");
-    // Refused again and again, and nothing else is affected: reading, metadata, new topics, checkpoints.
+    // Produce keeps failing, while reads, metadata, topic creation and checkpoints still work.
     for _ in 0..20 {
         assert_eq!(client.produce_one("t", batch(&["small", &value])).error_code, STORAGE_ERROR);
     }
@@ -108,7 +108,7 @@ fn d6_a_full_disk_refuses_records_and_goes_on_with_the_rest() {
         !log.contains("goes offline") && !log.contains("not enough free space for a checkpoint"),
         "{log}"
     );
-    // An administrator makes room, and that is all there is to do.
+    // Freeing space is enough for the node to recover.
     client.delete_topic("ballast");
     eventually("the files go without file.delete.delay.ms", || {
         let mut names = std::fs::read_dir(it.inside("data")).unwrap().filter_map(Result::ok);
@@ -120,9 +120,9 @@ fn d6_a_full_disk_refuses_records_and_goes_on_with_the_rest() {
     it.node.stop();
 }
 
-/// A commit that has no room is refused alone: the member stays what it is, and nothing is loaded anew.
+/// On a full disk only the commit fails: the member stays in the group, and the coordinator does not reload.
 #[test]
-fn d6_a_full_disk_refuses_commits_and_nobody_loses_his_group() {
+fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
     let few = ["offsets.topic.num.partitions=1", "log.flush.offset.checkpoint.interval.ms=300"];
     let Some(it) = OnSmallDisk::start("16m", &few) else { return };
     let mut client = it.node.client();
@@ -163,7 +163,7 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     let taken = it.fill(&mut client, &"x".repeat(30_000));
-    // To the last page.
+    // Fill the remaining space with small batches.
     let rest = it.fill(&mut client, "y");
     std::thread::sleep(std::time::Duration::from_millis(700));
     let found = client.read_all("t", 0);
@@ -178,7 +178,7 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
 }
 
 #[test]
-fn the_doctor_tells_when_a_disk_will_be_full_and_its_command_prevents_that() {
+fn doctor_predicts_a_full_disk_and_its_command_prevents_it() {
     let Some(it) = OnSmallDisk::start("256m", &[]) else { return };
     let run = |words: &str| {
         let output = Command::new(env!("CARGO_BIN_EXE_headwater")).args(words.split(' ')).output().unwrap();

@@ -1,7 +1,6 @@
-//! Disks that fail under a running node: what the system answers is not what the simulation thinks it answers.
+//! Disk failures under a running node, because the real operating system may behave differently from the simulation.
 //!
-//! Errors come from a library that is loaded before the system's (`shim.c`), from small file systems in memory, and from
-//! folders that are moved away.
+//! Errors come from an `LD_PRELOAD` library (`shim.c`), from small in-memory file systems, and from moving directories away.
 
 mod directories;
 mod disk_errors;
@@ -21,12 +20,12 @@ use shim::Shim;
 const STORAGE_ERROR: i16 = 56;
 const LEADER_NOT_AVAILABLE: i16 = 5;
 
-/// A node with the directories `a` (also of the metadata) and `b`, of which each has a partition of `t`.
+/// A node with the log directories `a` (which also has the metadata log) and `b`, each with one partition of `t`.
 struct TwoDirectories {
     folder: Folder,
     shim: Shim,
     node: Node,
-    /// The partition of `t` that lies in `a`, and that in `b`.
+    /// The partition of `t` in `a`, and the one in `b`.
     partitions: [i32; 2],
 }
 
@@ -60,7 +59,7 @@ fn start(folder: &Folder, shim: &Shim) -> Node {
     Node::start_as(folder, command)
 }
 
-/// Produces one record at acks=all; the error code.
+/// Produces one record with acks=all, and returns the error code.
 fn produce(client: &mut Client, partition: i32, value: &str) -> i16 {
     client.produce("t", -1, &[(partition, batch(&[value]))]).remove(0).error_code
 }
@@ -70,7 +69,7 @@ fn values(client: &mut Client, partition: i32) -> Vec<String> {
     found.into_iter().map(|(_, value)| String::from_utf8(value).unwrap()).collect()
 }
 
-/// What Metadata says of a partition of `t`.
+/// The Metadata response's entry for a partition of `t`.
 fn metadata(client: &mut Client, partition: i32) -> MetadataResponsePartition {
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     let mut answer: MetadataResponse = client.call(ApiKey::Metadata, 12, &request);
@@ -79,7 +78,7 @@ fn metadata(client: &mut Client, partition: i32) -> MetadataResponsePartition {
     topic.partitions.remove(at)
 }
 
-/// Asks again and again until the answer is as it should be in the end, within ten seconds.
+/// Polls until the condition holds, for at most thirty seconds.
 fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !holds() {

@@ -1,4 +1,4 @@
-//! A library that is loaded before the system's into a node, and fails what a test wants failed.
+//! An `LD_PRELOAD` library that makes selected file operations of a node fail.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -42,7 +42,7 @@ impl Shim {
         }
     }
 
-    /// Has the library loaded into a node.
+    /// Makes the command preload the library.
     pub fn load(&self, command: &mut Command) {
         command
             .env("LD_PRELOAD", &self.library)
@@ -50,13 +50,13 @@ impl Shim {
             .env("SHIM_RECORD", &self.record);
     }
 
-    /// From now on these hold and no others: operation, errno, how often (0: always), part of the path.
+    /// Replaces the fault rules: operation, errno, count (0: always), substring of the path.
     pub fn fail(&self, rules: &[(&str, i32, u32, &str)]) {
         let lines: String = rules
             .iter()
             .map(|(what, error, times, part)| format!("{what} {error} {times} {part}\n"))
             .collect();
-        // Replaced as a whole: the node reads it at any time.
+        // Replace the file atomically, because the node may read it at any time.
         let next = self.rules.with_extension("next");
         std::fs::write(&next, lines).unwrap();
         std::fs::rename(&next, &self.rules).unwrap();
@@ -66,7 +66,7 @@ impl Shim {
         self.fail(&[]);
     }
 
-    /// Lines of what was failed, and of each sync that was asked for.
+    /// One line for each injected failure and each requested sync.
     pub fn record(&self) -> Vec<String> {
         let text = std::fs::read_to_string(&self.record).unwrap_or_default();
         text.lines().map(str::to_owned).collect()

@@ -1,4 +1,4 @@
-//! Damage in `__consumer_offsets` that nobody looked for, because the node had been stopped in order.
+//! Corruption in `__consumer_offsets` that log recovery did not check for, because the shutdown was clean.
 
 use std::path::PathBuf;
 
@@ -12,12 +12,12 @@ use crate::node::{Folder, Node, log_of};
 
 /// The partition of group `g`: 103 modulo 50.
 const LOG: &str = "data/__consumer_offsets-3/00000000000000000000.log";
-/// That of group `h`.
+/// A group in another partition.
 const OTHER: &str = "h";
 
 const PARTITIONS: i32 = 100;
 
-/// Where each batch begins.
+/// The byte position of each batch.
 fn starts(bytes: &[u8]) -> Vec<usize> {
     let (mut found, mut at) = (Vec::new(), 0);
     while let Some(length) = bytes.get(at + 8..at + 12) {
@@ -32,10 +32,10 @@ fn starts(bytes: &[u8]) -> Vec<usize> {
     found
 }
 
-/// Nothing is answered from the part before the damage: a commit would go back without a word. Other groups go on.
+/// The coordinator must not serve the offsets from before the damage, which would silently revert commits. Other groups keep working.
 fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     let folder = Folder::new();
-    // Nobody looks at old segments when a node starts.
+    // Old segments are not checked at startup.
     let node = Node::start_with(&folder, &["offsets.topic.segment.bytes=1048576"]);
     node.client().create_topic("t", PARTITIONS, &[]);
     let (mut member, mut other) = (Member::new(&node, "g"), Member::new(&node, OTHER));
@@ -64,11 +64,11 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
 }
 
 #[test]
-fn d9_a_damaged_record_takes_no_commit_back() {
+fn d9_a_damaged_record_reverts_no_commit() {
     check(|bytes, batch| bytes[batch + 61 + 40] ^= 0x10, "are damaged: stored checksum");
 }
 
 #[test]
-fn d9_a_damaged_length_takes_no_commit_back() {
+fn d9_a_damaged_length_reverts_no_commit() {
     check(|bytes, batch| bytes[batch + 8] ^= 0x10, "offsets 300 to 399");
 }

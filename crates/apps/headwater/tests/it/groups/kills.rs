@@ -1,5 +1,4 @@
-//! Case T3: the coordinator is killed in the middle of a rebalance, and in the middle of commits; and before it has forgotten the
-//! offsets of a deleted topic.
+//! Case T3: the coordinator is killed during a rebalance, during commits, and before it has removed the offsets of a deleted topic.
 
 use std::path::Path;
 use std::process::Command;
@@ -19,7 +18,7 @@ use crate::node::{Folder, Node};
 
 const PARTITIONS: i32 = 40;
 
-/// A commit is all or nothing, and what was acknowledged stays.
+/// A commit is atomic, and acknowledged commits survive.
 #[test]
 fn t3_killed_in_the_middle_of_commits() {
     let folder = Folder::new();
@@ -30,7 +29,7 @@ fn t3_killed_in_the_middle_of_commits() {
     let mut next = 1;
     for round in 0..6 {
         let mut acknowledged = next - 1;
-        // Many under way, of which only some are answered when the node dies.
+        // Many commits are in flight, and only some have a response when the node is killed.
         for offset in next..next + 60 {
             let request = member.commit_request(PARTITIONS, offset, "");
             member.client.send(ApiKey::OffsetCommit, 9, &request);
@@ -50,14 +49,14 @@ fn t3_killed_in_the_middle_of_commits() {
         let first = found.first().map_or(0, |(_, offset)| *offset);
         assert!(found.iter().all(|(_, offset)| *offset == first), "half a commit: {found:?}");
         assert!((acknowledged..next + 60).contains(&first), "{first}, and {acknowledged} was acknowledged");
-        // The member is one still, in its generation, with its assignment.
+        // The member is still in the group, with the same generation and assignment.
         assert_eq!(member.heartbeat(), ErrorCode::None);
         assert_eq!(member.describe().members[0].member_assignment, b"all");
         next = first + 1;
     }
 }
 
-/// A generation that nobody was told is forgotten, one that somebody was told is not; the members come together again.
+/// A generation survives a kill only if a member has received its assignment. The members then rejoin.
 #[test]
 fn t3_killed_in_the_middle_of_a_rebalance() {
     let folder = Folder::new();
@@ -66,7 +65,7 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     let mut leader = Member::new(&node, "g");
     leader.alone(b"all");
     assert_eq!(leader.commit(2, 3, ""), ErrorCode::None);
-    // While members gather.
+    // Kill the node during the join phase.
     let mut other = Member::new(&node, "g");
     other.come();
     while leader.heartbeat() != ErrorCode::RebalanceInProgress {}
@@ -80,7 +79,7 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     while leader.heartbeat() != ErrorCode::RebalanceInProgress {}
     assert_eq!(leader.join().error_code, 0);
     assert_eq!(other.joined().error_code, 0);
-    // While the leader assigns.
+    // Kill the node before the leader has sent the assignment.
     other.ask_to_sync(&[]);
     node.kill();
     node = Node::start(&folder);
@@ -91,7 +90,7 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     assert_eq!(told, ErrorCode::IllegalGeneration, "the new generation was never written down");
     assert_eq!(leader.commit(2, 4, ""), ErrorCode::IllegalGeneration);
     assert_eq!(leader.offsets(), [(0, 3), (1, 3)]);
-    // They come together again, and this time it lasts.
+    // The members rejoin, and this generation is persisted.
     other.id.clear();
     assert_eq!(leader.join().error_code, 0);
     let id = leader.id.clone();
@@ -119,7 +118,7 @@ fn topic_id(client: &mut Client) -> Uuid {
     answer.topics[0].topic_id
 }
 
-/// What group `g` committed for the first partition of `t`, asked by the topic's id as consumers of KIP-848 do.
+/// The committed offset of group `g` for the first partition of `t`, fetched by topic id as KIP-848 consumers do.
 fn offset_by_id(client: &mut Client) -> i64 {
     let topic = OffsetFetchRequestTopics {
         topic_id: topic_id(client),
@@ -140,7 +139,7 @@ fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-r").arg(from).arg(to).status().unwrap().success());
 }
 
-/// The groups' logs are put back to where they were before the deletion: that is what a kill right behind it leaves.
+/// The offsets logs are restored to their state before the topic's deletion, which simulates a kill right after it.
 #[test]
 fn t3_killed_before_the_offsets_of_a_deleted_topic_are_forgotten() {
     let folder = Folder::new();

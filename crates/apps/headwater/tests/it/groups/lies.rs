@@ -1,4 +1,4 @@
-//! Case P14: what members exchange is opaque to the coordinator, however false it is; it reads its log again after that.
+//! Case P14: member metadata and assignments are opaque to the coordinator, even if malformed, and its log can still be loaded.
 
 use headwater_base::ErrorCode;
 
@@ -6,7 +6,7 @@ use super::member::Member;
 use crate::node::{Folder, Node, log_of};
 
 #[test]
-fn p14_false_metadata_and_assignments_are_kept_as_they_are() {
+fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);

@@ -1,4 +1,4 @@
-//! Case T9: groups, members and ids in numbers, in bounded memory.
+//! Case T9: large numbers of groups, members and member ids, in bounded memory.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
@@ -7,7 +7,7 @@ use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
 use super::member::{Member, code, committed, offsets};
 use crate::node::{Folder, Node};
 
-/// Requests under way at once.
+/// The number of requests in flight.
 const WINDOW: usize = 100;
 
 #[test]
@@ -18,7 +18,7 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
     node.client().create_topic("t", 1, &[]);
     let mut member = Member::new(&node, "g");
     member.generation = -1;
-    // These belong to all partitions, and each is asked for until it is read.
+    // These groups cover all partitions of the offsets topic. Wait until each is loaded.
     let mut client = node.client();
     for number in 0..500 {
         super::member::find(&mut client, &format!("group-{number}"));
@@ -37,7 +37,7 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
     }
     let each = (node.resident_kib().saturating_sub(before)) * 1024 / GROUPS as u64;
     assert!(each < 8 * 1024, "{each} bytes for each group");
-    // They are all there after a restart.
+    // The groups survive a restart.
     node.kill();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -48,7 +48,7 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
 }
 
 #[test]
-fn t9_a_group_takes_no_more_members_than_it_may() {
+fn t9_a_group_is_limited_to_its_maximum_size() {
     let folder = Folder::new();
     let node = Node::start_with(&folder, &["group.max.size=3"]);
     node.client().create_topic("t", 1, &[]);

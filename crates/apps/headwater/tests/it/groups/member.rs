@@ -1,4 +1,4 @@
-//! A group's member by hand: each request and each answer is the test's own.
+//! A classic group member whose individual requests and responses the test controls.
 
 use std::time::{Duration, Instant};
 
@@ -42,7 +42,7 @@ pub fn code(code: i16) -> ErrorCode {
     ErrorCode::from_code(code)
 }
 
-/// Asks for a group's coordinator until there is one.
+/// Polls until the group's coordinator is available.
 pub fn find(client: &mut Client, group: &str) {
     let begun = Instant::now();
     while look(client, group) != ErrorCode::None {
@@ -51,7 +51,7 @@ pub fn find(client: &mut Client, group: &str) {
     }
 }
 
-/// Asks once.
+/// Checks once whether the group's coordinator is available.
 pub fn look(client: &mut Client, group: &str) -> ErrorCode {
     let request = FindCoordinatorRequest {
         coordinator_keys: vec![group.to_owned()],
@@ -103,7 +103,7 @@ impl Member {
         self.client.send(ApiKey::JoinGroup, 9, &request);
     }
 
-    /// The answer to its JoinGroup; it takes over id and generation.
+    /// Receives the JoinGroup response, and stores its member id and generation.
     pub fn joined(&mut self) -> JoinGroupResponse {
         let answer: JoinGroupResponse = self.client.receive_as(ApiKey::JoinGroup, 9).1;
         if !answer.member_id.is_empty() {
@@ -115,7 +115,7 @@ impl Member {
         answer
     }
 
-    /// Sends JoinGroup under an id that it has, or is given first.
+    /// Sends JoinGroup, after obtaining a member id if necessary.
     pub fn come(&mut self) {
         if self.id.is_empty() && self.instance.is_none() {
             self.ask_to_join();
@@ -156,7 +156,7 @@ impl Member {
         self.synced()
     }
 
-    /// Is the only member: joins, and gives itself this.
+    /// Joins as the only member, and assigns itself `assignment`.
     pub fn alone(&mut self, assignment: &[u8]) {
         assert_eq!(code(self.join().error_code), ErrorCode::None);
         let id = self.id.clone();
@@ -196,14 +196,14 @@ impl Member {
         }
     }
 
-    /// Commits for all the first partitions of `t`; the error that all of them hear.
+    /// Commits an offset for the first `partitions` partitions of `t`, and returns their common error code.
     pub fn commit(&mut self, partitions: i32, offset: i64, metadata: &str) -> ErrorCode {
         let request = self.commit_request(partitions, offset, metadata);
         let answer: OffsetCommitResponse = self.client.call(ApiKey::OffsetCommit, 9, &request);
         committed(&answer)
     }
 
-    /// What the group committed for partitions of `t`.
+    /// The group's committed offsets for `t`.
     pub fn offsets(&mut self) -> Vec<(i32, i64)> {
         offsets(&mut self.client, &self.group.clone())
     }
@@ -216,7 +216,7 @@ impl Member {
     }
 }
 
-/// The error that all partitions hear.
+/// The error code, which must be the same for all partitions.
 pub fn committed(answer: &OffsetCommitResponse) -> ErrorCode {
     let mut codes = answer.topics.iter().flat_map(|topic| &topic.partitions).map(|part| part.error_code);
     let first = codes.next().unwrap();

@@ -10,7 +10,7 @@ use crate::node::{Folder, Node};
 
 const SHORT_SESSIONS: &[&str] = &["group.min.session.timeout.ms=100"];
 
-/// Both members in one generation, the first one leads and assigned `a` and `b`.
+/// Brings both members into one generation. The first is the leader, and assigns `a` and `b`.
 fn two(first: &mut Member, second: &mut Member) {
     second.come();
     let begun = Instant::now();
@@ -36,7 +36,7 @@ fn t1_a_member_that_paused_too_long_commits_nothing() {
     let mut pauses = Member { session_timeout_ms: 4_000, ..Member::new(&node, "g") };
     two(&mut stays, &mut pauses);
     assert_eq!(pauses.commit(2, 5, "in time"), ErrorCode::None);
-    // It says nothing for longer than its session; the other one goes on.
+    // One member sends no heartbeat for longer than its session timeout, while the other continues.
     let begun = Instant::now();
     while stays.heartbeat() != ErrorCode::RebalanceInProgress {
         assert!(begun.elapsed() < Duration::from_secs(60), "it is never put out");
@@ -49,7 +49,7 @@ fn t1_a_member_that_paused_too_long_commits_nothing() {
     assert_eq!(stays.commit(2, 9, "newer"), ErrorCode::None);
     assert_eq!(pauses.commit(2, 6, "too late"), ErrorCode::UnknownMemberId);
     assert_eq!(pauses.heartbeat(), ErrorCode::UnknownMemberId);
-    // A member of the generation before is no better.
+    // A commit with the previous generation is rejected too.
     stays.generation = old;
     assert_eq!(stays.commit(2, 7, "of the generation before"), ErrorCode::IllegalGeneration);
     assert_eq!(stays.offsets(), [(0, 9), (1, 9)]);
@@ -68,7 +68,7 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
     assert_eq!(older.commit(1, 1, ""), ErrorCode::None);
     let mut newer = Member::with_instance(&node, "g", "i");
     let joined = newer.join();
-    // The generation goes on as it is, and the assignment with it.
+    // The generation and the assignment are unchanged.
     assert_eq!((joined.error_code, joined.generation_id), (0, older.generation));
     assert!(joined.skip_assignment);
     assert_eq!(newer.sync(&[]), (ErrorCode::None, b"all".to_vec()));
@@ -78,7 +78,7 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
     assert_eq!(older.join().error_code, ErrorCode::FencedInstanceId.code());
     assert_eq!(newer.commit(1, 3, ""), ErrorCode::None);
     assert_eq!(newer.offsets(), [(0, 3)]);
-    // Also while it waits: the older one's JoinGroup is answered when the newer one comes.
+    // Fencing also applies during a rebalance: the older member's pending JoinGroup completes when the newer one joins.
     let mut other = Member::new(&node, "g");
     other.come();
     while newer.heartbeat() != ErrorCode::RebalanceInProgress {}
@@ -97,7 +97,7 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
 }
 
 #[test]
-fn the_first_who_looks_for_a_coordinator_is_sent_away_as_kafka_does() {
+fn the_first_find_coordinator_request_fails_as_in_kafka() {
     let folder = Folder::new();
     let (properties, address) = static_voters(&folder);
     let node = Node::serve(&folder, &properties, address);
@@ -105,7 +105,7 @@ fn the_first_who_looks_for_a_coordinator_is_sent_away_as_kafka_does() {
     assert_eq!(member::look(&mut client, "g"), ErrorCode::CoordinatorNotAvailable);
     member::find(&mut client, "g");
     node.stop();
-    // Where groups do not wait for members nobody waits for a retry either.
+    // Without an initial rebalance delay, as with `headwater start`, the first request succeeds without a retry.
     let folder = Folder::new();
     let node = Node::start_with(&folder, &[]);
     assert_eq!(member::look(&mut node.client(), "g"), ErrorCode::None);

@@ -1,4 +1,4 @@
-//! Cases T1 and P11 with the protocol in which the coordinator assigns (KIP-848).
+//! Cases T1 and P11 with the consumer group protocol (KIP-848).
 
 use std::time::{Duration, Instant};
 
@@ -46,7 +46,7 @@ impl Member {
         }
     }
 
-    /// A heartbeat; the member takes over its epoch and what it is given.
+    /// Sends a heartbeat, and adopts the epoch and the assignment of the response.
     fn heartbeat(&mut self) -> ErrorCode {
         let request = self.request();
         let answer: ConsumerGroupHeartbeatResponse =
@@ -84,7 +84,7 @@ impl Member {
     }
 }
 
-/// Heartbeats of all until something holds.
+/// Sends heartbeats for all members until the condition holds.
 fn until(what: &str, members: &mut [&mut Member], holds: impl Fn(&[&mut Member]) -> bool) {
     let begun = Instant::now();
     while !holds(members) {
@@ -121,17 +121,17 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
     assert_eq!(distinct.len(), 4, "nothing is owned twice: {both:?}");
     let (kept, moved) = (one.owned[0].1[0], other.owned[0].1[0]);
     let epoch = one.epoch;
-    // What it has had ever since it may commit in the old epoch too (KIP-1251), what is another's now it may not.
+    // With its old epoch the member may commit a partition that it has kept (KIP-1251), but not one that was reassigned.
     assert_eq!(one.commit(old, kept, 4), ErrorCode::None);
     assert_eq!(one.commit(old, moved, 3), ErrorCode::StaleMemberEpoch);
     assert_eq!(one.commit(epoch, kept, 5), ErrorCode::None);
-    // The other one pauses for longer than its session; what it had goes to the first.
+    // The other member's session expires, and its partitions move to the first.
     until("all partitions again", &mut [&mut one], |members| members[0].partitions() == 4);
     let epoch = other.epoch;
     assert_eq!(other.commit(epoch, moved, 1), ErrorCode::UnknownMemberId);
     assert_eq!(other.heartbeat(), ErrorCode::UnknownMemberId);
     assert_eq!(offsets(&mut one.client, "g"), [(kept, 5)]);
-    // It comes back, and what was its own is its own no more before the first one gave it up.
+    // The expired member rejoins, and gets partitions only after the first has revoked them.
     (other.epoch, other.owned) = (0, Vec::new());
     until("half of them each, again", &mut [&mut one, &mut other], |members| {
         members.iter().all(|member| member.partitions() == 2)
@@ -139,25 +139,25 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
 }
 
 #[test]
-fn p11_expressions_without_end_are_refused_or_cheap() {
+fn p11_pathological_regexes_are_refused_or_cheap() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     node.client().create_topic(&"a".repeat(240), 1, &[]);
     let mut healthy = Member::new(&node, "healthy");
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
-    // The longest that the protocol can carry: a longer one is no request.
+    // The longest string that the protocol allows.
     let long = "a".repeat(i16::MAX as usize);
     let lies = [
         // Exponential for an engine that backtracks.
         "(a+)+$".to_owned(),
         "(a|aa)+$".to_owned(),
         "(.*a){20}b".to_owned(),
-        // Much to build.
+        // Expensive to compile.
         "((a{0,100}){0,100}){0,100}".to_owned(),
         format!("{}{}", "(".repeat(15_000), ")".repeat(15_000)),
         long,
-        // No expressions.
+        // Invalid expressions.
         "(".to_owned(),
         "[".to_owned(),
         "(?=a)b".to_owned(),

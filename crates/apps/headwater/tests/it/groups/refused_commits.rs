@@ -1,12 +1,11 @@
-//! What cannot be written down is an error for whoever asked, and for nobody else: nothing is loaded anew, nobody loses
-//! his place.
+//! A coordinator write that fails affects only its own request: the coordinator does not reload, and no member is removed.
 
 use headwater_base::ErrorCode;
 
 use super::member::Member;
 use crate::node::{Folder, Node, log_of};
 
-/// A batch that the log does not take.
+/// The coordinator's batch exceeds the log's size limit.
 #[test]
 fn records_that_are_too_large_are_refused_alone() {
     let folder = Folder::new();
@@ -20,7 +19,7 @@ fn records_that_are_too_large_are_refused_alone() {
     assert_eq!(member.join().error_code, 0);
     assert_eq!(waits.joined().error_code, 0);
     waits.ask_to_sync(&[]);
-    // The leader's assignments are above what the log takes: it alone hears so, and may try again.
+    // The leader's assignments exceed the size limit. Only the leader gets the error, and it can retry.
     let (one, other) = (member.id.clone(), waits.id.clone());
     let large = vec![b'x'; 2 << 20];
     assert_eq!(member.sync(&[(&one, &large), (&other, b"b")]).0, ErrorCode::UnknownServerError);

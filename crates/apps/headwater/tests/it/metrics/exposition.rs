@@ -1,4 +1,4 @@
-//! Reads Prometheus' text, and takes nothing that is not exactly so: every rule of both formats that our text could break.
+//! A strict parser of the Prometheus and OpenMetrics text formats. It checks every rule that our output could break.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,7 +39,6 @@ struct Family {
     helped: bool,
 }
 
-/// Parses a text.
 pub fn parse(text: &str, open_metrics: bool) -> Exposition {
     assert!(text.ends_with('\n'), "no newline at the end");
     let mut lines: Vec<&str> = text.split_terminator('\n').collect();
@@ -117,7 +116,7 @@ fn sample(line: &str) -> (String, BTreeMap<String, String>, f64) {
     (name.to_owned(), labels, value)
 }
 
-/// A label's value up to its closing quote, and what stands behind.
+/// A label's value up to its closing quote, and the remaining text.
 fn quoted<'a>(text: &'a str, line: &str) -> (String, &'a str) {
     let (mut value, mut chars) = (String::new(), text.char_indices());
     while let Some((at, c)) = chars.next() {
@@ -159,7 +158,7 @@ fn check_sample(
     }
 }
 
-/// Buckets grow with their bounds, and the last one has everything.
+/// Checks that buckets are cumulative, and that the last one has the total count.
 fn check_histograms(out: &Exposition) {
     let mut buckets: BTreeMap<Series, Vec<(f64, f64)>> = BTreeMap::new();
     for ((name, labels), value) in out.samples.iter().filter(|((name, _), _)| name.ends_with("_bucket")) {

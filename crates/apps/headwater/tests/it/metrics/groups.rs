@@ -1,4 +1,4 @@
-//! Metrics of group coordinators, and what `headwater status` says of groups.
+//! Metrics of group coordinators, and the groups row of `headwater status`.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -102,7 +102,7 @@ fn groups_and_evictions_are_counted() {
         std::thread::sleep(Duration::from_millis(100));
     }
     assert_eq!(beat(&mut client, joined.member_epoch).error_code, 25, "nobody knows it any more");
-    // The line of the log tells what was measured, not the limit alone.
+    // The log line has the measured time, not only the timeout.
     let log = log_of(&folder);
     let line = log.lines().find(|line| line.contains("event=\"evicted\"")).expect("an eviction is logged");
     let number = |after: &str| -> u64 {

@@ -1,11 +1,11 @@
-//! A client for the endpoint that looks at every byte of the answer.
+//! An HTTP client for the metrics endpoint that validates every byte of the response.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-/// An answer taken apart.
+/// A parsed response.
 #[derive(Debug)]
 pub struct Answer {
     pub status: u16,

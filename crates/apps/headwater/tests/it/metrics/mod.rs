@@ -1,4 +1,4 @@
-//! The endpoint for metrics, asked over a socket: its text, its numbers beside a known load, its manners.
+//! The metrics endpoint over a socket: its format, its values under a known load, and its HTTP behaviour.
 
 mod exposition;
 mod groups;
@@ -109,7 +109,7 @@ fn both_formats_say_the_same() {
     assert_eq!(plain.names(), open.names());
     let head = http::ask(address, &format!("HEAD /metrics HTTP/1.1\r\nHost: {address}\r\n\r\n"));
     assert_eq!((head.status, head.body.as_str()), (200, ""));
-    // A client of HTTP/1.0 knows no chunks.
+    // HTTP/1.0 has no chunked encoding.
     let old = http::ask(address, "GET /metrics HTTP/1.0\r\n\r\n");
     assert!(!old.headers.contains_key("transfer-encoding"));
     exposition::parse(&old.body, false);
@@ -156,11 +156,11 @@ fn s8_without_the_token_no_path_gives_metrics() {
 }
 
 #[test]
-fn slow_clients_harm_nobody() {
+fn slow_clients_do_not_affect_others() {
     let folder = Folder::new();
     let node = Node::start(&folder);
     let address = node.metrics(&folder);
-    // More than there are places: the others are closed at once, and these after the time for a head.
+    // Exceed the connection limit. The excess connections are closed at once, and the others after the header timeout.
     let mut slow: Vec<TcpStream> = (0..20).map(|_| TcpStream::connect(address).unwrap()).collect();
     for stream in &mut slow {
         let _ = stream.write_all(b"GET /metr");
@@ -173,13 +173,13 @@ fn slow_clients_harm_nobody() {
         .filter(|stream| {
             let mut stream: &TcpStream = stream;
             let mut answer = String::new();
-            // One that found no place may be reset.
+            // A connection over the limit may be reset.
             stream.read_to_string(&mut answer).is_ok() && answer.starts_with("HTTP/1.1 408")
         })
         .count();
     assert_eq!(told, 16, "places");
     assert!(begun.elapsed() < Duration::from_secs(12), "{:?}", begun.elapsed());
-    // Their places come free with their ends.
+    // Closing the connections frees their slots.
     drop(slow);
     assert_eq!(http::get(address, "/health", "").status, 200);
 }
@@ -219,7 +219,7 @@ fn an_address_that_is_taken() {
     assert!(output.status.code() == Some(1) && said.contains("--allow-public"), "{said}");
 
     let node = Node::start_with(&folder, &["headwater.metrics.listener=off"]);
-    // It serves a moment before it says so.
+    // Stop the node first, because it logs the line shortly after it is ready.
     node.stop();
     assert!(log_of(&folder).contains("metrics=\"off\""), "{}", log_of(&folder));
 }

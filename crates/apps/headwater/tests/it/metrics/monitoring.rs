@@ -1,4 +1,4 @@
-//! The alert rules and the dashboard that are shipped: what they ask for exists.
+//! Checks that the shipped alert rules and dashboard use only metrics that exist.
 
 use std::collections::BTreeSet;
 use std::path::Path;

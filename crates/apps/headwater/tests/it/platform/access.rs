@@ -19,8 +19,8 @@ const INT: &str = "\"int\"";
 const BYTES: &str = "\"bytes\"";
 const SALARY: &str = r#"{"type":"record","name":"Salary","fields":[]}"#;
 
-/// An action, and which of [`USERS`] may do it. The action is a command after `$`, a request or a statement. With ` => TEXT`, the
-/// row says whose result has that text.
+/// Each action, and which of [`USERS`] may do it. An action is a command after `$`, a request or a statement. With ` => TEXT`, the row
+/// lists the users whose result contains that text.
 fn table() -> Vec<(String, [bool; 3])> {
     let fixed = [
         ("$ consume orders", WILDCARD),
@@ -166,7 +166,7 @@ fn a_name_does_not_take_the_rows_of_a_topic_that_is_created_later() {
 }
 
 #[test]
-fn an_existing_cluster_protects_its_state_and_keeps_the_rights_on_subjects_until_told() {
+fn an_existing_cluster_protects_its_state_and_keeps_subject_rights_until_configured() {
     let home = Home::new();
     assert_eq!(
         home.run(&format!("start --background --listen 0 --data {}", home.path("data").display())).0,

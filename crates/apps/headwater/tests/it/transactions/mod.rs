@@ -1,4 +1,4 @@
-//! Transactions over kills, late requests and producers that are gone.
+//! Transactions with node kills, late requests and producers that disappear.
 
 mod producer;
 
@@ -62,10 +62,9 @@ fn offset(client: &mut Client) -> Option<i64> {
     }
 }
 
-/// Kills the node behind each step. The producer goes on as if nothing had been, and repeats the step whose answer it may have
-/// missed.
+/// Kills the node after each step. The producer repeats the step whose response it may have missed, and continues.
 #[test]
-fn t6_killed_behind_each_step_of_a_transaction() {
+fn t6_killed_after_each_step_of_a_transaction() {
     let folder = Folder::new();
     let (mut node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
@@ -91,7 +90,7 @@ fn t6_killed_behind_each_step_of_a_transaction() {
     }
 }
 
-/// The same, but the end was never answered, and a new producer comes. The outcome is one for records and offsets.
+/// Kills the node before the EndTxn response, and starts a new producer. Records and offsets must have the same outcome.
 #[test]
 fn t6_killed_while_a_transaction_ends() {
     let folder = Folder::new();
@@ -143,7 +142,7 @@ fn t4_t7_the_older_of_two_producers_is_fenced() {
 }
 
 #[test]
-fn t5_a_producer_that_is_gone_holds_nobody_back_for_ever() {
+fn t5_an_abandoned_transaction_times_out_and_unblocks_consumers() {
     let folder = Folder::new();
     let often = ["transaction.abort.timed.out.transaction.cleanup.interval.ms=50"];
     let (node, mut client) = started(&folder, &often);
@@ -160,9 +159,9 @@ fn t5_a_producer_that_is_gone_holds_nobody_back_for_ever() {
     node.stop();
 }
 
-/// Whoever waits for a transaction is told whose it is.
+/// `status` names the producer whose transaction blocks consumers.
 #[test]
-fn who_holds_back_a_partition_is_told() {
+fn the_producer_that_blocks_a_partition_is_reported() {
     let folder = Folder::new();
     let (node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
@@ -173,7 +172,7 @@ fn who_holds_back_a_partition_is_told() {
     let text = loop {
         let text = said(&status(&["--metrics", &metrics]));
         assert_eq!(line(&text, "open"), "  open      1 transaction");
-        // Everyday waits are not told.
+        // Short waits are not reported.
         if text.contains(" waits ") || begun.elapsed() > Duration::from_secs(40) {
             break text;
         }
@@ -191,7 +190,7 @@ fn who_holds_back_a_partition_is_told() {
     );
 }
 
-/// In the second protocol each transaction has an epoch of its own: what belongs to an earlier one is known by it.
+/// With KIP-890 each transaction has its own epoch, which identifies late requests of an earlier one.
 #[test]
 fn n5_a_late_request_does_no_harm_to_the_next_transaction() {
     let folder = Folder::new();
@@ -210,7 +209,7 @@ fn n5_a_late_request_does_no_harm_to_the_next_transaction() {
 }
 
 #[test]
-fn consume_shows_what_is_committed_unless_told_otherwise() {
+fn consume_shows_only_committed_records_by_default() {
     let folder = Folder::new();
     let (node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);

@@ -73,7 +73,7 @@ fn code(code: i16) -> ErrorCode {
     ErrorCode::from_code(code)
 }
 
-/// Repeats what has to be repeated after a start of the coordinator or behind another transaction.
+/// Retries a request while the coordinator is loading or the previous transaction is completing.
 fn until_heard(mut ask: impl FnMut() -> ErrorCode) -> ErrorCode {
     let begun = Instant::now();
     loop {
@@ -92,7 +92,7 @@ fn until_heard(mut ask: impl FnMut() -> ErrorCode) -> ErrorCode {
 }
 
 impl Producer {
-    /// The next epoch of the transactional id.
+    /// Initializes a producer with the next epoch of the transactional id.
     pub fn new(client: &mut Client, protocol: Protocol, timeout_ms: i32) -> Producer {
         for key_type in [GROUP, TRANSACTION] {
             until_heard(|| {
@@ -131,7 +131,7 @@ impl Producer {
         }
     }
 
-    /// Makes all steps.
+    /// Runs all steps of a transaction.
     pub fn transaction(&mut self, client: &mut Client, number: i64) {
         for step in self.protocol.steps() {
             assert_eq!(self.make(client, *step, number), ErrorCode::None, "{step:?}");
@@ -151,7 +151,7 @@ impl Producer {
         code(answer.results_by_topic_v3_and_below[0].results_by_partition[0].partition_error_code)
     }
 
-    /// The request of one record.
+    /// A Produce request with one record.
     pub fn production(&self, number: i64) -> ProduceRequest {
         let options = BatchOptions {
             producer_id: ProducerId(self.id),
@@ -215,7 +215,7 @@ impl Producer {
         if self.protocol == Protocol::First { 4 } else { 5 }
     }
 
-    /// In the second protocol the answer has the epoch of the next transaction.
+    /// Sends EndTxn. With KIP-890 the response has the epoch of the next transaction.
     pub fn end(&mut self, client: &mut Client, committed: bool) -> ErrorCode {
         let (request, version) = (self.end_request(committed), self.end_version());
         let mut answer = EndTxnResponse::default();
@@ -233,7 +233,7 @@ impl Producer {
     }
 }
 
-/// What a reader of committed records sees when no transaction is open any more.
+/// The values that a `read_committed` consumer sees once no transaction is open.
 pub fn committed(client: &mut Client) -> Vec<i64> {
     let begun = Instant::now();
     let part = loop {

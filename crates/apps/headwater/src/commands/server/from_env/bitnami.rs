@@ -7,7 +7,7 @@ pub(super) const PREFIX: &str = "KAFKA_CFG_";
 pub(super) const MOUNTED: &str = "/bitnami/kafka/config/server.properties";
 const DATA: &str = "/bitnami/kafka/data";
 
-/// Starts of the variables from which Bitnami's scripts generate settings, each with what replaces them here.
+/// Name prefixes of the variables from which Bitnami's scripts generate settings, each with its replacement.
 const UNSUPPORTED: &[(&str, &str)] = &[
     ("KAFKA_CLIENT_USER", JAAS),
     ("KAFKA_CLIENT_PASSWORD", JAAS),

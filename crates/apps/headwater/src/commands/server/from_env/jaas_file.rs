@@ -23,7 +23,7 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     let listeners = sasl_listeners(texts);
     let named =
         java_options.split_whitespace().filter_map(|option| option.strip_prefix(PROPERTY)).next_back();
-    // A second `=` tells Java to read no other file.
+    // A second `=` makes Java ignore all other JAAS files.
     let Some(path) = named.map(|path| path.trim_start_matches('=')).filter(|_| !listeners.is_empty()) else {
         return Ok(());
     };
@@ -55,7 +55,7 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     Ok(())
 }
 
-/// In lower case. A node also connects to the controllers' listeners, which it may not bind itself.
+/// The lower-case names of the SASL listeners, including controller listeners that the node connects to but does not bind.
 fn sasl_listeners(texts: &Texts) -> Vec<String> {
     let list = |setting: &str| texts.get(setting).map_or("", String::as_str);
     let protocol_of = |name: &str| {
@@ -70,7 +70,7 @@ fn sasl_listeners(texts: &Texts) -> Vec<String> {
     all.filter(|name| protocol_of(name).starts_with("sasl_")).map(str::to_lowercase).collect()
 }
 
-/// Those that a listener accepts, and that with which this node authenticates at controllers.
+/// The mechanisms that a listener accepts, and the one with which this node authenticates to controllers.
 fn mechanisms(texts: &Texts, listener: &str) -> Vec<SaslMechanism> {
     let own = texts.get(&format!("listener.name.{listener}.sasl.enabled.mechanisms"));
     let enabled = own.or_else(|| texts.get("sasl.enabled.mechanisms"));
@@ -82,7 +82,7 @@ fn mechanisms(texts: &Texts, listener: &str) -> Vec<SaslMechanism> {
     all.filter_map(|name| SaslMechanism::of(name.trim())).collect()
 }
 
-/// The modules of one class as the one module that a setting can hold. Of an option that several have, the first counts.
+/// Merges the login modules of one class, because `sasl.jaas.config` holds only one. The first value of a repeated option is used.
 fn merged(modules: &[LoginModule], class: &str) -> Option<String> {
     let mut of_class = modules.iter().rev().filter(|module| module.class == class).peekable();
     of_class.peek()?;
@@ -134,7 +134,7 @@ fn sections(text: &str) -> Result<Sections, &'static str> {
     }
 }
 
-/// The bytes of the quoted text at the start, with both quotes. It ends on its line.
+/// The length in bytes of the leading quoted string, including both quotes. It must end on the same line.
 fn quoted_length(text: &str, quote: char) -> Option<usize> {
     let mut is_escaped = false;
     let (at, last) = text.char_indices().skip(1).find(|(_, letter)| {

@@ -16,7 +16,7 @@ const FILES: [(&str, &str); 5] = [
     ("ssl.truststore.credentials", "ssl.truststore.password"),
 ];
 
-/// Replaces the names of files in `directory` with the settings that they stand for.
+/// Replaces the pseudo-settings that name files in `directory` with the corresponding Kafka settings.
 ///
 /// The image does so only if an advertised listener's name ends in `SSL`, and for the trust store only with `ssl.client.auth`. Here
 /// every file that exists counts, and one that is missing is an error where the image needs it and the setting has no other value.

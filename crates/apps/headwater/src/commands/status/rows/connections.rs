@@ -11,9 +11,9 @@ pub const ROW: Row = Row { read, lines, fields, findings };
 #[derive(Debug, Default)]
 pub struct Connections {
     pub by_listener: Vec<(String, u64)>,
-    /// Refused between the two looks, since a limit was reached.
+    /// Connections refused between the two scrapes because a limit was reached.
     pub refused: f64,
-    /// Closed between the two looks, since their bytes were no requests.
+    /// Connections closed between the two scrapes because of malformed requests.
     pub broken: f64,
 }
 

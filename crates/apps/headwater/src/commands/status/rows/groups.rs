@@ -1,4 +1,4 @@
-//! `groups`: those whose coordinator this node is.
+//! `groups`: the groups that this node coordinates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use crate::commands::status::paint::Paint;
 use crate::commands::status::text::{duration, number};
 use headwater_health::Samples;
 
-/// What fits beside the figures.
+/// The longest group name that fits on a line with its figures.
 const LONGEST_NAME: usize = 32;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
@@ -26,9 +26,9 @@ pub struct Groups {
     pub offsets: u64,
     /// Members that were removed since the start.
     pub evictions: u64,
-    /// The group that is furthest behind.
+    /// The group with the largest lag.
     pub lag: Option<Lag>,
-    /// The share group that is furthest behind in the partitions that this node leads.
+    /// The share group with the largest lag in the partitions that this node leads.
     pub share_lag: Option<ShareLag>,
     /// The share groups whose dead letters cannot be written.
     pub blocked: BTreeSet<String>,
@@ -38,16 +38,16 @@ pub struct Groups {
 pub struct ShareLag {
     pub group: String,
     pub records: f64,
-    /// Records that wait for their dead letters.
+    /// The number of records whose dead letters are not written yet.
     pub dead_letters_due: f64,
 }
 
 #[derive(Debug, PartialEq)]
 pub struct Lag {
     pub group: String,
-    /// In all its partitions.
+    /// The total lag over the group's partitions.
     pub records: f64,
-    /// Of the partition where the first record has waited longest.
+    /// The age of the oldest unconsumed record in any partition.
     pub seconds: f64,
 }
 
@@ -109,7 +109,7 @@ fn with_failed_dead_letters(samples: &Samples) -> BTreeSet<String> {
         .collect()
 }
 
-/// A warning, because a restart of the node would not help.
+/// Reports blocked dead letters as a warning only, because restarting the node would not help.
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let blocked = health.groups.iter().flat_map(|groups| &groups.blocked);
     let text = |group: &str| {
@@ -121,7 +121,7 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
     blocked.map(|group| (Severity::Warning, text(group))).collect()
 }
 
-/// Control characters of a client's name do not reach the terminal.
+/// Shortens a group id and strips its control characters, which must not reach the terminal.
 fn printable(group: &str) -> String {
     group.chars().filter(|c| !c.is_control()).take(LONGEST_NAME).collect()
 }

@@ -8,7 +8,7 @@ use crate::commands::status::text::size;
 
 pub const ROW: Row = Row { read, lines: |_, _| Vec::new(), fields, findings };
 
-/// Findings of one kind that are shown; JSON has all.
+/// The maximum number of findings of one kind on the screen; JSON has all.
 const SHOWN: usize = 5;
 
 #[derive(Debug, Default)]

@@ -10,7 +10,7 @@ use headwater_health::Samples;
 
 pub const ROW: Row = Row { read, lines, fields, findings: no_findings };
 
-/// Milliseconds; `None` where nothing happened lately.
+/// Latency percentiles in milliseconds; `None` without recent samples.
 #[derive(Debug)]
 pub struct Latency {
     pub p50: Option<f64>,

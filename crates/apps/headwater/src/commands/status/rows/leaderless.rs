@@ -12,7 +12,7 @@ use crate::commands::status::paint::{Paint, Style};
 
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
-/// The most causes on the screen.
+/// The maximum number of causes on the screen.
 const MAX_SHOWN: usize = 5;
 
 #[derive(Debug, Default)]

@@ -1,5 +1,4 @@
-//! What `headwater status` shows, one file per row. The order of [`ROWS`] is that of the screen, of the JSON object and of the
-//! findings.
+//! The rows of `headwater status`, one file each. [`ROWS`] sets their order on the screen, in the JSON object and in the findings.
 
 pub mod cluster;
 pub mod connections;
@@ -21,7 +20,7 @@ use super::metrics::Metrics;
 use super::paint::{Paint, Style};
 use headwater_health::words::things;
 
-/// One row: where its numbers come from, and what becomes of them.
+/// The functions that read, render and check one row.
 pub struct Row {
     /// Takes the row's numbers out of the node's metrics.
     pub read: fn(&mut Health, &Metrics<'_>),
@@ -29,7 +28,7 @@ pub struct Row {
     pub lines: fn(&Health, Paint) -> Vec<String>,
     /// The fields of the JSON object.
     pub fields: fn(&Health, &mut Object),
-    /// What is wrong.
+    /// The row's problems and warnings.
     pub findings: fn(&Health) -> Vec<(Severity, String)>,
 }
 
@@ -50,12 +49,12 @@ pub const ROWS: &[Row] = &[
     services::ROW,
 ];
 
-/// A line with a heading in front; where the heading is empty, its room stays free.
+/// A line that starts with a heading. An empty heading keeps the indentation.
 fn line(paint: Paint, title: &str, text: &str) -> String {
     format!("  {} {text}", paint.text(Style::Title, format!("{title:<9}"))).trim_end().to_owned()
 }
 
-/// Nothing can be wrong with this row.
+/// The `findings` function of a row that has no checks.
 fn no_findings(_: &Health) -> Vec<(Severity, String)> {
     Vec::new()
 }

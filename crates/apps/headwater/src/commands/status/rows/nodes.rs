@@ -1,4 +1,4 @@
-//! `nodes` and `at risk`: each node of a cluster of several, and what would stop without it.
+//! `nodes` and `at risk`: each node of a multi-node cluster, and the effects of losing it.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::commands::status::json::{Object, list, object, optional, quoted};
 use crate::commands::status::paint::{Paint, Style};
 use headwater_health::words::{listed, things};
 
-/// Metrics do not know the other nodes.
+/// This row reads no metrics, because they do not cover the other nodes.
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
 #[derive(Debug, Default)]
@@ -21,15 +21,15 @@ pub struct Nodes {
     pub default_min_in_sync: Option<usize>,
 }
 
-/// What a node does, and what depends on it.
+/// A node's load, and the effects of losing it.
 #[derive(Default)]
 struct Share {
     leads: u64,
     replicas: u64,
     out_of_sync: u64,
-    /// Partitions that would have no leader without it.
+    /// Partitions that would have no leader without this node.
     only_copies: u64,
-    /// Others that would have too few replicas in sync for `acks=all`.
+    /// Other partitions that would have too few in-sync replicas for `acks=all`.
     needed_for_writes: u64,
     needed_for_quorum: bool,
 }
@@ -70,12 +70,12 @@ impl Nodes {
     fn is_growth_unfinished(&self) -> bool {
         let view = &self.view;
         let can_grow = view.leader.is_some() && !view.has_static_voters() && view.brokers().len() >= VOTERS;
-        // The nodes' own settings may have raised it.
+        // The nodes' own settings may have raised `min.insync.replicas`.
         let is_in_effect = self.min_in_sync.is_empty() || self.min_in_sync.values().any(|it| *it == 1);
         can_grow && self.default_min_in_sync == Some(1) && is_in_effect
     }
 
-    /// A sentence for each thing that the loss of one more node would bring.
+    /// A sentence for each consequence of losing one more node.
     fn risks(&self) -> Vec<String> {
         let mut risks: BTreeMap<String, Vec<i32>> = BTreeMap::new();
         for (id, _, share) in self.each() {
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_next_loss_would_bring() {
+    fn the_risks_of_losing_another_node_are_listed() {
         let expected = "  nodes     id   state  quorum     lag  leads      in sync  address
             1    up     leader       0      1       2 of 2  host:9092
             2    up     voter        0      2       3 of 3  host:9093

@@ -1,4 +1,4 @@
-//! `memory` and `process`: what the node's process uses.
+//! `memory` and `process`: the resource usage of the node's process.
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
@@ -16,9 +16,9 @@ pub struct Process {
     pub request_memory_total: u64,
     pub open_files: u64,
     pub max_files: u64,
-    /// Processors in use; 1.0 is one of them all the time.
+    /// CPU usage; 1.0 is one fully used core.
     pub cpu: f64,
-    /// Share of the time that the threads for connections are idle.
+    /// The fraction of time that the network threads are idle.
     pub idle: f64,
 }
 

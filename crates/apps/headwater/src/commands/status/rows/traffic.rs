@@ -9,7 +9,7 @@ use crate::commands::status::text::{rate, size};
 
 pub const ROW: Row = Row { read, lines, fields, findings: no_findings };
 
-/// Per second, now.
+/// Current rates per second.
 #[derive(Debug)]
 pub struct Traffic {
     pub records_in: f64,
@@ -24,7 +24,7 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         let name = format!("kafka_server_brokertopicmetrics_{name}_total");
         metrics.rate(&name, |label| label("topic").is_none())
     };
-    // Fetches are listed twice, once as those of consumers.
+    // Consumer fetches are counted under both `Fetch` and `FetchConsumer`.
     let once =
         |label: &dyn Fn(&str) -> Option<String>| label("request").is_none_or(|it| it != "FetchConsumer");
     let error = |label: &dyn Fn(&str) -> Option<String>| {

@@ -1,4 +1,4 @@
-//! `open`: transactions under way, and whose readers wait for.
+//! `open`: open transactions, and those that block `read_committed` consumers.
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
@@ -9,26 +9,26 @@ use crate::commands::status::text::duration;
 
 pub const ROW: Row = Row { read, lines, fields, findings };
 
-/// So many partitions are shown; JSON has all.
+/// The maximum number of partitions on the screen; JSON has all.
 const SHOWN: usize = 3;
 
 #[derive(Debug)]
 pub struct Transactions {
-    /// Each is counted in every partition that it has written to.
+    /// Open transactions, counted once for each partition that they have written to.
     pub open: u64,
-    /// Partitions with one that is older than any may become.
+    /// Partitions with a transaction that is older than the maximum transaction timeout.
     pub late: u64,
-    /// The longest wait first.
+    /// The blocked partitions, the longest wait first.
     pub held_back: Vec<HeldBack>,
 }
 
-/// A partition whose readers of committed records wait for a transaction.
+/// A partition whose `read_committed` consumers wait for a transaction.
 #[derive(Debug)]
 pub struct HeldBack {
     pub topic: String,
     pub partition: String,
     pub producer_id: String,
-    /// Empty where no coordinator knows it.
+    /// Empty if no coordinator knows the producer.
     pub transactional_id: String,
     pub seconds: f64,
 }
