@@ -1,4 +1,4 @@
-//! One tool without the rest of the program, for quick turns while a tool is written: `tool kafka-dump-log …`.
+//! Runs one tool without the rest of the binary, for fast rebuilds during development: `tool kafka-dump-log …`.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! `kafka-broker-api-versions`: which requests brokers answer (`org.apache.kafka.tools.BrokerApiVersionsCommand`).
+//! `kafka-broker-api-versions`: lists the APIs that brokers support (`org.apache.kafka.tools.BrokerApiVersionsCommand`).
 
 use headwater_client::{Admin, ErrorKind, Target};
 use headwater_protocol::api::{ApiKey, Listener};
@@ -25,7 +25,7 @@ const OPTIONS: &[Row] = &[
     takes(&["bootstrap-server"], "server(s) to use for bootstrapping", "REQUIRED: The server to connect to."),
 ];
 
-/// How long one broker is asked, if the configuration does not say it.
+/// The default timeout of the request to each broker.
 const REQUEST_TIMEOUT_MS: &str = "5000";
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -106,25 +106,25 @@ fn node_hash(node: &DescribeClusterBroker) -> i32 {
     parts.into_iter().fold(1, |hash, part| hash.wrapping_mul(31).wrapping_add(part))
 }
 
-/// One request, as a broker and this program know it.
+/// The support for one API in a broker and in this tool.
 struct Api {
     key: i16,
     name: Option<&'static str>,
-    /// The versions that the broker takes.
+    /// The versions that the broker supports.
     range: Option<(i16, i16)>,
     usable: Usable,
 }
 
 enum Usable {
-    /// The highest version that both know.
+    /// The highest version that both the broker and this tool support.
     Yes(i16),
     TooNew,
     TooOld,
-    /// One of them does not know the request.
+    /// The broker or this tool does not support the API.
     No,
 }
 
-/// What a broker answers, and what it does not.
+/// Lists a broker's supported and unsupported APIs.
 fn apis(versions: &ApiVersionsResponse) -> Vec<Api> {
     let mut apis: Vec<Api> = Vec::new();
     for found in &versions.api_keys {

@@ -1,4 +1,4 @@
-//! The consumers and producers of tools, with what the reference's constructors say of their configuration.
+//! Consumer and producer configurations for tools, with the errors that the Java clients' constructors throw.
 
 use headwater_client::Error;
 use headwater_client::config::{Loaded, Properties, Role};
@@ -16,7 +16,7 @@ pub fn consumer_config(properties: &Properties) -> Result<ConsumerConfig, Thrown
     match ConsumerConfig::from_properties(properties) {
         Ok((config, _)) => Ok(config),
         Err(error) if is_of_values(&error) => Err(error.into()),
-        // What is found only while the client is put together is wrapped in another exception.
+        // Kafka wraps errors found during client construction in another exception.
         Err(error) => Err(failed("consumer", &error)),
     }
 }
@@ -49,7 +49,7 @@ pub fn producer_config(properties: &Properties) -> Result<ProducerConfig, Thrown
     }
 }
 
-/// Addresses are a list with nothing empty in it (`ConfigDef.ValidList`).
+/// Checks that `bootstrap.servers` is a non-empty list without empty entries (`ConfigDef.ValidList`).
 fn check_servers(properties: &Properties) -> Result<(), Thrown> {
     let text = properties.get("bootstrap.servers").map(|text| text.trim()).unwrap_or_default();
     let fault = if text.is_empty() {
@@ -63,7 +63,7 @@ fn check_servers(properties: &Properties) -> Result<(), Thrown> {
     Err(Thrown::new("org.apache.kafka.common.config.ConfigException", message))
 }
 
-/// Whether a configuration is refused for itself, before a client is made of it.
+/// Whether Kafka raises the error during configuration validation, before it constructs the client.
 fn is_of_values(error: &Error) -> bool {
     let message = error.message();
     message.starts_with("Invalid value ")

@@ -1,4 +1,4 @@
-//! How a tool reaches a cluster.
+//! Connects a tool to a cluster.
 
 use std::future::Future;
 use std::path::Path;
@@ -15,15 +15,15 @@ use crate::diagnosis::{Cause, Topics, Watchdog};
 use crate::files::parse_properties;
 use crate::jopt::OptionSet;
 
-/// Runs `main` on a ground of its own.
+/// Runs `main` on a new runtime backend.
 pub fn block_on<F: Future>(main: impl FnOnce(Runtime) -> F) -> F::Output {
     let ground = RealGround::start(&RealConfig { data_cores: 0 }).expect("the system gives an epoll");
     ground.block_on(main)
 }
 
-/// A properties file; what is wrong with it is said as `Utils.loadProps` says it.
+/// Loads a properties file, with the errors of `Utils.loadProps`.
 pub fn load_properties(path: &str) -> Result<Properties, Thrown> {
-    // An empty path is the folder in which one is.
+    // An empty path means the current directory.
     let bytes = std::fs::read(if path.is_empty() { "." } else { path }).map_err(|error| {
         let class = match error.kind() {
             std::io::ErrorKind::NotFound => "java.nio.file.NoSuchFileException",
@@ -39,13 +39,13 @@ pub fn load_properties(path: &str) -> Result<Properties, Thrown> {
     })
 }
 
-/// The properties file of a client, with what the variables of `config.providers` stand for.
+/// Loads a client's properties file and resolves the variables of `config.providers`.
 pub fn load_client_properties(path: &str) -> Result<Properties, Thrown> {
     providers::resolve_for_client(load_properties(path)?)
         .map_err(|error| Thrown::new("org.apache.kafka.common.config.ConfigException", error.0))
 }
 
-/// The configuration of a tool's client: a file, if one is given, and where the cluster is.
+/// The properties of a tool's client, from an optional file and the bootstrap servers.
 pub fn client_properties(file: Option<&str>, bootstrap: Option<&str>) -> Result<Properties, Thrown> {
     let mut properties = match file {
         Some(file) => load_client_properties(file)?,
@@ -57,10 +57,10 @@ pub fn client_properties(file: Option<&str>, bootstrap: Option<&str>) -> Result<
     Ok(properties)
 }
 
-/// What a tool throws that does not know whom to ask.
+/// The exception class for missing or conflicting bootstrap options.
 pub const NO_BOOTSTRAP: &str = "org.apache.kafka.server.util.CommandLineUtils$InitializeBootstrapException";
 
-/// The configuration of a tool that asks brokers or controllers (`initializeBootstrapProperties`).
+/// The properties of a tool that connects to brokers or controllers (`initializeBootstrapProperties`).
 pub fn bootstrap_properties(
     file: Option<&str>,
     servers: Option<&str>,
@@ -86,7 +86,7 @@ pub fn bootstrap_properties(
     Ok(properties)
 }
 
-/// What is wrong with a tool's configuration, as `Admin.create` says it; else the configuration.
+/// Parses an admin client's configuration, with the errors of `Admin.create`.
 pub fn admin_config(properties: &Properties) -> Result<ClientConfig, Thrown> {
     let loaded = Loaded::parse(Role::Admin, properties).map_err(|error| config_exception(&error))?;
     ClientConfig::from_loaded(&loaded).map_err(|error| {
@@ -95,7 +95,7 @@ pub fn admin_config(properties: &Properties) -> Result<ClientConfig, Thrown> {
     })
 }
 
-/// The same for a producer, as its constructor says it.
+/// Parses a producer's configuration, with the errors of the `KafkaProducer` constructor.
 pub fn producer_config(properties: &Properties) -> Result<ProducerConfig, Thrown> {
     ProducerConfig::from_properties(properties).map(|(config, _)| config).map_err(|error| {
         if error.message().starts_with("Invalid url in ") {
@@ -112,7 +112,7 @@ pub(crate) fn config_exception(error: &Error) -> Thrown {
     Thrown::new("org.apache.kafka.common.config.ConfigException", error.message())
 }
 
-/// An administrator. If the tool stalls, the cause is printed on standard error until the runtime ends.
+/// Creates an admin client. If the tool stalls, the cause is printed on standard error until the runtime ends.
 pub fn admin(runtime: &Runtime, config: ClientConfig) -> Admin {
     let watchdog = Watchdog::new(runtime, &config, Topics::All);
     runtime.spawn_detached("diagnosis", async move {
@@ -130,7 +130,7 @@ pub fn properties_of(options: &OptionSet<'_>) -> Result<Properties, Stop> {
     Ok(client_properties(file.as_deref(), options.value("bootstrap-server")?.as_deref())?)
 }
 
-/// Runs `main` with an administrator that has this configuration, on a ground of its own.
+/// Runs `main` with an admin client on a new runtime backend.
 pub fn with_admin<T>(
     properties: &Properties,
     main: impl AsyncFnOnce(&Admin) -> Result<T, Stop>,
@@ -160,7 +160,7 @@ impl From<Error> for Thrown {
         if error.kind() != ErrorKind::Timeout {
             return Thrown::new(&class, error.message());
         }
-        // Without a leader the reference does not get beyond looking for one.
+        // Without a leader, Kafka's client times out in the Metadata lookup.
         let call = ["deleteRecords", "listOffsets"]
             .into_iter()
             .find(|call| error.message().strip_prefix("Call ").is_some_and(|rest| rest.starts_with(call)));
@@ -168,7 +168,7 @@ impl From<Error> for Thrown {
             let call = format!("{call}(api=METADATA)");
             return Thrown::new(&class, format!("Timed out waiting for a node assignment. Call: {call}"));
         }
-        // The reference looks for a group's coordinator in a call of its own, and names its calls otherwise.
+        // Kafka's client finds the group coordinator in a separate call, and uses different call names.
         let (before, call) = error.message().split_once("Call: ").unwrap_or((error.message(), ""));
         let call = match call {
             "describeConsumerGroups" => "describeConsumerGroups(api=FIND_COORDINATOR)",
@@ -186,7 +186,7 @@ impl From<Error> for crate::console::Stop {
 }
 
 impl Thrown {
-    /// This failure inside of an exception of `class`, which takes its text for a message.
+    /// Wraps this exception in one of `class`, whose message is this exception's description.
     pub fn wrapped(&self, class: &str) -> Thrown {
         Thrown { cause: self.cause.clone(), ..Thrown::new(class, self.described()) }
     }
@@ -213,7 +213,7 @@ pub fn exception_class(error: &Error) -> String {
     format!("org.apache.kafka.common.errors.{name}")
 }
 
-/// The exception of an error code (`Errors`). Most are called as their codes are.
+/// The exception class of an error code (`Errors`). Most are named after their codes.
 pub fn code_class(code: ErrorCode) -> String {
     let name = match code {
         ErrorCode::InvalidRecord => return "org.apache.kafka.common.InvalidRecordException".to_owned(),

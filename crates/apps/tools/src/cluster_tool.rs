@@ -1,4 +1,4 @@
-//! `kafka-cluster`: the cluster's id, its nodes, and forgetting a broker (`org.apache.kafka.tools.ClusterTool`).
+//! `kafka-cluster`: prints the cluster id, lists nodes and unregisters brokers (`org.apache.kafka.tools.ClusterTool`).
 
 use headwater_client::{Admin, Error, ErrorKind};
 use headwater_protocol::messages::describe_cluster_response::DescribeClusterBroker;
@@ -56,7 +56,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let parser = options();
     let values = parse(&parser, &arguments).map_err(|halt| {
         halt.show(console);
-        // Help is no success here either.
+        // This tool exits with 1 even for `--help`.
         Stop::Exit(1)
     })?;
     let mut file = values.text("command_config");
@@ -184,7 +184,7 @@ fn endpoints_table(nodes: Vec<DescribeClusterBroker>, controllers: bool) -> Tabl
 }
 
 fn list_endpoints(nodes: Vec<DescribeClusterBroker>, controllers: bool, console: &mut Console) {
-    /// The width of the racks' column when nobody has a rack.
+    /// The width of the rack column if no node has a rack.
     const NO_RACK: usize = 10;
     let host = nodes.iter().map(|node| node.host.chars().count()).max().unwrap_or(100);
     let rack = nodes.iter().filter_map(|node| node.rack.as_ref()).map(|rack| rack.chars().count()).max();

@@ -1,13 +1,13 @@
-//! What Kafka's tools share about their options (`CommandLineUtils`, `CommandDefaultOptions`).
+//! Option handling shared by Kafka's tools (`CommandLineUtils`, `CommandDefaultOptions`).
 
 use std::collections::BTreeMap;
 
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, help};
 
-/// Kafka's version whose tools these are.
+/// The Kafka version that these tools are compatible with.
 pub const VERSION: &str = "4.3.1";
-/// The commit of Kafka that this version was built from, as its `kafka-version.properties` says.
+/// The commit id in that Kafka version's `kafka-version.properties`.
 pub const COMMIT: &str = "26b251a451ce941d";
 
 /// `--help` of every tool.
@@ -15,13 +15,13 @@ pub const HELP: Row = flag(&["help"], "Print usage information.").for_help();
 /// `--version` of every tool.
 pub const DISPLAY_VERSION: Row = flag(&["version"], "Display Kafka version.").for_help();
 
-/// Shows why nothing is done, and the help page, both on standard error.
+/// Prints a usage error and the help page to standard error.
 pub fn usage(console: &mut Console, rows: &[Row], message: &str) -> Stop {
     console.error_text(format!("{message}\n{}", help(rows)));
     Stop::Exit(1)
 }
 
-/// Answers `--help`, `--version` and an empty command line.
+/// Handles `--help`, `--version` and an empty command line.
 pub fn help_or_version(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -38,7 +38,7 @@ pub fn help_or_version(
     Ok(())
 }
 
-/// Every one of these options has to be there.
+/// Requires all of these options.
 pub fn require(console: &mut Console, options: &OptionSet<'_>, names: &[&str]) -> Result<(), Stop> {
     match names.iter().find(|name| !options.has(name)) {
         Some(name) => {
@@ -49,7 +49,7 @@ pub fn require(console: &mut Console, options: &OptionSet<'_>, names: &[&str]) -
     }
 }
 
-/// Exactly one of these options has to be there.
+/// Requires exactly one of these options.
 pub fn require_one_of(console: &mut Console, options: &OptionSet<'_>, names: &[&str]) -> Result<(), Stop> {
     if names.iter().filter(|name| options.has(name)).count() == 1 {
         return Ok(());
@@ -59,7 +59,7 @@ pub fn require_one_of(console: &mut Console, options: &OptionSet<'_>, names: &[&
     Err(usage(console, options.rows(), &message))
 }
 
-/// With `used`, none of `invalid` may be there.
+/// Rejects the `invalid` options if `used` is given.
 pub fn exclude(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -79,7 +79,7 @@ pub fn exclude(
     }
 }
 
-/// With all of `used`, none of `invalid` may be there.
+/// Rejects the `invalid` options if all of `used` are given.
 pub fn exclude_with_all(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -104,13 +104,13 @@ pub fn exclude_with_all(
     }
 }
 
-/// `key=value` pairs; a missing value is an empty one, or an error where the tool does not accept it.
+/// Parses `key=value` pairs. A missing value is empty if `accept_missing` is set, and otherwise an error.
 pub fn key_values(arguments: &[String], accept_missing: bool) -> Result<BTreeMap<String, String>, Thrown> {
     let mut pairs = BTreeMap::new();
     for argument in arguments {
         let (key, value) = argument.split_once('=').unwrap_or((argument, ""));
         if value.is_empty() && !accept_missing {
-            // The brace is the reference's.
+            // Kafka's message has the same stray brace.
             return Err(Thrown::illegal_argument(format!("Missing value for key {key}}}")));
         }
         pairs.insert(key.to_owned(), value.to_owned());

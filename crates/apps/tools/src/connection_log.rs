@@ -1,7 +1,7 @@
-//! What a tool tells of connections: a broker that cannot be reached is named on standard error, while the client tries again.
+//! Reports unreachable brokers on standard error while the client retries.
 //!
-//! The reference logs each attempt. Here the first second is silent, because a broker that is just starting answers in it, and the
-//! line is repeated at long intervals.
+//! Kafka logs each attempt. These tools are silent for the first second, which is enough for a broker that is starting, and then repeat
+//! the warning at long intervals.
 
 use std::fmt::{Debug, Write as _};
 use std::io::Write as _;
@@ -13,12 +13,12 @@ use headwater_client::{CONNECTED, NOT_CONNECTED};
 use tracing::field::{Field, Visit};
 use tracing::{Event, Metadata, Subscriber, span};
 
-/// No line before a tool has run for so long.
+/// The delay from a tool's start to the first warning.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// From one line to the next.
+/// The minimum interval between warnings.
 const INTERVAL: Duration = Duration::from_secs(10);
 
-/// Takes the client's events of connections.
+/// A `tracing` subscriber for the client's connection events.
 pub struct ConnectionLog {
     next: Mutex<Instant>,
     connected: AtomicBool,
@@ -26,13 +26,13 @@ pub struct ConnectionLog {
 }
 
 impl ConnectionLog {
-    /// For a tool that begins now.
+    /// Starts the initial delay.
     pub fn new() -> Self {
         let next = Mutex::new(Instant::now() + PATIENCE);
         Self { next, connected: AtomicBool::new(false), failed: AtomicBool::new(false) }
     }
 
-    /// Whether brokers were looked for, and none was reached.
+    /// Whether a connection attempt failed and none succeeded.
     pub fn reached_nobody(&self) -> bool {
         self.failed.load(Ordering::Relaxed) && !self.connected.load(Ordering::Relaxed)
     }
@@ -75,7 +75,7 @@ impl Subscriber for ConnectionLog {
     fn exit(&self, _: &span::Id) {}
 }
 
-/// The sentence of an event.
+/// The message field of an event.
 #[derive(Default)]
 struct Message(String);
 
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn silent_for_a_second_and_then_seldom() {
+    fn warnings_start_after_a_second_and_are_rate_limited() {
         let log = ConnectionLog::new();
         let begun = *log.next.lock().expect("free") - PATIENCE;
         let told: Vec<u64> =

@@ -1,10 +1,10 @@
-//! Where a tool reads and writes, and how it ends.
+//! A tool's output streams, errors and exit codes.
 
 use std::io::{self, BufWriter, Write};
 
 use crate::jopt::OptionError;
 
-/// A tool's output. Standard output is collected and written in large pieces; [`Console::flush`] before anything that takes time.
+/// A tool's output. Standard output is buffered: call [`Console::flush`] before any slow operation.
 pub struct Console {
     out: BufWriter<Box<dyn Write>>,
     err: Box<dyn Write>,
@@ -13,12 +13,11 @@ pub struct Console {
 }
 
 impl Console {
-    /// The process's own.
+    /// Writes to the process's standard output and standard error.
     pub fn standard() -> Self {
         Self::new(Box::new(io::stdout()), Box::new(io::stderr()))
     }
 
-    /// Writes to these.
     pub fn new(out: Box<dyn Write>, err: Box<dyn Write>) -> Self {
         Self { out: BufWriter::new(out), err, has_failed: false, has_changed: false }
     }
@@ -43,7 +42,7 @@ impl Console {
         self.has_failed && !self.has_changed
     }
 
-    /// A line on standard output. As in Java, nobody is told when it cannot be written.
+    /// Writes a line to standard output. As in Java, write errors are ignored.
     pub fn line(&mut self, text: impl AsRef<str>) {
         self.text(text);
         self.text("\n");
@@ -59,7 +58,7 @@ impl Console {
         let _ = self.out.write_all(bytes);
     }
 
-    /// A line on standard error, behind all that was written on standard output.
+    /// Flushes standard output, then writes a line to standard error.
     pub fn error_line(&mut self, text: impl AsRef<str>) {
         self.flush();
         let _ = writeln!(self.err, "{}", text.as_ref());
@@ -73,42 +72,41 @@ impl Console {
         let _ = self.err.flush();
     }
 
-    /// An error with its exception, in the form of a line of the reference's log; `logger` is the class that tells it.
+    /// Prints an error and its exception in Kafka's log format. `logger` is the logging class.
     pub fn logged_error(&mut self, text: &str, logger: &str, thrown: &Thrown) {
         let described = thrown.described();
         let first = described.lines().next().unwrap_or_default();
         self.error_line(format!("ERROR {text} {first} ({logger})"));
     }
 
-    /// Text on standard error that is no part of what a tool says: standard output is left as it is.
+    /// Writes status text to standard error without flushing standard output.
     pub fn status(&mut self, text: &str) {
         let _ = self.err.write_all(text.as_bytes());
         let _ = self.err.flush();
     }
 
-    /// Writes out what was collected. False when nobody reads it any more.
+    /// Flushes standard output. Returns false if that fails, for example on a closed pipe.
     pub fn flush(&mut self) -> bool {
         self.out.flush().is_ok()
     }
 }
 
-/// Why a tool stops before its end.
+/// The reason why a tool stops early.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// All is said; the exit code.
+    /// Exit with this code; any message has already been printed.
     Exit(i32),
-    /// A failure that the tool's main function has to show in its own way.
+    /// An error that the tool's main function must print in its own format.
     Thrown(Thrown),
 }
 
-/// A failure, as an exception of Java would tell of it.
+/// An error in the form of a Java exception.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Thrown {
     /// The exception's class, with its package.
     pub class: String,
-    /// Its message.
     pub message: Option<String>,
-    /// What led to it, where its message keeps that to itself.
+    /// The cause, if the message does not include it.
     pub cause: Option<String>,
 }
 
@@ -118,13 +116,13 @@ impl Thrown {
         Self { class: class.to_owned(), message: Some(message.into()), cause: None }
     }
 
-    /// The same, with the exception that led to it.
+    /// Sets the cause to another exception.
     #[must_use]
     pub fn caused_by(self, cause: &Thrown) -> Self {
         Self { cause: Some(cause.described()), ..self }
     }
 
-    /// The same, with a cause in plain words.
+    /// Sets the cause to a plain message.
     #[must_use]
     pub fn because(self, cause: impl Into<String>) -> Self {
         Self { cause: Some(cause.into()), ..self }
@@ -135,12 +133,12 @@ impl Thrown {
         Self::new("java.lang.IllegalArgumentException", message)
     }
 
-    /// Its message, as Java joins it into a text.
+    /// The message, or `null` as in Java's string concatenation.
     pub fn text(&self) -> &str {
         self.message.as_deref().unwrap_or("null")
     }
 
-    /// Class and message: what Java's `toString` gives, the first line of a stack trace.
+    /// The class and message, like Java's `toString` and the first line of a stack trace.
     pub fn described(&self) -> String {
         match &self.message {
             Some(message) => format!("{}: {message}", self.class),
@@ -148,14 +146,14 @@ impl Thrown {
         }
     }
 
-    /// Shows a failure that nobody caught, as Java does, and gives its exit code.
+    /// Prints the error like an uncaught Java exception and returns the exit code.
     pub fn uncaught(&self, console: &mut Console) -> i32 {
         console.error_line(format!("Exception in thread \"main\" {}", self.described()));
         self.tell_cause(console);
         1
     }
 
-    /// Shows what led to it, as it stands in Java's stack trace.
+    /// Prints the `Caused by:` line of a Java stack trace.
     pub fn tell_cause(&self, console: &mut Console) {
         if let Some(cause) = &self.cause {
             console.error_line(format!("Caused by: {cause}"));
@@ -164,7 +162,7 @@ impl Thrown {
 }
 
 impl Stop {
-    /// Ends a tool that shows the message of what stopped it, and no more; gives the exit code.
+    /// Returns a tool's exit code. For an error, prints only its message and cause.
     pub fn told(outcome: Result<i32, Stop>, console: &mut Console) -> i32 {
         match outcome {
             Ok(code) | Err(Stop::Exit(code)) => code,
@@ -176,7 +174,7 @@ impl Stop {
         }
     }
 
-    /// Ends a tool that shows what stopped it as Java shows what nobody caught; gives the exit code.
+    /// Returns a tool's exit code. An error is printed like an uncaught Java exception.
     pub fn uncaught(outcome: Result<(), Stop>, console: &mut Console) -> i32 {
         match outcome {
             Ok(()) => 0,

@@ -8,18 +8,18 @@ use headwater_client::typed::Part;
 
 use crate::console::Thrown;
 
-/// What a conversion is made from.
+/// The inputs for creating an encoder or decoder.
 pub struct Setup<'a> {
     /// Empty for a consumer of several topics.
     pub topic: &'a str,
-    /// Those of the line reader or of the formatter.
+    /// The properties of the line reader or formatter.
     pub properties: &'a Properties,
-    /// Those of the Kafka client.
+    /// The properties of the Kafka client.
     pub client: &'a Properties,
 }
 
 pub trait Encode {
-    /// Replaces the texts of a line's key and value by their bytes.
+    /// Replaces the text of a record's key and value with their serialized bytes.
     fn encode(&self, line_number: u64, record: &mut Record) -> Result<(), Thrown>;
 }
 

@@ -41,7 +41,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["bootstrap-server", "offset-json-file"])?;
     let properties = properties_of(&options)?;
-    // What is wrong with the configuration is said before anything is read.
+    // Configuration errors are reported before the offset file is read.
     admin_config(&properties)?;
     let path = options.value("offset-json-file")?.unwrap_or_default();
     let wanted = wanted(&read_text(&path)?)?;
@@ -54,7 +54,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         Ok(warn_if_missing(admin, &partitions, admin.delete_records(wanted)).await)
     })?;
     results.iter().for_each(|(_, result)| console.note_result(result));
-    // The reference has them in a map whose order is another one in each JVM (`Map.ofEntries`).
+    // Kafka keeps the results in a map whose order varies between JVMs (`Map.ofEntries`).
     let results = hash_order(results, |(it, _)| partition_hash(it));
     if format == Format::Json {
         console.line(Json::Array(results.into_iter().map(result_json).collect()).to_string());
@@ -89,7 +89,7 @@ fn operation_error(message: impl Into<String>) -> Thrown {
     Thrown::new("org.apache.kafka.tools.AdminOperationException", message)
 }
 
-/// The partitions of the file and the offsets before which they are to be empty.
+/// Parses the offset file: for each partition, the offset before which records are deleted.
 fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
     let json = json_file::read(text, operation_error("The input string is not a valid JSON"))?;
     let version = json.get("version").map_or(Ok(1), |version| version.whole("Integer"))?;

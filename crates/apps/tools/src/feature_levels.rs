@@ -1,5 +1,4 @@
-//! `version-mapping` and `feature-dependencies`, which `kafka-features` and `kafka-storage` both have, with words of their own for
-//! what is wrong.
+//! `version-mapping` and `feature-dependencies`, which `kafka-features` and `kafka-storage` share except for their error messages.
 
 use crate::console::Console;
 use crate::format::Format;
@@ -7,7 +6,7 @@ use crate::json::Json;
 use crate::releases::{FEATURES, METADATA_VERSION, metadata_version, release_name};
 use crate::table::Table;
 
-/// The levels of all features in a release. The error is the reference's sentence.
+/// Prints the levels of all features in a release. The error is Kafka's message.
 pub fn mapping(release: &str, format: Format, console: &mut Console) -> Result<(), String> {
     let level = metadata_version(release)?;
     let others = FEATURES.iter().map(|feature| (feature.name, feature.default_level(level)));
@@ -39,15 +38,15 @@ fn levels<'a>(features: impl Iterator<Item = (&'a str, i16)>) -> Json {
     Json::Object(features.map(|(name, level)| (name.to_owned(), Json::Number(i64::from(level)))).collect())
 }
 
-/// In which words a tool reads and refuses `feature=level`.
+/// A tool's own parser and error message for `feature=level`.
 pub struct Words {
     /// Reads a feature and its level.
     pub read: fn(&str) -> Result<(&str, i16), String>,
-    /// There is no such level.
+    /// The error message for an unknown level.
     pub no_level: fn(&str, i16) -> String,
 }
 
-/// What levels of features need. The error is the reference's sentence.
+/// Prints the dependencies of feature levels. The error is Kafka's message.
 pub fn dependencies(
     features: &[String],
     words: &Words,

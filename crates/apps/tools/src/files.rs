@@ -1,5 +1,4 @@
-//! Files that people save and give to a program: every one is read here, so that an editor's byte-order mark or an old encoding
-//! means the same everywhere.
+//! Reads all user-supplied text files, so that byte-order marks and legacy encodings are handled the same everywhere.
 
 use std::path::Path;
 
@@ -9,7 +8,7 @@ use headwater_client::config::Properties;
 
 use crate::console::Thrown;
 
-/// Keys of a node's configuration that name folders.
+/// The node settings that name directories.
 const FOLDERS: &[&str] = &["log.dir", "log.dirs", "metadata.log.dir", "cordoned.log.dirs"];
 
 /// The text of a file.
@@ -22,8 +21,8 @@ pub fn read_text(path: &str) -> Result<String, Thrown> {
 
 /// The entries of a properties file, of a client or of a node.
 ///
-/// Java takes every such file for Latin-1. So in a UTF-8 file, Apache Kafka reads letters beyond ASCII as two or more others, and
-/// has its data in a folder whose name consists of those. Where that folder is and the one that the file means is not, it is taken.
+/// Java reads properties files as Latin-1. With a UTF-8 file, Kafka therefore garbles non-ASCII characters and stores its data in a
+/// directory with the garbled name. That directory is used if it exists and the intended one does not.
 pub fn parse_properties(bytes: &[u8]) -> Result<Properties, Unreadable> {
     let mut entries = properties::read(bytes)?;
     if bytes.is_ascii() {
@@ -41,7 +40,7 @@ pub fn parse_properties(bytes: &[u8]) -> Result<Properties, Unreadable> {
     Ok(entries)
 }
 
-/// Folders with data come before others, and those before none.
+/// Ranks a formatted directory above an unformatted one, and that above a missing one.
 fn rank(folder: &str) -> u8 {
     let folder = Path::new(folder.trim_ascii());
     u8::from(folder.is_dir()) + u8::from(folder.join("meta.properties").is_file())
@@ -52,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_that_kafka_made_of_a_utf8_name_is_found() {
+    fn a_directory_whose_utf8_name_kafka_garbled_is_found() {
         let root = std::env::temp_dir().join(format!("headwater-folders-{}", std::process::id()));
         let file = |folder: &str| format!("log.dirs={0}/plain, {0}/{folder}\n", root.display());
         let folder = |text: &str| parse_properties(text.as_bytes()).expect("entries")["log.dirs"].clone();
@@ -66,7 +65,7 @@ mod tests {
         std::fs::write(root.join(text::latin1("Größe".as_bytes())).join("meta.properties"), "")
             .expect("a file");
         assert_eq!(folder(&meant), named(&kafkas), "the one with data");
-        // An escape is the same letter for both.
+        // A Unicode escape means the same in both encodings.
         assert_eq!(folder("log.dirs=/Gr\\u00f6\\u00dfe\n# ö"), "/Größe");
         std::fs::remove_dir_all(root).expect("it is there");
     }

@@ -1,19 +1,18 @@
-//! Which topics a tool is for (`org.apache.kafka.tools.filter.TopicFilter`).
+//! Selects topics by pattern (`org.apache.kafka.tools.filter.TopicFilter`).
 
 use headwater_group::regex::Pattern;
 
 use crate::console::Thrown;
 
-/// The topics whose names are Kafka's own (`Topic.isInternal`).
+/// Kafka's internal topics (`Topic.isInternal`).
 pub const INTERNAL_TOPICS: [&str; 3] = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
-/// Topics by a regular expression, in which commas stand for "or".
+/// A regular expression for topic names, in which a comma means `|`.
 ///
-/// The reference takes Java's expressions here, this takes RE2's: the same but for back references and looking around.
+/// The syntax is RE2's. Unlike the Java syntax that Kafka uses, it has no backreferences or lookaround.
 pub struct IncludeList(Pattern);
 
 impl IncludeList {
-    /// Reads an expression.
     pub fn new(raw: &str) -> Result<Self, Thrown> {
         let quotes = ['"', '\''];
         let regex = raw.trim().replace(',', "|").replace(' ', "");
@@ -23,7 +22,7 @@ impl IncludeList {
             .map_err(|_| Thrown::new("java.lang.RuntimeException", format!("{regex} is an invalid regex.")))
     }
 
-    /// Whether a topic is one of them.
+    /// Whether a topic matches.
     pub fn allows(&self, topic: &str, exclude_internal: bool) -> bool {
         self.0.matches(topic) && !(exclude_internal && INTERNAL_TOPICS.contains(&topic))
     }

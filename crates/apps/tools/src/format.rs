@@ -1,11 +1,10 @@
-//! In which form a tool shows what it found: as Kafka's does, as JSON (`--format json`, ours), or on a terminal as a table.
+//! The output formats: Kafka's, JSON (`--format json`, an extension), or a table on a terminal.
 
 use std::io::IsTerminal as _;
 
 use crate::console::{Console, Thrown};
 use crate::json::Json;
 
-/// A form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// Byte for byte what Kafka's tool prints.
@@ -16,7 +15,7 @@ pub enum Format {
     Table,
 }
 
-/// Takes our `--format` out of a tool's arguments. Without it, what goes to a terminal is a table.
+/// Removes `--format` from a tool's arguments and parses it. On a terminal, the default is a table.
 pub fn take(arguments: &[String]) -> Result<(Format, Vec<String>), Thrown> {
     let mut rest = Vec::new();
     let mut asked = None;
@@ -43,7 +42,7 @@ pub fn take(arguments: &[String]) -> Result<(Format, Vec<String>), Thrown> {
 }
 
 impl Format {
-    /// Names, a line each; as JSON an array.
+    /// Prints one name per line, or a JSON array.
     pub fn names(self, _what: &str, names: &[String], console: &mut Console) {
         match self {
             Format::Json => console.line(Json::Array(names.iter().map(Json::text).collect()).to_string()),

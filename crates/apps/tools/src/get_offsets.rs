@@ -46,7 +46,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let about = "An interactive shell for getting topic-partition offsets.";
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["bootstrap-server"])?;
-    // Twice the option is refused before anything else is said.
+    // A repeated `--bootstrap-server` is reported before any other error.
     options.value("bootstrap-server")?;
     if options.has("topic-partitions") && (options.has("topic") || options.has("partitions")) {
         return Err(terse("--topic-partitions cannot be used with --topic or --partitions").into());
@@ -152,17 +152,17 @@ fn offset_spec(text: &str) -> Result<OffsetSpec, Thrown> {
     })
 }
 
-/// Topics, and some of their partitions.
+/// A filter for topics and their partitions.
 struct Rule {
     topics: IncludeList,
     partitions: Partitions,
 }
 
 enum Partitions {
-    /// All, when there are none.
+    /// The listed partitions, or all if the list is empty.
     These(Vec<i32>),
     One(i32),
-    /// From the first, up to the second without it.
+    /// A range with an exclusive end.
     Range(i32, i32),
 }
 
@@ -180,7 +180,7 @@ impl Rule {
 fn rules(options: &OptionSet<'_>) -> Result<Vec<Rule>, Stop> {
     if let Some(list) = options.value("topic-partitions")? {
         let named = list.trim_end_matches(',');
-        // As Java's `split`: nothing but commas is no rule, nothing at all is one.
+        // As with Java's `split`, a string of commas yields no rule, but the empty string yields one.
         if named.is_empty() && !list.is_empty() {
             return Ok(Vec::new());
         }

@@ -1,4 +1,4 @@
-//! Links by which the tools are called like Kafka's scripts: `kafka-topics` and `kafka-topics.sh`.
+//! Symbolic links that give the tools the names of Kafka's scripts: `kafka-topics` and `kafka-topics.sh`.
 
 use std::fs;
 use std::io;
@@ -6,8 +6,8 @@ use std::path::Path;
 
 use crate::tools::Tool;
 
-/// Makes two links for each of `tools` in `folder`, to `program`. Links of an earlier installation are replaced; what is no link stays, and
-/// is an error.
+/// Creates two links to `program` in `folder` for each of `tools`. Existing links are replaced; any other existing file is kept and
+/// causes an error.
 pub fn install(program: &Path, folder: &Path, tools: &[&Tool]) -> io::Result<Vec<String>> {
     fs::create_dir_all(folder)?;
     let mut made = Vec::new();

@@ -14,27 +14,23 @@ pub enum Json {
     Null,
     /// `true` or `false`.
     Bool(bool),
-    /// A whole number.
     Number(i64),
-    /// A number that is written already.
+    /// A preformatted number.
     Raw(String),
-    /// A text.
     Text(String),
     /// Bytes, written as base64.
     Bytes(Vec<u8>),
-    /// Values in order.
     Array(Vec<Json>),
-    /// Members in order.
+    /// Members in insertion order.
     Object(Vec<(String, Json)>),
 }
 
 impl Json {
-    /// A text.
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
     }
 
-    /// A `double`. JSON has no word for NaN and the infinities: Jackson writes them as texts.
+    /// A `double`. JSON cannot represent NaN and the infinities, so Jackson writes them as strings.
     pub fn double(value: f64) -> Self {
         let text = double_text(value);
         if value.is_finite() { Self::Raw(text) } else { Self::Text(text) }
@@ -115,7 +111,7 @@ impl Json {
         }
     }
 
-    /// A whole number.
+    /// The value, if it is an integer.
     pub fn number(&self) -> Option<i64> {
         match self {
             Self::Number(number) => Some(*number),
@@ -123,7 +119,7 @@ impl Json {
         }
     }
 
-    /// A member that has to be there, as Kafka's `JsonObject` says it.
+    /// A required member, with the errors of Kafka's `JsonObject`.
     pub fn member(&self, name: &str) -> Result<&Json, Thrown> {
         let missing = || mapping_error(format!("No such field exists: `{name}`"));
         self.is_object()?;
@@ -138,7 +134,7 @@ impl Json {
         }
     }
 
-    /// A whole number of a Java type.
+    /// An integer in the range of the Java type `kind`.
     pub fn whole(&self, kind: &str) -> Result<i64, Thrown> {
         let wrong = || mapping_error(format!("Expected `{kind}` value, received {self}"));
         let number = self.number().ok_or_else(wrong)?;
@@ -160,7 +156,7 @@ fn mapping_error(message: String) -> Thrown {
     Thrown::new("com.fasterxml.jackson.databind.JsonMappingException", message)
 }
 
-/// Values within values.
+/// The maximum nesting depth.
 const MAX_DEPTH: usize = 100;
 
 struct Reader<'a> {
@@ -285,7 +281,7 @@ impl Reader<'_> {
     }
 }
 
-/// Escaped UTF-16 becomes text.
+/// Appends the pending `\u` escapes to `text`.
 fn flush(units: &mut Vec<u16>, text: &mut String) {
     text.push_str(&String::from_utf16_lossy(units));
     units.clear();
@@ -351,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn as_jackson_writes_it() {
+    fn output_matches_jackson() {
         let value = Json::object([
             ("a", Json::Array(vec![Json::Number(-1), Json::Null, Json::Bool(true)])),
             ("b\"", Json::text("é\u{1}\n")),

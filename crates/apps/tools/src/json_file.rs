@@ -10,7 +10,7 @@ const EXCERPT: usize = 40;
 ///
 /// `invalid` is the tool's own exception for a syntax error; it gets the line, the column and the reason as its cause.
 pub(crate) fn read(text: &str, invalid: Thrown) -> Result<Json, Thrown> {
-    // Kafka's tools take a blank file for a value without a type.
+    // Kafka's tools treat a blank file as a value without a type.
     let parsed =
         if text.trim().is_empty() { Ok((Json::Raw(String::new()), 0)) } else { Json::parse_first(text) };
     let (json, end) = parsed.map_err(|at| invalid.because(syntax_error(text, at)))?;

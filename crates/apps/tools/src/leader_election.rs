@@ -1,4 +1,4 @@
-//! `kafka-leader-election`: has leaders of partitions elected (`org.apache.kafka.tools.LeaderElectionCommand`).
+//! `kafka-leader-election`: triggers partition leader elections (`org.apache.kafka.tools.LeaderElectionCommand`).
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_client::ErrorKind;
@@ -25,7 +25,7 @@ const OPTIONS: &[Row] = &[
     takes(&["election-type"], "election type", "Type of election to attempt. Possible values are \"preferred\" for preferred leader election or \"unclean\" for unclean leader election. If preferred election is selection, the election is only performed if the current leader is not the preferred leader for the topic partition. If unclean election is selected, the election is only performed if there are no leader for the topic partition. REQUIRED.").kind(Kind::Pattern { shown: "[PREFERRED,UNCLEAN]", fits: is_election }),
 ];
 
-/// How long the tool waits, if the configuration does not say it.
+/// The timeout if the client configuration sets none.
 const TIMEOUT_MS: u32 = 30_000;
 
 fn is_election(text: &str) -> bool {
@@ -108,7 +108,7 @@ fn check(console: &mut Console, options: &OptionSet<'_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// The partitions that are named; `None` is all.
+/// The partitions that the options name; `None` means all.
 fn partitions(options: &OptionSet<'_>) -> Result<Option<Vec<TopicPartition>>, Stop> {
     if let Some(path) = options.value("path-to-json-file")? {
         return Ok(Some(from_file(&path)?));

@@ -1,13 +1,12 @@
 //! Kafka's command-line tools by their names, with their options, their standard output and their exit codes, byte for byte.
 //!
-//! - One file or folder per tool, one row per tool in [`TOOLS`], from which dispatch, links, help and tests derive.
-//! - `jopt` and `argparse` are the two option libraries of Kafka's tools; `java` is what the tools show of Java itself.
-//! - A tool's standard output is the reference's; so is its exit code, and the first line of its standard error. Stack traces and
-//!   log lines of the reference are left out.
-//! - What differs on purpose stands in `conformance/oracles/command-line/differences.txt`, with its reason.
+//! - One file or directory per tool, one row per tool in [`TOOLS`], from which dispatch, links, help and tests derive.
+//! - `jopt` and `argparse` are the two option libraries of Kafka's tools; `java` reproduces Java behaviour that the tools expose.
+//! - A tool's standard output, exit code and first line of standard error match Kafka's. Kafka's stack traces and log lines are
+//!   omitted.
+//! - Intended differences are listed with their reasons in `conformance/oracles/command-line/differences.txt`.
 //!
-//! It does not know the broker: a tool that asks a cluster does so through `headwater-client`, so that it also works with
-//! Apache Kafka.
+//! The crate does not depend on the broker: tools reach a cluster through `headwater-client`, so they also work with Apache Kafka.
 
 mod acls;
 mod api_versions;

@@ -20,7 +20,7 @@ pub(crate) struct Column {
     width: usize,
     /// Whether Kafka widens the column for its longest cell.
     grows: bool,
-    /// What follows the column in Kafka's layout.
+    /// The separator after the column in Kafka's layout.
     separator: &'static str,
 }
 

@@ -1,4 +1,4 @@
-//! `kafka-log-dirs`: which partitions lie where, and how large they are (`org.apache.kafka.tools.LogDirsCommand`).
+//! `kafka-log-dirs`: lists the partitions in each log directory and their sizes (`org.apache.kafka.tools.LogDirsCommand`).
 
 use headwater_base::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_client::Admin;
@@ -95,7 +95,7 @@ async fn describe(
     Ok(())
 }
 
-/// The brokers that are asked for.
+/// The broker ids of `--broker-list`.
 fn asked(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
     let mut asked = Vec::new();
     for text in listed(options, "broker-list")? {
@@ -139,7 +139,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
     table
 }
 
-/// An object whose members come as a hash map gives them.
+/// An object with its members in Java's `HashMap` order.
 fn hashed<const N: usize>(members: [(&str, Json); N]) -> Json {
     let members: Vec<(String, Json)> =
         members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
@@ -172,7 +172,7 @@ fn partitions_of(directory: &DescribeLogDirsResult, topics: &[String]) -> Vec<Js
             all.push((TopicPartition { topic: topic.name.clone(), partition }, it));
         }
     }
-    // The answer is put into one map, and what is shown of it into another.
+    // Kafka puts the response into one `HashMap` and the filtered partitions into another.
     let mut all = hash_order(all, |(it, _)| partition_hash(it));
     all.retain(|(it, _)| topics.is_empty() || topics.contains(&it.topic));
     let all = hash_order(all, |(it, _)| partition_hash(it));

@@ -1,4 +1,4 @@
-//! Standard output, without holding up a consumer while nobody reads.
+//! Writes to standard output without blocking the consumer when the reader is slow.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -9,33 +9,33 @@ use headwater_runtime::{IoPool, Runtime};
 
 use crate::console::Thrown;
 
-/// What is collected before it is written.
+/// The number of buffered bytes that triggers a write.
 const FULL: usize = 64 * 1024;
 
 /// Standard output.
 pub struct Output {
     pool: IoPool,
     file: Arc<File>,
-    /// What is not written yet.
+    /// Buffered bytes that are not written yet.
     pub pending: Vec<u8>,
 }
 
 impl Output {
-    /// The process's own.
+    /// Opens the process's standard output.
     pub fn open(runtime: &Runtime) -> Result<Self, Thrown> {
         let failed = |error: io::Error| Thrown::new("java.io.IOException", error.to_string());
         let pool = runtime.io_pool("stdout", 1, 1).map_err(failed)?;
-        // A descriptor of its own: Rust's standard output is locked while a write waits for its reader.
+        // Duplicate the descriptor: Rust's `Stdout` would stay locked during a blocked write.
         let file = io::stdout().as_fd().try_clone_to_owned().map_err(failed)?;
         Ok(Self { pool, file: Arc::new(file.into()), pending: Vec::new() })
     }
 
-    /// Whether it is time to write.
+    /// Whether the buffer should be written.
     pub fn is_full(&self) -> bool {
         self.pending.len() >= FULL
     }
 
-    /// Writes what is pending. False when it cannot be written.
+    /// Writes the buffer. Returns false on an error.
     pub async fn write(&mut self) -> bool {
         if self.pending.is_empty() {
             return true;

@@ -1,18 +1,18 @@
-//! How far long work has come, on a terminal: one line on standard error, which is written again and again and taken away at the end.
+//! A progress line on standard error, if that is a terminal. It is redrawn in place and erased at the end.
 
 use std::io::{IsTerminal as _, Write as _};
 use std::time::{Duration, Instant};
 
 use crate::console::Console;
 
-/// Work that takes no longer shows nothing.
+/// The delay before the progress line first appears.
 const PATIENCE: Duration = Duration::from_millis(400);
-/// How often the line is written.
+/// The interval between redraws.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// One line of progress.
 pub struct Progress {
-    /// Whether there is a terminal that shows it.
+    /// Whether the line is enabled, which requires a terminal.
     shown: bool,
     what: String,
     total: Option<u64>,
@@ -27,7 +27,7 @@ impl Progress {
         Self::new(what, total, std::io::stderr().is_terminal())
     }
 
-    /// Progress of work that writes lines: shown only if those go elsewhere.
+    /// Progress of work that writes to standard output. Shown only if standard output is not a terminal.
     pub fn beside_output(what: &str, total: Option<u64>) -> Self {
         Self::new(what, total, std::io::stderr().is_terminal() && !std::io::stdout().is_terminal())
     }
@@ -37,7 +37,7 @@ impl Progress {
         Self { shown, what: what.to_owned(), total, began, next: began + PATIENCE, drawn: false }
     }
 
-    /// So much is done.
+    /// Reports that `done` units are complete.
     pub fn at(&mut self, done: u64, console: &mut Console) {
         if !self.shown {
             return;
@@ -52,7 +52,7 @@ impl Progress {
         console.status(&format!("\r{line}\u{1b}[K"));
     }
 
-    /// Takes the line away.
+    /// Erases the line.
     pub fn end(&mut self, console: &mut Console) {
         if self.drawn {
             console.status("\r\u{1b}[K");
@@ -62,7 +62,7 @@ impl Progress {
 }
 
 impl Drop for Progress {
-    /// Work that failed leaves no line behind either.
+    /// Also erases the line if the work failed.
     fn drop(&mut self) {
         if self.drawn {
             let _ = std::io::stderr().write_all(b"\r\x1b[K");
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_tells_how_far_and_how_long() {
+    fn the_line_shows_progress_and_remaining_time() {
         let two = Duration::from_secs(2);
         assert_eq!(line("bytes", 50, Some(200), two), "bytes █████░░░░░░░░░░░░░░░  25 % 50/200, 6 s left");
         assert_eq!(line("bytes", 300, Some(200), two), "bytes ████████████████████ 100 % 300/200, 0 s left");
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_written_where_nobody_looks() {
+    fn nothing_is_written_without_a_terminal() {
         let (out, err) = (Box::new(std::io::sink()), Box::new(Refuses));
         let mut console = Console::new(out, err);
         let mut progress = Progress::new("x", None, false);

@@ -1,12 +1,12 @@
 //! Releases of Kafka and the levels of features that belong to them (`MetadataVersion`, `Feature`), as far as 4.3.1 knows them.
 
-/// The feature of the metadata log's records.
+/// The feature that versions the metadata log's records.
 pub const METADATA_VERSION: &str = "metadata.version";
 /// The oldest level of `metadata.version` that the tools know.
 const OLDEST_LEVEL: i16 = 7;
-/// The newest that is meant for use.
+/// The latest production-ready `metadata.version`.
 pub const LATEST: &str = "4.3-IV0";
-/// The oldest.
+/// The oldest supported `metadata.version`.
 pub const OLDEST: &str = "3.3-IV3";
 
 const NAMES: [&str; 25] = [
@@ -15,15 +15,14 @@ const NAMES: [&str; 25] = [
     "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0",
 ];
 
-/// A level of a feature: the level of `metadata.version` with which a new cluster gets it, and what it needs.
+/// A feature level: the `metadata.version` from which it is a new cluster's default, and its dependencies.
 struct Level {
     since: i16,
     needs: &'static [(&'static str, i16)],
 }
 
-/// A feature beside `metadata.version`.
+/// A feature other than `metadata.version`.
 pub struct Feature {
-    /// Its name.
     pub name: &'static str,
     levels: &'static [Level],
 }
@@ -32,7 +31,7 @@ const fn since(since: i16) -> Level {
     Level { since, needs: &[] }
 }
 
-/// The features, in the reference's order.
+/// The features, in Kafka's order.
 pub const FEATURES: &[Feature] = &[
     Feature { name: "kraft.version", levels: &[since(7), since(21)] },
     Feature { name: "transaction.version", levels: &[since(7), since(24), since(24)] },
@@ -52,7 +51,7 @@ impl Feature {
         known.and_then(|index| i16::try_from(index).ok()).unwrap_or_default()
     }
 
-    /// What a level needs, if there is such a level.
+    /// The dependencies of a level; `None` for an unknown level.
     pub fn needs(&self, level: i16) -> Option<&'static [(&'static str, i16)]> {
         usize::try_from(level).ok().and_then(|index| self.levels.get(index)).map(|level| level.needs)
     }
@@ -63,9 +62,9 @@ pub fn release_name(level: i16) -> Option<&'static str> {
     usize::try_from(level.checked_sub(OLDEST_LEVEL)?).ok().and_then(|index| NAMES.get(index)).copied()
 }
 
-/// The level that a name such as `4.3-IV0`, or a release such as `4.3` or `4.3.1`, stands for. The error is the reference's sentence.
+/// The `metadata.version` level of a name such as `4.3-IV0`, or of a release such as `4.3` or `4.3.1`. The error is Kafka's message.
 pub fn metadata_version(text: &str) -> Result<i16, String> {
-    // Of a longer version the first two numbers count.
+    // Only the major and minor version count.
     let wanted = match text.split_once("-IV") {
         Some(_) => text.to_owned(),
         None => text.split('.').take(2).collect::<Vec<_>>().join("."),
@@ -81,7 +80,7 @@ pub fn metadata_version(text: &str) -> Result<i16, String> {
     }
 }
 
-/// `feature=level`; the error is the reference's sentence.
+/// Parses `feature=level`. The error is Kafka's message.
 pub fn name_and_level(text: &str) -> Result<(&str, i16), String> {
     let (name, level) = text
         .split_once('=')

@@ -1,7 +1,7 @@
 //! `kafka-share-consumer-perf-test`: the throughput of a share group (`org.apache.kafka.tools.ShareConsumerPerformance`).
 //!
-//! Different from the reference: `--threads` is a number of consumers, which share one thread. `--timeout` limits the time between
-//! records, as its help says, and not also the whole run. `--print-metrics` shows only the number of records.
+//! Differences from Kafka: `--threads` is a number of consumers, which share one thread. `--timeout` limits the time between records,
+//! as its help says, and not also the whole run. `--print-metrics` shows only the number of records.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
@@ -53,7 +53,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
             console.error_line(thrown.text());
-            // The reference's stack trace ends with an empty line.
+            // Kafka's stack trace ends with an empty line.
             console.error_line(format!("{}\n", thrown.described()));
             1
         }
@@ -107,14 +107,14 @@ struct Consumed {
     bytes: usize,
 }
 
-/// What all consumers of a run share.
+/// The state shared by all consumers of a run.
 struct Run<'a> {
     runtime: &'a Runtime,
     console: RefCell<&'a mut Console>,
     dates: DateFormat,
     wanted_records: i64,
     timeout_ms: i64,
-    /// With `--show-detailed-stats`.
+    /// Set only with `--show-detailed-stats`.
     report_interval_ms: Option<i64>,
     total: Cell<Consumed>,
     /// When the wanted number of records was reached.
@@ -167,7 +167,7 @@ async fn measure(runtime: &Runtime, options: &OptionSet<'_>, console: &mut Conso
         run.summarize(options, &workers, times);
     }
     let close = async |worker: &Worker| {
-        // As in the reference, records that could not be acknowledged do not change the result.
+        // As in Kafka, records that could not be acknowledged do not change the result.
         let _ = (worker.consumer.commit().await, worker.consumer.close().await);
         Ok(())
     };

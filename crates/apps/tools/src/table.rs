@@ -1,8 +1,8 @@
 //! Tables for a terminal: columns as wide as their widest cell, numbers to the right, and nothing wider than the terminal.
 //!
-//! What stands in a cell may come from anybody: group and client ids are free text. So no control character of it reaches the
-//! terminal. Columns are laid out by `comfy-table`, which knows how wide letters are and wraps what does not fit; it is told of
-//! rows and tones by characters that mean nothing elsewhere, and these are taken out again here.
+//! Cell text is untrusted, since group and client ids are free text, so its control characters never reach the terminal. `comfy-table`
+//! measures character widths, lays out the columns and wraps long cells. Row starts and colours pass through it as reserved marker
+//! characters, which are removed afterwards.
 
 use std::fmt::Write as _;
 
@@ -12,12 +12,12 @@ use comfy_table::{
 
 use crate::console::Console;
 
-/// What is drawn on.
+/// The capabilities of the output terminal.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Screen {
-    /// Its columns, if they are known.
+    /// The terminal width, if known.
     pub columns: Option<u16>,
-    /// Whether it shows colours.
+    /// Whether to use colours.
     pub colours: bool,
 }
 
@@ -45,7 +45,7 @@ pub fn wants_colours() -> bool {
     set("NO_COLOR").is_none() && set("TERM").is_none_or(|name| name != "dumb")
 }
 
-/// How a cell is meant.
+/// A cell's status, which determines its colour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Tone {
     Plain,
@@ -54,7 +54,6 @@ enum Tone {
     Bad,
 }
 
-/// A cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cell {
     text: String,
@@ -62,27 +61,27 @@ pub struct Cell {
 }
 
 impl Cell {
-    /// All is well: green.
+    /// A green cell for a healthy value.
     pub fn good(text: impl Into<String>) -> Self {
         Self { text: text.into(), tone: Tone::Good }
     }
 
-    /// Worth a look: yellow.
+    /// A yellow cell for a warning.
     pub fn warn(text: impl Into<String>) -> Self {
         Self { text: text.into(), tone: Tone::Warn }
     }
 
-    /// Something is wrong: red.
+    /// A red cell for an error.
     pub fn bad(text: impl Into<String>) -> Self {
         Self { text: text.into(), tone: Tone::Bad }
     }
 
-    /// Whether it says that there is nothing to say.
+    /// Whether the cell is empty or `-`.
     fn is_missing(&self) -> bool {
         ["", "-"].contains(&self.text.as_str())
     }
 
-    /// The state of a group.
+    /// A cell coloured by group state.
     pub fn group_state(state: impl Into<String>) -> Self {
         let state = state.into();
         match state.as_str() {
@@ -93,7 +92,7 @@ impl Cell {
         }
     }
 
-    /// What is still to be read: nothing is good.
+    /// A consumer lag cell: green for zero, otherwise yellow.
     pub fn lag(text: impl Into<String>) -> Self {
         let text = text.into();
         match text.as_str() {
@@ -110,25 +109,24 @@ impl<T: Into<String>> From<T> for Cell {
     }
 }
 
-/// Between columns; widths are counted with it, and a space is shown for it.
+/// The marker between columns. It counts towards the width and is printed as a space.
 const GAP: char = '\u{e000}';
 /// The line below the header.
 const RULE: char = '\u{e001}';
-/// What is between two columns: a space of padding, and the gap.
+/// The distance between two columns: one space of padding plus the gap.
 const GAP_WIDTH: usize = 2;
-/// Begins a row. These take no room.
+/// The marker for the start of a row. It and the colour markers have zero width.
 const ROW: char = '\u{2060}';
 const GOOD: char = '\u{2061}';
 const WARN: char = '\u{2062}';
 const BAD: char = '\u{2063}';
-/// Narrower than this no table is drawn: lines are left to the terminal to break.
+/// On a terminal narrower than this, wrapping is left to the terminal.
 const LEAST_COLUMNS: u16 = 20;
 
-/// A table.
 pub struct Table {
     header: Vec<String>,
     rows: Vec<Vec<Cell>>,
-    /// Lines above rows: the number of the row, the line.
+    /// Title lines, each with the index of the row that it precedes.
     titles: Vec<(usize, String)>,
 }
 
@@ -149,7 +147,7 @@ impl Table {
         self.titles.push((self.rows.len(), text.to_owned()));
     }
 
-    /// Leaves out a column, because its rows say what stands elsewhere.
+    /// Removes a redundant column.
     pub fn leave_out(&mut self, name: &str) {
         if let Some(at) = self.header.iter().position(|it| it == name) {
             self.header.remove(at);
@@ -157,7 +155,7 @@ impl Table {
         }
     }
 
-    /// Leaves out those of these columns in which nothing stands.
+    /// Removes each of the named columns that has no values.
     pub fn leave_out_unused(&mut self, names: &[&str]) {
         for name in names {
             let at = self.header.iter().position(|it| it == name);
@@ -174,7 +172,7 @@ impl Table {
         screen.columns.is_none_or(|columns| width <= usize::from(columns))
     }
 
-    /// The widths at which no cell is broken, only the header behind its hyphens.
+    /// The minimum column widths at which no cell wraps. Headers may wrap at hyphens.
     fn least_widths(&self) -> Vec<usize> {
         let length = |text: &str| text.chars().count();
         let header = |name: &String| name.split('-').map(length).max().unwrap_or_default();
@@ -183,12 +181,12 @@ impl Table {
         columns.map(|(at, name)| header(name).max(cells(at).unwrap_or_default())).collect()
     }
 
-    /// Shows it on the process's terminal.
+    /// Prints the table to the process's terminal.
     pub fn show(&self, console: &mut Console) {
         console.text(self.render(Screen::of_process()));
     }
 
-    /// The lines: the header in bold, titles in colour.
+    /// Renders the table with a bold header and coloured titles.
     pub fn render(&self, screen: Screen) -> String {
         let mut text = String::new();
         let mut titles = self.titles.iter().peekable();
@@ -223,7 +221,7 @@ impl Table {
             .header_separator(LineStyle::none().fill(RULE).junction(RULE))
             .content_lines(line);
         let mut table = comfy_table::Table::new();
-        // Kafka's names of columns are words with hyphens between them: there they are broken.
+        // Kafka's column names are hyphenated, so wrap them at the hyphens.
         let header = self.header.iter().map(|it| comfy_table::Cell::new(clean(it)).set_delimiter('-'));
         table.load_style(style).set_header(header.collect::<Vec<_>>());
         if let Some(columns) = screen.columns.filter(|columns| *columns >= LEAST_COLUMNS) {
@@ -248,7 +246,7 @@ impl Table {
         for (index, column) in table.column_iter_mut().enumerate() {
             let padding = u16::from(index != last);
             column.set_padding((0, padding));
-            // Headers are broken before cells are.
+            // Wrap headers rather than cells.
             if let Some(width) = least.get(index).and_then(|width| u16::try_from(*width).ok()) {
                 column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(width + padding)));
             }
@@ -274,7 +272,7 @@ impl Table {
     }
 }
 
-/// A line of the body in its colours, without what was told to the layout.
+/// Colours a body line and removes the layout markers.
 fn painted(line: &str, screen: Screen) -> String {
     let line = line.replace(ROW, "");
     let cells: Vec<String> = line
@@ -295,7 +293,7 @@ fn painted(line: &str, screen: Screen) -> String {
     cells.join(" ").trim_end().to_owned()
 }
 
-/// Without what would move a cursor, change colours, or be taken for a mark of the layout.
+/// Replaces control characters and layout markers with U+FFFD.
 fn clean(text: &str) -> String {
     let marks = [GAP, RULE, ROW, GOOD, WARN, BAD];
     text.chars().map(|it| if it.is_control() || marks.contains(&it) { '\u{fffd}' } else { it }).collect()
@@ -305,7 +303,7 @@ fn put_line(text: &mut String, line: &str) {
     let _ = writeln!(text, "{line}");
 }
 
-/// A title, broken behind spaces and commas where it does not fit, and elsewhere where it has none.
+/// Appends a title, wrapped after spaces and commas, or inside a word that is too long.
 fn put_title(text: &mut String, title: &str, screen: Screen) {
     const INDENT: &str = "    ";
     let width = usize::from(screen.columns.unwrap_or(u16::MAX)).max(usize::from(LEAST_COLUMNS));
@@ -338,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_are_aligned_and_numbers_stand_to_the_right() {
+    fn columns_are_aligned_and_numbers_are_right_aligned() {
         let expected = "\
 GROUP                   STATE    LAG
 orders                  Stable     0
@@ -379,7 +377,7 @@ a-group-of-a-long-name  \u{1b}[31mDead\u{1b}[0m    \u{1b}[33m1200\u{1b}[0m
     }
 
     #[test]
-    fn titles_stand_above_their_rows_with_a_header_each() {
+    fn titles_precede_their_rows_with_a_header_each() {
         let mut table = Table::new(&["A", "B"]);
         table.title("one");
         table.row(["1", "x"]);
@@ -404,7 +402,7 @@ four
     }
 
     #[test]
-    fn a_text_of_others_moves_no_cursor() {
+    fn control_characters_in_cells_are_replaced() {
         let mut table = Table::new(&["A", "B"]);
         table.row(["\u{1b}[2Jx\ny\u{2060}\u{e000}", "日本"]);
         table.row(["z", "b"]);

@@ -1,17 +1,17 @@
-//! No faster than asked (`org.apache.kafka.tools.ThroughputThrottler`).
+//! Limits a tool's throughput (`org.apache.kafka.tools.ThroughputThrottler`).
 
 use std::time::Duration;
 
 use headwater_runtime::{Runtime, Tick};
 
-/// Sleeps shorter than this are gathered.
+/// Shorter sleeps are accumulated until they reach this duration.
 const MIN_SLEEP: Duration = Duration::from_millis(2);
-/// Longer than anybody waits; what a throughput of 0 amounts to.
+/// The sleep for a target throughput of 0.
 const FOREVER: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// Holds a stream of things at a throughput.
+/// Limits the rate at which records are sent.
 pub struct Throttle {
-    /// Things per second; negative for no limit.
+    /// Records per second; negative for no limit.
     target: f64,
     started: Tick,
     owed: Duration,
@@ -23,7 +23,7 @@ impl Throttle {
         Self { target, started: runtime.now(), owed: Duration::ZERO }
     }
 
-    /// Waits behind the thing with this number, if they come too fast.
+    /// Sleeps after record `number` if the rate exceeds the target.
     pub async fn after(&mut self, number: u64, runtime: &Runtime) {
         if self.target < 0.0 {
             return;

@@ -1,4 +1,4 @@
-//! The one list of the tools.
+//! The registry of all tools.
 
 use std::sync::Arc;
 
@@ -15,23 +15,23 @@ use crate::{
 pub struct Tool {
     /// The name of Kafka's script, without `.sh`.
     pub name: &'static str,
-    /// What it does, in a few words.
+    /// A short description for the help page.
     pub about: &'static str,
-    /// Whether it asks a cluster, as its client.
+    /// Whether the tool connects to a cluster.
     pub asks_cluster: bool,
-    /// What it does; gives the exit code.
+    /// The entry point, which returns the exit code.
     pub main: fn(&[String], &mut Console) -> i32,
 }
 
 impl Tool {
-    /// Runs it; gives the exit code.
+    /// Runs the tool and returns the exit code.
     pub fn run(&self, arguments: &[String], console: &mut Console) -> i32 {
         if !self.asks_cluster {
             return (self.main)(arguments, console);
         }
         let log = Arc::new(ConnectionLog::new());
         let code = tracing::subscriber::with_default(log.clone(), || (self.main)(arguments, console));
-        // Some of the reference's tools end with 0 whatever happened.
+        // Some of Kafka's tools exit with 0 even after a failure.
         if code == 0 && (log.reached_nobody() || console.failed_without_change()) { 1 } else { code }
     }
 }
@@ -40,7 +40,7 @@ const fn tool(name: &'static str, about: &'static str, main: fn(&[String], &mut 
     Tool { name, about, asks_cluster: true, main }
 }
 
-/// All tools, by name.
+/// All tools, sorted by name.
 pub const TOOLS: &[Tool] = &[
     tool("kafka-acls", "Show, add and remove ACLs", acls::main),
     tool("kafka-broker-api-versions", "Show the API versions that brokers support", api_versions::main),
@@ -105,7 +105,7 @@ pub const TOOLS: &[Tool] = &[
     ),
 ];
 
-/// The tool that a word names: its name, with `.sh` or not.
+/// Finds a tool by name, with or without `.sh`.
 pub fn find(name: &str) -> Option<&'static Tool> {
     let name = name.strip_suffix(".sh").unwrap_or(name);
     TOOLS.iter().find(|tool| tool.name == name)
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tools_stand_by_name_and_are_found_with_and_without_suffix() {
+    fn tools_are_sorted_and_found_with_and_without_suffix() {
         assert!(TOOLS.is_sorted_by_key(|tool| tool.name));
         for tool in TOOLS {
             let script = format!("{}.sh", tool.name);

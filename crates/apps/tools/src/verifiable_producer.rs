@@ -1,4 +1,4 @@
-//! `kafka-verifiable-producer`: numbers become records, and each one's fate a line of JSON
+//! `kafka-verifiable-producer`: produces increasing numbers and prints each result as a line of JSON
 //! (`org.apache.kafka.tools.VerifiableProducer`).
 
 use std::cell::RefCell;
@@ -92,7 +92,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     }))
 }
 
-/// The producer's configuration; the error is a refusal.
+/// The producer's configuration, or a usage error.
 fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String, String>, String> {
     let serializer = "org.apache.kafka.common.serialization.StringSerializer";
     let acks = values.text("acks").unwrap_or_default();
@@ -122,7 +122,7 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
     Ok(properties)
 }
 
-/// What callbacks tell.
+/// The event lines and acknowledgement count that send callbacks produce.
 #[derive(Default)]
 struct Told {
     lines: Vec<String>,
@@ -146,7 +146,7 @@ async fn produce(runtime: &Runtime, producer: &Producer, values: &Values, consol
     let code = {
         let sending = send_all(runtime, producer, values, &told, &mut sent, console);
         match select2(signal.as_mut(), pin!(sending)).await {
-            // As a JVM ends that was told to.
+            // The JVM's exit codes after a signal.
             Either::First(Ok(Signal::Interrupt)) => 130,
             Either::First(_) => 143,
             Either::Second(()) => 0,

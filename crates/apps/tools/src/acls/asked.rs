@@ -1,4 +1,4 @@
-//! What a command line asks for: resources, and the ACLs for each.
+//! The resources and ACLs that a command line specifies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -22,7 +22,7 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    /// Takes every resource.
+    /// Matches every resource.
     pub(super) const EVERYTHING: Self =
         Self { kind: AclResourceType::Any, name: None, pattern: PatternType::Any };
 
@@ -31,7 +31,7 @@ impl Filter {
         Self { kind: *resource_type, name: Some(name.clone()), pattern: *pattern_type }
     }
 
-    /// The filter for these resources with this ACL, or with all.
+    /// The filter that matches `entry` on these resources, or all their ACLs if it is `None`.
     pub(super) fn with(&self, entry: Option<&AccessControlEntry>) -> AclBindingFilter {
         AclBindingFilter {
             resource_type: self.kind,
@@ -52,7 +52,7 @@ impl fmt::Display for Filter {
     }
 }
 
-/// ACLs by the resources that they are for.
+/// ACLs by resource.
 pub(super) type Rules<R> = BTreeMap<R, BTreeSet<AccessControlEntry>>;
 
 pub(super) struct Asked<'a> {
@@ -75,7 +75,7 @@ impl<'a> Asked<'a> {
             ("user-principal", AclResourceType::User),
         ] {
             for name in options.values(option)? {
-                // Of a transactional id the reference keeps the blanks around it.
+                // Kafka does not trim transactional ids.
                 let is_trimmed = kind != AclResourceType::TransactionalId;
                 let name = if is_trimmed { name.trim().to_owned() } else { name };
                 filters.insert(Filter { kind, name: Some(name), pattern });
@@ -88,7 +88,7 @@ impl<'a> Asked<'a> {
         Ok(Self { options, pattern, filters })
     }
 
-    /// The resources that are named.
+    /// The resources named on the command line.
     pub(super) fn filters(&self) -> &BTreeSet<Filter> {
         &self.filters
     }
@@ -117,7 +117,7 @@ impl<'a> Asked<'a> {
         Ok(rules.into_iter().map(|(filter, entries)| (pattern(filter), entries)).collect())
     }
 
-    /// The ACLs of `--remove`; none stand for all of a resource.
+    /// The ACLs of `--remove`. An empty set means all ACLs of the resource.
     pub(super) fn to_remove(&self, console: &mut Console) -> Result<Rules<Filter>, Stop> {
         use AclOperation::{Create, Describe, IdempotentWrite, Read, Write};
         let (produces, consumes) = (self.options.has("producer"), self.options.has("consumer"));
@@ -163,7 +163,7 @@ impl<'a> Asked<'a> {
         Ok(&self.filters)
     }
 
-    /// These operations for everybody who is named, from every host that is named.
+    /// One entry for each combination of operation, principal and host.
     fn entries(&self, operations: &[AclOperation]) -> Result<BTreeSet<AccessControlEntry>, Stop> {
         let mut entries = BTreeSet::new();
         for (permission_type, principal, host) in [
@@ -210,7 +210,7 @@ fn cluster() -> Filter {
     Filter { kind: AclResourceType::Cluster, name, pattern: PatternType::Literal }
 }
 
-/// The operations of a type of resource.
+/// The operations that apply to a resource type.
 fn operations(kind: AclResourceType) -> &'static [AclOperation] {
     let resource = match kind {
         AclResourceType::Topic => Resource::Topic(""),
@@ -223,7 +223,7 @@ fn operations(kind: AclResourceType) -> &'static [AclOperation] {
     resource.operations()
 }
 
-/// The operation of a name in letters of any size, as `SecurityUtils.operation` takes it.
+/// Parses an operation name, ignoring case (`SecurityUtils.operation`).
 fn operation(text: &str) -> AclOperation {
     let is_named = |it: &AclOperation| it.pascal_case_name().to_uppercase() == text.to_uppercase();
     AclOperation::ALL.iter().copied().find(is_named).unwrap_or(AclOperation::Unknown)

@@ -1,6 +1,6 @@
 //! `kafka-acls`: lists, adds and removes ACLs (`org.apache.kafka.tools.AclCommand`).
 //!
-//! The reference keeps resources and ACLs in sets of random order; here they stand in the order of their names.
+//! Kafka prints resources and ACLs in hash order; this tool sorts them by name.
 
 mod asked;
 mod options;
@@ -24,7 +24,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Ok(()) => 0,
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
-            // The reference prints the stack trace too, of which this is the first line.
+            // Kafka also prints the stack trace; this is its first line.
             console.line(format!("Error while executing ACL command: {}", thrown.text()));
             console.line(format!("{}\n", thrown.described()));
             1
@@ -95,7 +95,7 @@ async fn remove(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -
     Ok(())
 }
 
-/// Asks the person at the terminal. Without one the reference fails like this.
+/// Prompts for confirmation. Without a terminal, fails with the same exception as Kafka.
 fn confirms(question: &str, console: &mut Console) -> Result<bool, Stop> {
     console.line(question);
     console.flush();
@@ -162,7 +162,7 @@ async fn list(
     Ok(())
 }
 
-/// ACLs in order, those of one resource together.
+/// Prints sorted ACLs, grouped by resource.
 fn show(acls: &[AclBinding], console: &mut Console) {
     for same in acls.chunk_by(|a, b| a.pattern == b.pattern) {
         let entries = lines(same.iter().map(|acl| &acl.entry));

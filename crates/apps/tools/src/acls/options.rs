@@ -1,10 +1,9 @@
-//! The options of `kafka-acls`, and which of them go together.
+//! The options of `kafka-acls` and their valid combinations.
 
 use crate::command_line::{DISPLAY_VERSION, HELP, exclude, help_or_version, usage};
 use crate::console::{Console, Stop};
 use crate::jopt::{Kind, OptionSet, Row, flag, takes, takes_maybe};
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -37,7 +36,7 @@ fn is_pattern_type(text: &str) -> bool {
     ["ANY", "MATCH", "LITERAL", "PREFIXED"].iter().any(|name| name.eq_ignore_ascii_case(text))
 }
 
-/// Refuses what does not go together.
+/// Rejects invalid combinations of options.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

@@ -14,7 +14,7 @@ fn first_failure<K, T>(results: Result<Each<K, T>, Error>) -> Result<(), Stop> {
     results.and_then(|each| each.into_iter().try_for_each(|(_, result)| result.map(drop))).map_err(failed)
 }
 
-/// The ACLs that a filter takes.
+/// The ACLs that match a filter.
 pub(super) async fn describe(admin: &Admin, filter: &AclBindingFilter) -> Result<Vec<AclBinding>, Stop> {
     admin.describe_acls(filter).await.map_err(failed)
 }
@@ -24,7 +24,7 @@ pub(super) async fn create(admin: &Admin, acls: Vec<AclBinding>) -> Result<(), S
     first_failure(admin.create_acls(acls).await)
 }
 
-/// Removes the ACLs that the filters take.
+/// Removes the ACLs that match the filters.
 pub(super) async fn delete(admin: &Admin, filters: Vec<AclBindingFilter>) -> Result<(), Stop> {
     first_failure(admin.delete_acls(filters).await)
 }

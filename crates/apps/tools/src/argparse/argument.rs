@@ -2,40 +2,39 @@
 
 use super::Value;
 
-/// What an argument's text is read as.
+/// The type of an argument's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// As it stands.
     Text,
-    /// A whole number of 16 bits.
+    /// A 16-bit integer.
     Short,
-    /// A whole number of 32 bits.
+    /// A 32-bit integer.
     Integer,
-    /// A whole number of 64 bits.
+    /// A 64-bit integer.
     Long,
     /// A floating-point number.
     Double,
-    /// A path, written as `java.io.File` writes it.
+    /// A path, normalized as by `java.io.File`.
     File,
 }
 
-/// How many texts it takes.
+/// The number of values that an argument takes (`nargs`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Count {
     /// Exactly one; its value is not a list.
     One,
-    /// One or none.
+    /// Zero or one value.
     Optional,
-    /// As many as follow.
+    /// Zero or more values.
     Any,
-    /// As many as follow, and one at least.
+    /// One or more values.
     AtLeastOne,
-    /// Exactly so many, in a list.
+    /// A list of exactly this many values.
     Exactly(usize),
 }
 
 impl Count {
-    /// The fewest and the most.
+    /// The minimum and maximum number of values.
     pub(super) fn range(self) -> (usize, usize) {
         match self {
             Self::One => (1, 1),
@@ -51,7 +50,7 @@ impl Count {
     }
 }
 
-/// What its presence does.
+/// The parser's action when it finds the argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Store,
@@ -70,7 +69,7 @@ impl Action {
 /// An argument: an option with its flags, or a positional one with its name.
 #[derive(Clone, Debug)]
 pub struct Argument {
-    /// Flags with their hyphens; the one name of a positional argument.
+    /// The flags including their hyphens, or the name of a positional argument.
     pub(super) names: &'static [&'static str],
     pub(super) is_option: bool,
     pub(super) kind: Kind,
@@ -82,13 +81,13 @@ pub struct Argument {
     pub(super) dest: Option<&'static str>,
     pub(super) default: Option<Value>,
     pub(super) help: String,
-    /// The group that it belongs to.
+    /// The index of the argument's group.
     pub(super) group: Option<usize>,
-    /// What it shows instead of anything being done.
+    /// The line that `Action::Show` prints.
     pub(super) shown: String,
 }
 
-/// An option that takes one text.
+/// An option that takes one value.
 pub fn option(flags: &'static [&'static str], help: impl Into<String>) -> Argument {
     Argument {
         names: flags,
@@ -113,52 +112,51 @@ pub fn positional(name: &'static [&'static str; 1], help: impl Into<String>) -> 
 }
 
 impl Argument {
-    /// Its text is read so.
+    /// Sets the value type.
     pub fn kind(self, kind: Kind) -> Self {
         Self { kind, ..self }
     }
 
-    /// It takes so many texts.
+    /// Sets the number of values.
     pub fn count(self, count: Count) -> Self {
         Self { count, ..self }
     }
 
-    /// It is kept each time that it is given, as a list.
+    /// Collects the values of a repeated option in a list.
     pub fn append(self) -> Self {
         Self { action: Action::Append, ..self }
     }
 
-    /// It takes nothing: it is there or not.
+    /// Makes the option a boolean flag without a value.
     pub fn flag(self) -> Self {
         Self { action: Action::StoreTrue, default: Some(Value::Bool(false)), ..self }
     }
 
-    /// It shows this line, and nothing else is done.
+    /// Makes the option print `line` instead of running the tool.
     pub fn shows(self, line: impl Into<String>) -> Self {
         Self { action: Action::Show, shown: line.into(), ..self }
     }
 
-    /// Nothing goes without it.
     pub fn required(self) -> Self {
         Self { required: true, ..self }
     }
 
-    /// Only these.
+    /// Restricts the value to `choices`.
     pub fn choices(self, choices: &'static [i32]) -> Self {
         Self { choices, ..self }
     }
 
-    /// What the pages call what it takes.
+    /// Sets the name of the value in usage and help text.
     pub fn metavar(self, metavar: &'static str) -> Self {
         Self { metavar: Some(metavar), ..self }
     }
 
-    /// The name under which its value is kept.
+    /// Sets the name under which the value is stored.
     pub fn dest(self, dest: &'static str) -> Self {
         Self { dest: Some(dest), ..self }
     }
 
-    /// Its value when it is not given.
+    /// Sets the value to use if the argument is absent.
     pub fn default(self, value: Value) -> Self {
         Self { default: Some(value), ..self }
     }
@@ -167,7 +165,7 @@ impl Argument {
         Self { action: Action::Help, ..self }
     }
 
-    /// The name under which its value is kept: the first flag with two hyphens, else the first, with underscores.
+    /// The name under which the value is stored. Defaults to the first long flag, or else the first name, with `_` for `-`.
     pub(super) fn dest_name(&self) -> String {
         if let Some(dest) = self.dest {
             return dest.to_owned();
@@ -177,12 +175,12 @@ impl Argument {
         name.trim_start_matches('-').replace('-', "_")
     }
 
-    /// How it is called in refusals.
+    /// The argument's name in error messages.
     pub(super) fn textual_name(&self) -> String {
         self.names.join("/")
     }
 
-    /// What it is worth when it is not given; nothing is known of the help option.
+    /// The value to use if the argument is absent. The help option has none.
     pub(super) fn default_value(&self) -> Option<Value> {
         let keeps_list = !self.is_option && self.count.range().1 > 1;
         match &self.default {
@@ -191,7 +189,7 @@ impl Argument {
         }
     }
 
-    /// Reads one text; the error is a refusal's sentence, without the argument's name.
+    /// Parses one value. The error message does not include the argument's name.
     pub(super) fn convert(&self, text: &str) -> Result<Value, String> {
         let failed = |class: &str, why: String| format!("could not convert '{text}' to {class} ({why})");
         let input = || format!("For input string: \"{text}\"");
@@ -226,7 +224,7 @@ impl Argument {
     }
 }
 
-/// A path without doubled slashes and without one at its end.
+/// Removes repeated and trailing slashes from a path.
 fn file(text: &str) -> String {
     let mut path = String::new();
     for letter in text.chars() {

@@ -1,4 +1,4 @@
-//! Why a command line is not obeyed: somebody asked for help, or it is refused (`handleError`).
+//! Help requests and usage errors, which stop a tool before it runs (`handleError`).
 
 use super::Parser;
 use super::help::{help_page, usage};
@@ -6,22 +6,20 @@ use super::width::format_width;
 use super::wrap::wrap;
 use crate::console::Console;
 
-/// What an unknown word could have meant is looked for among these.
+/// The reason why parsing stopped. It determines whether options or commands are suggested.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// The help page is wanted.
+    /// Help was requested.
     Help,
-    /// An option was there that shows something, the message.
+    /// An option that only prints a message was given.
     Shown,
-    /// An option that is not known.
     UnknownOption(String),
-    /// A command that is not known.
     UnknownCommand(String),
-    /// Anything else.
+    /// Any other usage error.
     Other,
 }
 
-/// A command line that is not obeyed.
+/// A help request or usage error.
 #[derive(Debug)]
 pub struct Halt<'a> {
     chain: Vec<&'a Parser>,
@@ -29,7 +27,7 @@ pub struct Halt<'a> {
     message: String,
 }
 
-/// A cost from which on nothing is proposed.
+/// Names at this edit distance or more are not suggested.
 const TOO_FAR: usize = 7;
 
 impl<'a> Halt<'a> {
@@ -37,28 +35,28 @@ impl<'a> Halt<'a> {
         Self { chain: chain.to_vec(), reason, message: message.into() }
     }
 
-    /// The help page, without anybody having asked for it.
+    /// Shows the help page although `--help` was not given.
     pub fn help(parser: &'a Parser) -> Self {
         Self::new(&[parser], Reason::Help, "Help Screen")
     }
 
-    /// A refusal of the tool's own.
+    /// A usage error that the tool itself detected.
     pub fn refused(parser: &'a Parser, message: impl Into<String>) -> Self {
         Self::new(&[parser], Reason::Other, message)
     }
 
-    /// Whether nothing is wrong: somebody asked for the help page.
+    /// Whether help was requested.
     pub fn is_help(&self) -> bool {
         self.reason == Reason::Help
     }
 
-    /// What is wrong, in a sentence.
+    /// The error message.
     pub fn message(&self) -> &str {
         &self.message
     }
 
-    /// Shows the help page, or what an option shows, on standard output, or usage and refusal on standard error. Gives the exit code
-    /// that fits: 1 for a refusal, else 0.
+    /// Prints the help page or an option's message to standard output, or the usage and error to standard error. Returns the exit code:
+    /// 1 for an error, otherwise 0.
     pub fn show(&self, console: &mut Console) -> i32 {
         if self.reason == Reason::Shown {
             console.line(&self.message);
@@ -73,7 +71,7 @@ impl<'a> Halt<'a> {
         1
     }
 
-    /// What is shown, on pages of this width.
+    /// The text to print, wrapped at `width`.
     pub fn page(&self, width: usize) -> String {
         if self.is_help() {
             return help_page(&self.chain, width);
@@ -116,8 +114,7 @@ impl<'a> Halt<'a> {
     }
 }
 
-/// What it costs to make one word of the other: 2 for another letter, 1 for one more, 4 for one less, nothing for two that
-/// changed places.
+/// The weighted edit distance: a substitution costs 2, an insertion 1, a deletion 4 and a transposition 0.
 fn distance(from: &str, to: &str) -> usize {
     const OTHER: usize = 2;
     const MORE: usize = 1;
@@ -146,7 +143,7 @@ mod tests {
     use super::distance;
 
     #[test]
-    fn costs() {
+    fn edit_distance_is_weighted() {
         let cases = [
             ("a", "a", 0),
             ("ab", "ba", 0),

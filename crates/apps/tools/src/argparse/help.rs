@@ -4,12 +4,12 @@ use super::Parser;
 use super::argument::{Action, Argument, Count};
 use super::wrap::{entry, wrap};
 
-/// A tool whose name takes more begins its arguments on a line of their own.
+/// If `usage: <tool>` is wider than this, the arguments start on a new line.
 const WIDEST_USAGE: usize = 30;
-/// How far these lines are moved in then.
+/// The indentation of arguments that start on a new line.
 const USAGE_INDENT: usize = 6;
 
-/// The help page of the last of `chain`, a tool and the commands that lead to it.
+/// The help page of the last parser in `chain`, which leads from the tool to a subcommand.
 pub fn help_page(chain: &[&Parser], width: usize) -> String {
     let mut page = usage(chain, width);
     let Some(parser) = chain.last() else { return page };
@@ -79,7 +79,7 @@ fn argument_entry(parser: &Parser, argument: &Argument, width: usize, page: &mut
     entry(&title(argument), &help, width, page);
 }
 
-/// Every flag with what it takes.
+/// An argument's flags, each with its value syntax.
 fn title(argument: &Argument) -> String {
     if !argument.is_option {
         return metavar(argument);
@@ -104,7 +104,7 @@ fn metavar(argument: &Argument) -> String {
     if argument.is_option { dest.to_uppercase() } else { dest }
 }
 
-/// What stands behind a flag.
+/// The value syntax after a flag, such as `NAME [NAME ...]`.
 fn taken(argument: &Argument) -> String {
     if !argument.action.takes_text() {
         return String::new();
@@ -141,7 +141,7 @@ fn command_names(parser: &Parser) -> String {
     format!("{{{}}}", names.join(","))
 }
 
-/// The usage lines of the last of `chain`.
+/// The usage lines of the last parser in `chain`.
 pub fn usage(chain: &[&Parser], width: usize) -> String {
     let Some((parser, upper)) = chain.split_last() else { return String::new() };
     let mut pieces = Vec::new();
@@ -191,7 +191,7 @@ fn own_pieces(parser: &Parser, pieces: &mut Vec<String>) {
     }
 }
 
-/// What a tool asks for before its command.
+/// Appends the arguments that a parent parser requires before its subcommand.
 fn above_pieces(parser: &Parser, pieces: &mut Vec<String>) {
     let exclusive = |it: &Argument| parser.group_of(it).is_some_and(|group| group.exclusive);
     pieces.extend(parser.options.iter().filter(|it| it.required && !exclusive(it)).map(short));
@@ -220,7 +220,7 @@ fn exclusive_pieces(parser: &Parser, index: usize, required: bool, pieces: &mut 
     }
 }
 
-/// Whether an argument is the one that asks for this page.
+/// Whether an argument is the help option.
 pub fn is_help(argument: &Argument) -> bool {
     argument.action == Action::Help
 }

@@ -1,11 +1,11 @@
-//! Options as argparse4j 0.7 reads and shows them, the library of those of Kafka's tools that have sub-commands.
+//! An option parser compatible with argparse4j 0.7, which Kafka's tools with subcommands use.
 //!
-//! Equal to it in all that a user can see: which spellings are accepted (`--name value`, `--name=value`, unambiguous
-//! beginnings of options and of commands, clusters of short options, arguments from a file), which of several refusals is
-//! given, the layout of its pages with their justified lines, and the options that it proposes instead of an unknown one.
+//! All visible behaviour matches: the accepted syntax (`--name value`, `--name=value`, unambiguous prefixes of options and commands,
+//! combined short options, argument files), the precedence of errors, the justified layout of help pages, and the suggestions for an
+//! unknown option.
 //!
-//! A tool describes itself with [`Parser`] and [`option`], and reads [`Values`]. What a refusal or a help page does to the exit
-//! code is the tool's own affair ([`Halt`]).
+//! A tool declares its arguments with [`Parser`] and [`option`], and reads [`Values`]. The tool chooses the exit code for a usage error
+//! or a help page ([`Halt`]).
 
 mod argument;
 mod halt;

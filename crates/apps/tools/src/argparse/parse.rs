@@ -1,4 +1,4 @@
-//! A command line becomes values (`ArgumentParserImpl.parseArgs`).
+//! Parses a command line into values (`ArgumentParserImpl.parseArgs`).
 
 use std::collections::VecDeque;
 
@@ -9,7 +9,6 @@ use super::positional::Positionals;
 use super::{Parser, Value, Values};
 use crate::files::read_text;
 
-/// Reads `arguments`.
 pub fn parse<'a>(parser: &'a Parser, arguments: &[String]) -> Result<Values, Halt<'a>> {
     let mut state = State {
         words: arguments.iter().cloned().collect(),
@@ -25,16 +24,16 @@ pub fn parse<'a>(parser: &'a Parser, arguments: &[String]) -> Result<Values, Hal
     }
 }
 
-/// What the parsers of a chain hand on.
+/// The state shared by a tool's parser and its subcommand parsers.
 pub(super) struct State<'a> {
-    /// The words that are left.
+    /// The unparsed arguments.
     words: VecDeque<String>,
-    /// How many of them stand in a file.
+    /// The number of unparsed arguments that came from an argument file.
     from_file: usize,
-    /// `--` was there: nothing is an option any more.
+    /// Whether `--` was seen, after which no argument is an option.
     separated: bool,
     pub(super) values: Values,
-    /// What is missing is said when nothing else is wrong.
+    /// A missing-argument error, reported only if there is no other error.
     deferred: Option<Halt<'a>>,
 }
 
@@ -78,7 +77,7 @@ impl<'a> State<'a> {
         self.words.pop_front()
     }
 
-    /// Whether the next word is an option. A negative number is none.
+    /// Whether `word` is an option. A negative number is not.
     pub(super) fn is_flag(&self, word: &str) -> bool {
         if self.separated {
             return false;
@@ -90,7 +89,7 @@ impl<'a> State<'a> {
         word == "--" || (body.len() < word.len() && !body.is_empty() && !is_number)
     }
 
-    /// Replaces the next word by the lines of the file that it names, if it does. False when no word is left.
+    /// If the next word names an argument file, replaces it with the file's lines. Returns false if no word is left.
     pub(super) fn expand_files(&mut self, chain: &[&'a Parser]) -> Result<bool, Halt<'a>> {
         let prefix = chain.last().and_then(|parser| parser.file_prefix);
         while let Some(word) = self.words.front() {
@@ -115,7 +114,7 @@ impl<'a> State<'a> {
         Ok(false)
     }
 
-    /// The next word, if it is there and no option.
+    /// Takes the next word unless it is an option.
     pub(super) fn next_text(&mut self, chain: &[&'a Parser]) -> Result<Option<String>, Halt<'a>> {
         if !self.expand_files(chain)? || self.is_flag(&self.words[0]) {
             return Ok(None);
@@ -134,7 +133,7 @@ impl<'a> State<'a> {
     }
 }
 
-/// One parser at work.
+/// The parsing state of one tool or subcommand.
 struct Run<'a, 'c> {
     chain: &'c [&'a Parser],
     parser: &'a Parser,
@@ -155,7 +154,7 @@ impl<'a> Run<'a, '_> {
         self.parser.options.iter().position(|option| option.names.contains(&flag))
     }
 
-    /// The option that `flag` names: exactly, or as the beginning of one flag only.
+    /// Finds the option that `flag` names, exactly or as an unambiguous prefix.
     fn resolve(&self, flag: &str) -> Result<Option<usize>, Halt<'a>> {
         if let Some(found) = self.find(flag) {
             return Ok(Some(found));
@@ -175,7 +174,7 @@ impl<'a> Run<'a, '_> {
         Err(self.refused(message))
     }
 
-    /// Whether it could be several short options in one word.
+    /// Whether `word` could be several combined short options.
     fn is_cluster(&self, word: &str) -> bool {
         let Some(letters) = word.strip_prefix('-').filter(|it| !it.is_empty() && !it.starts_with('-')) else {
             return false;
@@ -247,7 +246,7 @@ impl<'a> Run<'a, '_> {
         Ok(())
     }
 
-    /// What an option takes, of its own word or of the following.
+    /// Parses an option's value, either embedded in the option or from the following words.
     fn value(
         &self,
         state: &mut State<'a>,
@@ -308,7 +307,7 @@ impl<'a> Run<'a, '_> {
         self.positionals.accumulate(state, self.chain)
     }
 
-    /// Hands on to a sub-command.
+    /// Continues parsing with a subcommand's parser.
     fn command(&mut self, state: &mut State<'a>, word: &str) -> Result<(), Halt<'a>> {
         self.finish(state)?;
         let commands = &self.parser.commands;
@@ -340,7 +339,7 @@ impl<'a> Run<'a, '_> {
         Ok(())
     }
 
-    /// Reads the positional arguments and looks for what is missing; of several things the last is said.
+    /// Parses the positional arguments and checks for required ones. If several are missing, the last is reported.
     fn finish(&mut self, state: &mut State<'a>) -> Result<(), Halt<'a>> {
         self.positionals.read(&mut state.values, self.chain)?;
         if state.deferred.is_some() {

@@ -1,4 +1,4 @@
-//! What a tool, or one of its commands, takes (`ArgumentParserImpl`, `ArgumentGroupImpl`, `SubparsersImpl`).
+//! The argument definitions of a tool or subcommand (`ArgumentParserImpl`, `ArgumentGroupImpl`, `SubparsersImpl`).
 
 use super::argument::{Argument, option};
 
@@ -17,27 +17,27 @@ impl Group {
         Self { title, ..Self::default() }
     }
 
-    /// Options of which one can be given.
+    /// Mutually exclusive options.
     pub fn exclusive() -> Self {
         Self { exclusive: true, ..Self::default() }
     }
 
-    /// One of them has to be given.
+    /// Requires one of the group's options.
     pub fn required(self) -> Self {
         Self { required: true, ..self }
     }
 
-    /// The title of its section.
+    /// Sets the title of the group's help section.
     pub fn title(self, title: &'static str) -> Self {
         Self { title, ..self }
     }
 
-    /// What its section says of it.
+    /// Sets the description in the group's help section.
     pub fn about(self, about: &'static str) -> Self {
         Self { about, ..self }
     }
 
-    /// Whether it has a section of its own on the help page.
+    /// Whether the group has its own section on the help page.
     pub(super) fn has_section(&self) -> bool {
         !self.exclusive || !self.title.is_empty() || !self.about.is_empty()
     }
@@ -58,20 +58,20 @@ pub struct Parser {
     pub(super) about: &'static str,
     /// Whether the help page shows defaults.
     pub(super) shows_defaults: bool,
-    /// The letter in front of a file that holds arguments, a line each.
+    /// The character that marks a word as the path of a file with one argument per line.
     pub(super) file_prefix: Option<char>,
     pub(super) options: Vec<Argument>,
     pub(super) positionals: Vec<Argument>,
     pub(super) groups: Vec<Group>,
     pub(super) commands: Vec<Command>,
-    /// The title of the commands' section on the help page; without one they stand with the positional arguments.
+    /// The title of the subcommands' help section. If empty, they are listed with the positional arguments.
     pub(super) commands_title: &'static str,
-    /// What the pages call a command; without it all names are shown.
+    /// The generic name of a subcommand in help text. If empty, all names are shown.
     pub(super) command_metavar: &'static str,
 }
 
 impl Parser {
-    /// A tool. Its help page shows defaults.
+    /// A top-level parser. Its help page shows defaults.
     pub fn new(program: &'static str, about: &'static str) -> Self {
         Self { program, about, shows_defaults: true, ..Self::bare() }
     }
@@ -92,22 +92,22 @@ impl Parser {
         }
     }
 
-    /// What the page of a command says of it.
+    /// Sets the description on a subcommand's help page.
     pub fn about(self, about: &'static str) -> Self {
         Self { about, ..self }
     }
 
-    /// The commands have a section of their own with this title, and are called so in usage lines.
+    /// Gives the subcommands their own help section, and a generic name in usage lines.
     pub fn commands_titled(self, title: &'static str, metavar: &'static str) -> Self {
         Self { commands_title: title, command_metavar: metavar, ..self }
     }
 
-    /// Words that begin with this letter name files with arguments.
+    /// Sets the prefix that marks a word as the path of an argument file.
     pub fn file_prefix(self, letter: char) -> Self {
         Self { file_prefix: Some(letter), ..self }
     }
 
-    /// One more argument.
+    /// Adds an argument.
     pub fn argument(mut self, argument: Argument) -> Self {
         if argument.is_option {
             self.options.push(argument);
@@ -117,7 +117,7 @@ impl Parser {
         self
     }
 
-    /// A group and its arguments.
+    /// Adds a group and its arguments.
     pub fn group(mut self, group: Group, arguments: impl IntoIterator<Item = Argument>) -> Self {
         let index = self.groups.len();
         self.groups.push(group);
@@ -126,7 +126,7 @@ impl Parser {
             .fold(self, |parser, argument| parser.argument(Argument { group: Some(index), ..argument }))
     }
 
-    /// A sub-command, which `build` gives its arguments. Its name is kept under `command`.
+    /// Adds a subcommand, whose arguments `build` declares. The selected name is stored under `command`.
     pub fn command(
         mut self,
         name: &'static str,

@@ -1,16 +1,16 @@
-//! Arguments without flags: gathered first, shared out at the end (`accumulatePositionalArg`, `processPositionalArgs`).
+//! Positional arguments: values are collected first and assigned at the end (`accumulatePositionalArg`, `processPositionalArgs`).
 
 use super::argument::{Argument, Count};
 use super::halt::{Halt, Reason};
 use super::parse::State;
 use super::{Parser, Value, Values};
 
-/// What a parser's positional arguments have got so far.
+/// The values collected so far for a parser's positional arguments.
 pub struct Positionals<'a> {
     arguments: &'a [Argument],
-    /// The argument that the next word goes to.
+    /// The index of the argument that receives the next word.
     next: usize,
-    /// How many words it has.
+    /// The number of words collected for the current argument.
     taken: usize,
     words: Vec<String>,
 }
@@ -20,12 +20,12 @@ impl<'a> Positionals<'a> {
         Self { arguments: &parser.positionals, next: 0, taken: 0, words: Vec::new() }
     }
 
-    /// Whether an argument is left that takes a word.
+    /// Whether any positional argument can take another word.
     pub fn wants_more(&self) -> bool {
         self.next < self.arguments.len()
     }
 
-    /// Gives the next words to the next argument.
+    /// Collects the words of the next positional argument.
     pub fn accumulate(&mut self, state: &mut State<'a>, chain: &[&'a Parser]) -> Result<(), Halt<'a>> {
         let count = self.arguments[self.next].count;
         if count.is_single() {
@@ -46,7 +46,7 @@ impl<'a> Positionals<'a> {
         Ok(())
     }
 
-    /// Shares the words out: each argument takes what it can and leaves the later ones what they must have.
+    /// Assigns the words greedily, leaving later arguments their minimum number.
     pub fn read(&mut self, values: &mut Values, chain: &[&'a Parser]) -> Result<(), Halt<'a>> {
         let fewest =
             |arguments: &[Argument]| -> usize { arguments.iter().map(|it| it.count.range().0).sum() };

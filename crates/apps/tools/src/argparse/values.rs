@@ -1,29 +1,24 @@
-//! What a command line says (`Namespace`).
+//! The parsed values of a command line (`Namespace`).
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::java::double_text;
 
-/// One value.
+/// The value of one argument.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// A text.
     Text(String),
-    /// A whole number of 32 bits.
     Integer(i32),
-    /// A whole number of 64 bits.
     Long(i64),
-    /// A floating-point number.
     Double(f64),
-    /// Whether a flag is there.
+    /// Whether a flag was given.
     Bool(bool),
-    /// Several.
     List(Vec<Value>),
 }
 
 impl fmt::Display for Value {
-    /// As Java's `toString` writes it.
+    /// Formats the value like Java's `toString`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Text(text) => f.write_str(text),
@@ -39,7 +34,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// The values by the names under which the arguments keep them.
+/// The parsed values, by each argument's `dest` name.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Values {
     found: BTreeMap<String, Value>,
@@ -62,7 +57,6 @@ impl Values {
         }
     }
 
-    /// The value as it stands.
     pub fn get(&self, name: &str) -> Option<&Value> {
         self.found.get(name)
     }
@@ -80,17 +74,15 @@ impl Values {
         self.get(name).map(Value::to_string)
     }
 
-    /// Whether a flag is there.
+    /// Whether a flag was given.
     pub fn flag(&self, name: &str) -> bool {
         self.get(name) == Some(&Value::Bool(true))
     }
 
-    /// A whole number of 16 bits.
     pub fn short(&self, name: &str) -> Option<i16> {
         self.integer(name).and_then(|number| i16::try_from(number).ok())
     }
 
-    /// A whole number of 32 bits.
     pub fn integer(&self, name: &str) -> Option<i32> {
         match self.get(name) {
             Some(Value::Integer(number)) => Some(*number),
@@ -98,7 +90,6 @@ impl Values {
         }
     }
 
-    /// A whole number of 64 bits.
     pub fn long(&self, name: &str) -> Option<i64> {
         match self.get(name) {
             Some(Value::Long(number)) => Some(*number),
@@ -106,7 +97,6 @@ impl Values {
         }
     }
 
-    /// A floating-point number.
     pub fn double(&self, name: &str) -> Option<f64> {
         match self.get(name) {
             Some(Value::Double(number)) => Some(*number),
@@ -114,7 +104,7 @@ impl Values {
         }
     }
 
-    /// The texts of a list.
+    /// The elements of a list value, as strings.
     pub fn list(&self, name: &str) -> Option<Vec<String>> {
         match self.get(name) {
             Some(Value::List(values)) => Some(values.iter().map(Value::to_string).collect()),

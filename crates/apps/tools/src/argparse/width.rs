@@ -1,13 +1,13 @@
-//! How wide the pages are (`ArgumentParsers.getFormatWidth`, `TerminalWidth`).
+//! The width of help pages (`ArgumentParsers.getFormatWidth`, `TerminalWidth`).
 
 use std::process::{Command, Stdio};
 
-/// Without a terminal.
+/// The width if there is no terminal.
 const DEFAULT: usize = 75;
-/// What is left free on a terminal.
+/// The right margin on a terminal.
 const MARGIN: usize = 5;
 
-/// The width: that of the terminal, which the environment or `stty` tells, less a margin.
+/// The terminal width from `COLUMNS` or `stty`, minus the margin.
 pub fn format_width() -> usize {
     let columns = match std::env::var("COLUMNS") {
         Ok(columns) => columns.parse().ok(),

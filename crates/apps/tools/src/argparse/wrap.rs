@@ -1,9 +1,8 @@
-//! Lines of a page: broken at a width, and spread over it (`TextHelper`).
+//! Wraps and justifies help text (`TextHelper`).
 
 use crate::jopt::line_parts;
 
-/// Breaks `text` into lines of at most `width` letters. The first begins at `offset`, the later ones behind `indent`. A line that is
-/// broken is spread over the whole width.
+/// Wraps `text` at `width` characters. The first line starts at `offset`, later ones after `indent`. Wrapped lines are justified.
 pub fn wrap(text: &str, width: usize, offset: usize, indent: &str) -> String {
     let mut page = String::new();
     let mut line = String::new();
@@ -30,8 +29,7 @@ pub fn wrap(text: &str, width: usize, offset: usize, indent: &str) -> String {
     page
 }
 
-/// Widens the gaps of a line that takes `used` letters, so that it takes `width`. When they cannot all be equal, those in the
-/// middle are wider by one.
+/// Justifies a line of `used` characters to `width`. If the gaps cannot all be equal, those in the middle are wider by one.
 fn spread(line: &str, width: usize, used: usize) -> String {
     let trimmed = line.trim_matches(' ');
     let used = used - (line.chars().count() - trimmed.chars().count());
@@ -40,7 +38,7 @@ fn spread(line: &str, width: usize, used: usize) -> String {
         .zip(trimmed.chars().skip(1))
         .filter(|(letter, next)| *letter != ' ' && *next == ' ')
         .count();
-    // A part that is longer than the line leaves nothing to spread.
+    // A word that is longer than the line leaves no space to distribute.
     let missing = width.saturating_sub(used);
     if gaps == 0 || missing == 0 {
         return trimmed.to_owned();
@@ -61,9 +59,9 @@ fn spread(line: &str, width: usize, used: usize) -> String {
     out
 }
 
-/// Where the help of an argument begins.
+/// The column where an argument's help text starts.
 const HELP_COLUMN: usize = 25;
-/// The widest title that its help stands beside.
+/// If an argument's title is wider than this, its help text starts on the next line.
 const WIDEST_TITLE: usize = 21;
 
 /// An argument's title and its help.
@@ -89,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn broken_lines_are_spread() {
+    fn wrapped_lines_are_justified() {
         assert_eq!(wrap("aa bb cc dd", 9, 0, ""), "aa bb  cc\ndd");
         assert_eq!(wrap("a b c d eeeeee", 10, 0, "  "), "a  b  c  d\n  eeeeee");
         assert_eq!(wrap("one\ntwo", 20, 0, "  "), "one\n  two");

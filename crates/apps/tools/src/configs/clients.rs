@@ -1,4 +1,4 @@
-//! What is set for users, clients and addresses: quotas, and users' SCRAM credentials.
+//! Quotas of users, clients and IP addresses, and users' SCRAM credentials.
 
 use headwater_client::Admin;
 
@@ -9,7 +9,7 @@ use crate::java::{hash_order, string_hash};
 use crate::json::Json;
 use crate::table::Table;
 
-/// Whether this file is about such a thing.
+/// Whether this module handles the entity type.
 pub(super) fn has(kind: &str) -> bool {
     ["users", "clients", "ips"].contains(&kind)
 }
@@ -26,7 +26,7 @@ pub(super) async fn describe(
     if format == Format::Kafka {
         limits.iter().for_each(|entry| console.line(quotas::line(entry)));
     }
-    // Credentials belong to users alone, and not to a default one.
+    // Only named users have credentials; the default user has none.
     let users = kinds == ["users"] && !names.iter().any(String::is_empty);
     let credentials = if users { scram::find(admin, names).await? } else { Vec::new() };
     match format {
@@ -91,7 +91,7 @@ fn refused(what: &str, names: &str) -> Stop {
         .into()
 }
 
-/// Refuses keys that are neither quotas nor, for users, mechanisms. The lists are written as Scala writes them.
+/// Rejects keys that are neither quotas nor, for users, SCRAM mechanisms. Lists in the error use Scala's formatting.
 fn check(changes: &Changes, of_client: bool) -> Result<(), Stop> {
     let what = |verb: &str| match of_client {
         true => format!("Only quota configs can be {verb} for 'clients'"),

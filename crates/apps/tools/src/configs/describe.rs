@@ -114,7 +114,7 @@ fn entity_json(name: &str, entries: &[DescribeConfigsResourceResult]) -> Json {
     Json::object([("entity", Json::text(name)), ("configs", Json::Array(entries.collect()))])
 }
 
-/// Whether there is such a thing.
+/// Whether the entity exists.
 async fn exists(admin: &Admin, kind: &str, name: &str) -> Result<bool, Stop> {
     Ok(match kind {
         "topics" => {
@@ -139,7 +139,7 @@ async fn exists(admin: &Admin, kind: &str, name: &str) -> Result<bool, Stop> {
     })
 }
 
-/// The groups that have a configuration; `None` where that cannot be asked.
+/// The groups that have a configuration; `None` if the broker cannot list them.
 async fn group_resources(admin: &Admin) -> Result<Option<Vec<String>>, Stop> {
     match admin.list_config_resources(&[ResourceType::Group]).await {
         Ok(found) => Ok(Some(found.into_iter().map(|(_, name)| name).collect())),
@@ -209,7 +209,7 @@ pub(super) fn broker_id(name: &str, kind: &str) -> Result<(), Thrown> {
     Ok(())
 }
 
-/// The entries of one thing by name: those that were set for it, or all.
+/// The configuration entries of one entity, by name: its overrides, or all entries.
 pub(super) async fn entries(
     admin: &Admin,
     kind: &str,

@@ -18,7 +18,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::{OptionSet, parse};
 
-/// What is to be set and to be removed.
+/// The settings to add and to delete.
 struct Changes {
     added: Vec<(String, String)>,
     deleted: Vec<String>,
@@ -48,7 +48,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 }
 
-/// An argument up to the first key whose value is a secret. Where such a value ends is not sure in a line that is refused.
+/// Truncates an argument after the first key with a secret value. In an invalid command line, the end of that value is unknown.
 fn without_secrets(word: &str) -> String {
     let is_secret = |at: &usize| {
         let key = word[..*at].rsplit([',', '=', '[']).next().unwrap_or_default().trim().to_lowercase();
@@ -72,7 +72,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         options.value("bootstrap-server")?.as_deref(),
         options.value("bootstrap-controller")?.as_deref(),
     )?;
-    // What is wrong with the configuration is said before what is wrong with the names.
+    // Client configuration errors take precedence over entity name errors.
     let config = admin_config(&properties)?;
     if options.has("alter") && kinds.len() != names.len() {
         return Err(Thrown::illegal_argument("An entity name must be specified for every entity type").into());
@@ -102,7 +102,7 @@ async fn show(
         return clients::describe(admin, kinds, names, format, console).await;
     }
     let all = options.has("all");
-    // Brokers know which of these there are.
+    // Only brokers can list entities of these types.
     if options.has("bootstrap-controller") && !kind.starts_with("broker") && (!all || names.is_empty()) {
         let message =
             "This Admin API is not yet supported when communicating directly with the controller quorum.";
@@ -165,7 +165,7 @@ async fn alter(admin: &Admin, kind: &str, name: &str, changes: Changes) -> Resul
     Ok(())
 }
 
-/// The type of a resource, by what the options call it.
+/// The resource type for an `--entity-type` value.
 fn resource_type(kind: &str) -> ResourceType {
     match kind {
         "topics" => ResourceType::Topic,
@@ -176,7 +176,7 @@ fn resource_type(kind: &str) -> ResourceType {
     }
 }
 
-/// Without the last letter, whatever it is.
+/// Removes the last letter of a plural entity type.
 fn singular(kind: &str) -> &str {
     &kind[..kind.len() - 1]
 }

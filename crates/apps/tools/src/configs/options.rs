@@ -1,4 +1,4 @@
-//! The options of `kafka-configs`, and which of them go together.
+//! The options of `kafka-configs` and their valid combinations.
 
 use std::net::ToSocketAddrs as _;
 
@@ -6,7 +6,6 @@ use crate::command_line::{DISPLAY_VERSION, HELP, exclude, usage};
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, takes};
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -59,7 +58,7 @@ pub(super) const OPTIONS: &[Row] = &[
     takes(&["client-metrics"], "", "The client metrics config resource name."),
 ];
 
-/// What can have a configuration.
+/// The valid entity types.
 const TYPES: [&str; 8] =
     ["topics", "clients", "users", "brokers", "ips", "client-metrics", "groups", "broker-loggers"];
 
@@ -89,7 +88,7 @@ pub(super) fn types(options: &OptionSet<'_>) -> Result<Vec<String>, Stop> {
     Ok(types)
 }
 
-/// The names of the entities; the empty one is the default.
+/// The entity names. An empty name means the default entity.
 pub(super) fn names(options: &OptionSet<'_>) -> Result<Vec<String>, Stop> {
     let mut values = options.values("entity-name")?.into_iter();
     let mut names = Vec::new();
@@ -111,7 +110,7 @@ fn refuse<T>(message: impl Into<String>) -> Result<T, Stop> {
     Err(Thrown::illegal_argument(message).into())
 }
 
-/// Refuses what does not go together.
+/// Rejects invalid combinations of options.
 pub(super) fn check(console: &mut Console, options: &OptionSet<'_>) -> Result<(), Stop> {
     if options.has("alter") == options.has("describe") {
         let message = "Command must include exactly one action: --describe, --alter";

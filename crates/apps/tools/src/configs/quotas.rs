@@ -1,4 +1,4 @@
-//! Quotas of users, clients and addresses. Their keys are not those of a configuration, and the cluster keeps them elsewhere.
+//! Quotas of users, clients and IP addresses. The cluster stores them separately from configurations.
 
 use headwater_client::admin::{QuotaEntity, QuotaEntityType, QuotaMatch};
 use headwater_client::{Admin, Error};
@@ -9,18 +9,16 @@ use crate::console::{Stop, Thrown};
 use crate::java::{double_text, hash_order_sized, parse_double, string_hash};
 use crate::json::Json;
 
-/// What can be limited for users and clients.
+/// The quota keys of users and clients.
 const CLIENT_KEYS: [&str; 4] =
     ["consumer_byte_rate", "controller_mutation_rate", "producer_byte_rate", "request_percentage"];
-/// What can be limited for addresses.
+/// The quota keys of IP addresses.
 const IP_KEYS: [&str; 1] = ["connection_creation_rate"];
 
-/// Whether it is a quota of users and clients.
 pub(super) fn is_client_key(key: &str) -> bool {
     CLIENT_KEYS.contains(&key)
 }
 
-/// Whether it is a quota of addresses.
 pub(super) fn is_ip_key(key: &str) -> bool {
     IP_KEYS.contains(&key)
 }
@@ -35,7 +33,7 @@ fn entity_type(kind: &str) -> Result<QuotaEntityType, Thrown> {
     }
 }
 
-/// The quotas of exactly these types of entities. Of a type without a name, all.
+/// Describes the quotas of exactly these entity types. A type without a name matches all its entities.
 pub(super) async fn find(admin: &Admin, kinds: &[String], names: &[String]) -> Result<Vec<EntryData>, Stop> {
     if names.len() > kinds.len() {
         return Err(Thrown::illegal_argument("More entity names specified than entity types").into());
@@ -66,7 +64,7 @@ fn entity_hash(entity: &[EntityData]) -> i32 {
     sum.wrapping_add(31)
 }
 
-/// `user-principal 'x', the default client-id`.
+/// Describes an entity, such as `user-principal 'x', the default client-id`.
 pub(super) fn described(entity: &[EntityData]) -> String {
     let parts = [("user", "user-principal"), ("client-id", "client-id"), ("ip", "ip")].iter();
     let parts = parts.filter_map(|(kind, shown)| {
@@ -79,7 +77,7 @@ pub(super) fn described(entity: &[EntityData]) -> String {
     parts.collect::<Vec<_>>().join(", ")
 }
 
-/// The reference's line for an entity.
+/// An entity's quotas in Kafka's output format.
 pub(super) fn line(entry: &EntryData) -> String {
     let value = |it: &ValueData| format!("{}={}", it.key, double_text(it.value));
     let values: Vec<String> = entry.values.iter().map(value).collect();
@@ -97,7 +95,7 @@ pub(super) fn json(entry: &EntryData) -> Json {
     ])
 }
 
-/// Sets and removes quotas of one entity. What is removed has to be there.
+/// Sets and removes quotas of one entity. Removing a quota that is not set is an error.
 pub(super) async fn alter(
     admin: &Admin,
     kinds: &[String],
@@ -131,7 +129,7 @@ pub(super) async fn alter(
     Ok(())
 }
 
-/// A failure as the reference's futures give it.
+/// Wraps an error in `ExecutionException`, as Kafka's futures do.
 pub(super) fn execution(error: Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }

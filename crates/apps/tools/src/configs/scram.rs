@@ -10,13 +10,13 @@ use crate::cluster::exception_class;
 use crate::console::{Stop, Thrown};
 use crate::json::Json;
 
-/// How often the password is hashed when nobody says it, and the least.
+/// The default and minimum SCRAM iteration count.
 const ITERATIONS: i32 = 4096;
 
 /// A user's name and credentials.
 type User = (String, Result<Vec<ScramCredentialInfo>, Error>);
 
-/// Whether it is a mechanism's name.
+/// Whether `key` names a SCRAM mechanism.
 pub(super) fn is_mechanism(key: &str) -> bool {
     mechanism(key).is_ok()
 }
@@ -30,14 +30,14 @@ fn name(credential: &ScramCredentialInfo) -> &'static str {
     credential.mechanism.map_or("UNKNOWN", SaslMechanism::name)
 }
 
-/// The credentials of these users, or of all.
+/// The credentials of `users`, or of all users if it is empty.
 pub(super) async fn find(admin: &Admin, users: &[String]) -> Result<Vec<User>, Stop> {
     let mut found = admin.describe_user_scram_credentials(users).await.map_err(execution)?;
     found.retain(|(_, result)| !result.as_ref().is_err_and(|error| error.is(ErrorCode::ResourceNotFound)));
     Ok(found)
 }
 
-/// The reference's line for a user.
+/// A user's credentials in Kafka's output format.
 pub(super) fn line((user, found): &User) -> String {
     match found {
         Ok(credentials) => {
@@ -89,7 +89,7 @@ pub(super) async fn alter(
     Ok(())
 }
 
-/// `[iterations=N,]password=…`.
+/// Parses `[iterations=N,]password=…`.
 fn parse<'a>(mechanism: &str, text: &'a str) -> Result<(i32, &'a str), Thrown> {
     let invalid =
         || Thrown::illegal_argument(format!("Invalid credential property {}=[hidden]", constant(mechanism)));
@@ -115,7 +115,7 @@ fn parse<'a>(mechanism: &str, text: &'a str) -> Result<(i32, &'a str), Thrown> {
     Ok((iterations, password))
 }
 
-/// The name of the reference's constant.
+/// The name of the mechanism's enum constant in Kafka.
 fn constant(mechanism: &str) -> String {
     mechanism.replace('-', "_")
 }
@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_credential_is_a_password_and_how_often_it_is_hashed() {
+    fn a_credential_is_parsed_into_iterations_and_password() {
         let parsed =
             |text: &'static str| parse("SCRAM-SHA-256", text).map_err(|thrown| thrown.text().to_owned());
         assert_eq!(parsed("password=a,b"), Ok((4096, "a,b")));
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn the_salted_password_is_that_of_the_standard() {
+    fn the_salted_password_matches_the_test_vector() {
         // RFC 7677, section 3: ServerKey and StoredKey come from this value; RFC 6070's construction with SHA-256.
         let salted =
             headwater_login::scram::salted_password(SaslMechanism::ScramSha256, "password", b"salt", 4096);

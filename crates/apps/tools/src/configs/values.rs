@@ -4,7 +4,7 @@ use crate::cluster::load_properties;
 use crate::console::{Stop, Thrown};
 use crate::jopt::OptionSet;
 
-/// What is to be set.
+/// The settings to add.
 pub(super) fn to_add(options: &OptionSet<'_>) -> Result<Vec<(String, String)>, Stop> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     if options.has("add-config-file") {
@@ -24,10 +24,10 @@ pub(super) fn to_add(options: &OptionSet<'_>) -> Result<Vec<(String, String)>, S
     Ok(pairs)
 }
 
-/// `k1=v1,k2=[v2,v3]`: commas and signs inside of brackets belong to the value, the brackets do not.
+/// Parses `k1=v1,k2=[v2,v3]`. Commas and `=` inside brackets belong to the value; the brackets are removed.
 fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
     let mut parts = split(text, ',');
-    // As Java's `split`: what is empty at the end is left out, unless there is nothing else at all.
+    // Like Java's `split`, drop trailing empty parts unless the whole text is empty.
     while !text.is_empty() && parts.last().is_some_and(|part| part.is_empty()) {
         parts.pop();
     }
@@ -45,7 +45,7 @@ fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
     Ok(pairs)
 }
 
-/// Divides at every `sign` behind which no bracket is closed before one is opened.
+/// Splits at every `sign` outside brackets, that is, unless the next bracket is a closing one.
 fn split(text: &str, sign: char) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut start = 0;

@@ -1,11 +1,11 @@
-//! Records of the coordinators' topics as JSON (`CoordinatorRecordMessageFormatter` and its kinds).
+//! Formats records of the coordinators' topics as JSON (`CoordinatorRecordMessageFormatter` and its subclasses).
 
 use super::formatter::Shown;
 use crate::console::Thrown;
 use crate::json::Json;
 use crate::records::{Coordinator, read_coordinator_record};
 
-/// Which records are shown, all others are passed over.
+/// The record types to print; all others are skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CoordinatorFormatter {
     /// Committed offsets.
@@ -28,7 +28,7 @@ impl CoordinatorFormatter {
         }
     }
 
-    /// Adds a record, without an end of a line, as the reference does.
+    /// Appends a record without a trailing newline, as Kafka does.
     pub(super) fn write(self, record: &Shown<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         let Some(key) = record.key else { return Ok(()) };
         let of = match self {

@@ -1,4 +1,4 @@
-//! Kafka's deserializers by the names of their classes, and what Java's `toString` makes of what they give.
+//! Kafka's deserializers by class name. Their results are formatted like Java's `toString`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -8,7 +8,6 @@ use crate::java::{double_text, float_text, utf8_text};
 
 const PACKAGE: &str = "org.apache.kafka.common.serialization.";
 
-/// A deserializer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Deserializer {
     Boolean,
@@ -25,7 +24,7 @@ pub(super) enum Deserializer {
     Void,
 }
 
-/// An encoding of texts.
+/// A character encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Charset {
     Utf8,
@@ -35,8 +34,8 @@ pub(super) enum Charset {
 }
 
 impl Deserializer {
-    /// The deserializer of a class, configured as `key` of the formatter's properties says. The error is the exception
-    /// that the reference logs before it goes on without a deserializer.
+    /// Creates the deserializer of `class`, configured by the formatter properties with the prefix `key`. The error is the exception
+    /// that Kafka logs before it continues without a deserializer.
     pub(super) fn new(
         class: &str,
         key: &str,
@@ -68,7 +67,7 @@ impl Deserializer {
         })
     }
 
-    /// Bytes as text.
+    /// Deserializes `data` and formats the result.
     pub(super) fn text(self, data: &[u8]) -> Result<String, Thrown> {
         Ok(match self {
             Self::Boolean => match word::<1>("BooleanDeserializer", data)?[0].cast_signed() {
@@ -109,7 +108,7 @@ fn word<const N: usize>(name: &str, data: &[u8]) -> Result<[u8; N], Thrown> {
     data.try_into().map_err(|_| failed(format!("Size of data received by {name} is not {N}")))
 }
 
-/// Some number that differs between arrays.
+/// A content hash, used in place of a Java array's identity hash.
 fn address(data: &[u8]) -> u32 {
     data.iter().fold(0x811c_9dc5, |hash: u32, byte| (hash ^ u32::from(*byte)).wrapping_mul(0x0100_0193))
 }
@@ -206,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn as_java_shows_them() {
+    fn values_are_formatted_as_in_java() {
         let cases: [(&str, &[u8], &str); 12] = [
             ("Integer", &[0xff; 4], "-1"),
             ("Integer", b"null", "1853189228"),

@@ -1,4 +1,4 @@
-//! How records are shown (`--formatter`): Kafka's formatters by the names of their classes.
+//! Kafka's message formatters by class name (`--formatter`).
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ pub(super) fn is_known(class: &str) -> bool {
     class.strip_prefix(PACKAGE).is_some_and(|name| NAMES.contains(&name))
 }
 
-/// What a formatter sees of a record.
+/// The record fields that a formatter can print.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shown<'a> {
     pub(super) topic: &'a str,
@@ -37,7 +37,7 @@ pub(super) struct Shown<'a> {
     pub(super) log_append_time: bool,
     /// Message format 0, which has neither timestamps nor epochs.
     pub(super) is_untimed: bool,
-    /// In a share group.
+    /// Set only for records from a share group.
     pub(super) delivery_count: Option<i16>,
     pub(super) headers: Vec<(&'a [u8], Option<&'a [u8]>)>,
     pub(super) key: Option<&'a [u8]>,
@@ -61,7 +61,6 @@ impl<'a> From<ConsumedRecord<'a>> for Shown<'a> {
     }
 }
 
-/// A formatter.
 #[derive(Debug)]
 pub(super) enum Formatter {
     Default(Box<DefaultFormatter>),
@@ -78,7 +77,7 @@ impl Formatter {
             "ShareGroupMessageFormatter" => Self::Coordinator(CoordinatorFormatter::ShareGroups),
             "TransactionLogMessageFormatter" => Self::Coordinator(CoordinatorFormatter::Transactions),
             "NoOpMessageFormatter" => Self::Nothing,
-            // That of logging also tells its log, at a level that Kafka's scripts do not show.
+            // Kafka's `LoggingMessageFormatter` also logs each record, but at a level that its scripts hide.
             _ => Self::Default(Box::new(DefaultFormatter::new(properties, console))),
         }
     }
@@ -89,7 +88,7 @@ impl Formatter {
         }
     }
 
-    /// Adds a record to `out`. What was added before a failure stays.
+    /// Appends a record to `out`. On an error, the partial output remains.
     pub(super) fn write(&self, record: &Shown<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         match self {
             Self::Default(formatter) => formatter.write(record, out),
@@ -193,7 +192,7 @@ impl DefaultFormatter {
                 Some(count) => out.extend(format!("Delivery:{count}").into_bytes()),
                 None => out.extend_from_slice(b"Delivery:NOT_PRESENT"),
             },
-            // The reference does not hand it on to its formatter.
+            // Kafka does not pass the leader epoch to its formatter.
             Column::Epoch => out.extend_from_slice(b"Epoch:NOT_PRESENT"),
             Column::Headers if record.headers.is_empty() => out.extend_from_slice(b"NO_HEADERS"),
             Column::Headers => {
@@ -222,7 +221,7 @@ impl DefaultFormatter {
         Ok(())
     }
 
-    /// Bytes, through a deserializer if there is one. What stands for null goes through it too.
+    /// Appends bytes, deserialized if there is a deserializer. The null literal is deserialized too.
     fn content(
         &self,
         deserializer: Option<Deserializer>,
@@ -238,7 +237,7 @@ impl DefaultFormatter {
     }
 }
 
-/// What the default formatter can show, in its order.
+/// The default formatter's columns, in output order.
 #[derive(Clone, Copy)]
 enum Column {
     Timestamp,

@@ -1,8 +1,7 @@
 //! `kafka-console-consumer`: shows records on standard output (`org.apache.kafka.tools.consumer.ConsoleConsumer`).
 //!
-//! Different from the reference: formatters and deserializers are those that Kafka brings, since classes of Java cannot be
-//! loaded; `--include` takes RE2's expressions; the group that is made for a consumer without one is removed at the end,
-//! where the reference leaves it to the broker.
+//! Differences from Kafka: only Kafka's built-in formatters and deserializers exist, since Java classes cannot be loaded; `--include`
+//! uses RE2 syntax; a generated group is deleted on exit, while Kafka leaves it to expire on the broker.
 
 mod coordinator;
 mod deserialize;
@@ -33,18 +32,18 @@ use formatter::Formatter;
 use options::{Asked, OPTIONS, Start};
 use process::{End, Work};
 
-/// Who tells of failures in the reference's log.
+/// The logger name in Kafka's error lines.
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
-/// How long the end may take (`Consumer.close`).
+/// The timeout for closing the consumer (`Consumer.close`).
 const CLOSE: Duration = Duration::from_secs(30);
-/// How long the removal of the consumer's own group may take.
+/// The timeout for deleting the generated group.
 const REMOVE_GROUP: Duration = Duration::from_secs(2);
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     main_with(arguments, console, None)
 }
 
-/// The tool with a conversion of keys and values.
+/// Runs the tool with an optional decoder for keys and values.
 pub fn main_with(
     arguments: &[String],
     console: &mut Console,
@@ -83,7 +82,7 @@ fn run(
     }))
 }
 
-/// Gives the exit code.
+/// Returns the exit code.
 async fn consume(
     runtime: &Runtime,
     mut asked: Asked,
@@ -146,7 +145,7 @@ async fn consume(
     Ok(code)
 }
 
-/// Chooses what is read.
+/// Subscribes to the topics, or assigns the requested partition.
 fn begin(consumer: &Consumer, options: &OptionSet<'_>, asked: &Asked) -> Result<(), Thrown> {
     let Some(topic) = options.value("topic")? else {
         let expression = options.value("include")?.unwrap_or_default();
@@ -173,7 +172,7 @@ fn begin(consumer: &Consumer, options: &OptionSet<'_>, asked: &Asked) -> Result<
     Ok(())
 }
 
-/// Commits what has to be committed and leaves the group; another signal ends the wait.
+/// Commits pending offsets and leaves the group. A second signal aborts the wait.
 async fn close(runtime: &Runtime, consumer: Consumer, console: &mut Console) {
     let closing = pin!(runtime.timeout_at(runtime.now() + CLOSE, consumer.close()));
     let again = pin!(runtime.impatient_signal());
@@ -183,15 +182,15 @@ async fn close(runtime: &Runtime, consumer: Consumer, console: &mut Console) {
     }
 }
 
-/// Removes the group that nobody will use again.
+/// Deletes the generated group, which is never reused.
 async fn remove_group(runtime: &Runtime, admin: Admin, group: String) {
-    // When it cannot be removed, the broker does so later.
+    // If the deletion fails, the broker expires the group later.
     let _: Result<_, _> =
         runtime.timeout_at(runtime.now() + REMOVE_GROUP, admin.delete_groups(&[group])).await;
     admin.close();
 }
 
-/// A failure of a poll, as the reference tells of it.
+/// Converts a poll error to the exception that Kafka throws.
 fn poll_failure(error: Error) -> Thrown {
     match error.kind() {
         ErrorKind::Closed => {

@@ -1,4 +1,4 @@
-//! The options of `kafka-console-consumer`, and what they say of the consumer.
+//! The options of `kafka-console-consumer`, and the consumer configuration derived from them.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,6 @@ use crate::console::{Console, Stop, Thrown};
 use crate::java::{hash_order, string_hash};
 use crate::jopt::{OptionSet, Row, flag, takes};
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -40,7 +39,7 @@ pub(super) const OPTIONS: &[Row] = &[
     takes(&["group"], "consumer group id", "The consumer group id of the consumer."),
 ];
 
-/// Where reading begins in one partition.
+/// The start position in a single partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Start {
     Earliest,
@@ -48,20 +47,20 @@ pub(super) enum Start {
     At(i64),
 }
 
-/// What a command line asks for.
+/// The parsed command line.
 #[derive(Debug)]
 pub(super) struct Asked {
     pub(super) partition: Option<i32>,
     pub(super) start: Start,
     /// Milliseconds without a record after which the tool ends.
     pub(super) timeout_ms: Option<u64>,
-    /// The consumer's configuration; without a group where none was named.
+    /// The consumer's configuration. It has no `group.id` unless one was given.
     pub(super) consumer: Properties,
     pub(super) formatter_class: String,
     pub(super) formatter: BTreeMap<String, String>,
 }
 
-/// Refuses what does not go together, warns of old names, and reads the rest.
+/// Parses the options, rejects invalid combinations and warns of deprecated names.
 pub(super) fn ask(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -102,7 +101,7 @@ pub(super) fn together(console: &mut Console, options: &OptionSet<'_>, old: &str
     usage(console, options.rows(), &message)
 }
 
-/// The option by its old name, with a warning, where that is given; else by its new one.
+/// Returns the deprecated option name, with a warning, if it was used; otherwise the new name.
 pub(super) fn newest(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -118,7 +117,7 @@ pub(super) fn newest(
     old
 }
 
-/// Gives the partition, if one is named.
+/// Checks the required options and returns the value of `--partition`.
 fn check_required(console: &mut Console, options: &OptionSet<'_>) -> Result<Option<i32>, Stop> {
     require_one_of(console, options, &["topic", "include"])?;
     let partition = options.integer("partition")?;
@@ -142,7 +141,7 @@ fn check_required(console: &mut Console, options: &OptionSet<'_>) -> Result<Opti
     Ok(partition)
 }
 
-/// The group, which has to be the same wherever it is named.
+/// The group id. `--group`, the configuration file and the properties must agree on it.
 pub(super) fn named_group(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -170,7 +169,7 @@ pub(super) fn named_group(
     Ok(groups.pop())
 }
 
-/// What options add to the consumer's configuration.
+/// Applies the options to the consumer's configuration.
 fn complete(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -231,7 +230,7 @@ fn start(console: &mut Console, options: &OptionSet<'_>) -> Result<Start, Stop> 
     }
 }
 
-/// The formatter's properties. What is wrong with them is answered with the help page.
+/// The formatter's class and properties. Invalid ones are a usage error.
 pub(super) fn formatter(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -269,7 +268,7 @@ pub(super) fn formatter(
     }
 }
 
-/// A group's name for a consumer that has none.
+/// Generates a group id for a consumer that has none.
 pub(super) fn own_group(random: u64) -> String {
     format!("console-consumer-{}", random % 100_000)
 }

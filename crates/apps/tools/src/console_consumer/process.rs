@@ -1,4 +1,4 @@
-//! From poll to poll: records become output.
+//! The poll loop that prints records.
 
 use std::collections::BTreeMap;
 use std::pin::{Pin, pin};
@@ -16,23 +16,23 @@ use crate::console::{Console, Thrown};
 use crate::output::Output;
 use crate::progress::Progress;
 
-/// One poll of a consumer that waits for ever.
+/// The poll timeout without `--timeout-ms`.
 const LONG: Duration = Duration::from_secs(3600);
 
-/// Why no more is read.
+/// The reason why the poll loop ended.
 pub(super) enum End {
-    /// There is nothing more to do, or it was said why.
+    /// The tool has finished, or has already printed its error.
     Done,
-    /// The user, or the system.
+    /// A shutdown signal arrived.
     Signal(Signal),
 }
 
-/// What is needed on the way from a record to the output.
+/// The state of the poll loop.
 pub(super) struct Work<'a> {
     pub(super) consumer: &'a Consumer,
     pub(super) formatter: &'a Formatter,
     pub(super) output: Output,
-    /// Records so far.
+    /// The number of records processed so far.
     pub(super) count: i32,
     pub(super) timeout_ms: Option<u64>,
     pub(super) skip_failures: bool,
@@ -40,8 +40,8 @@ pub(super) struct Work<'a> {
 }
 
 impl Work<'_> {
-    /// Shows at most `most` records, any number for −1. The error is the formatter's. What was given by a poll and not
-    /// shown counts as not read.
+    /// Prints at most `most` records; −1 means no limit. Only formatter errors are returned. Records that were polled but not printed
+    /// do not count as consumed.
     pub(super) async fn run(
         &mut self,
         runtime: &Runtime,
@@ -63,7 +63,7 @@ impl Work<'_> {
                     self.progress.end(console);
                     let text = "Error processing message, terminating consumer process:";
                     console.logged_error(text, LOGGER, &thrown);
-                    // The end of `--timeout-ms` has no message, and is how scripts stop a consumer.
+                    // The `--timeout-ms` exception has no message. It is not an error, because scripts use it to stop a consumer.
                     if self.count == 0 && thrown.message.is_some() {
                         console.note_error();
                     }
@@ -96,7 +96,7 @@ impl Work<'_> {
         }
     }
 
-    /// Shows the records of a batch and counts them in `shown`; says when it is the end.
+    /// Prints the records of a batch and counts them in `shown`. Returns `Some` if the loop must end.
     async fn show<S: Future<Output = std::io::Result<Signal>>>(
         &mut self,
         batch: &Batch,
@@ -146,7 +146,7 @@ impl Work<'_> {
         }
     }
 
-    /// Reading would go on behind the records that were shown.
+    /// Seeks each partition back to its first record that was not printed.
     fn give_back(&self, batch: &Batch, shown: usize) {
         let mut first: BTreeMap<TopicPartition, i64> = BTreeMap::new();
         for record in batch.records().skip(shown) {
@@ -155,7 +155,7 @@ impl Work<'_> {
             first.entry(key).or_insert_with(|| record.offset());
         }
         for (partition, offset) in first {
-            // It was read a moment ago, so it is assigned.
+            // The partition was just polled, so it is assigned.
             let _ = self.consumer.seek(&partition, offset);
         }
     }

@@ -1,7 +1,7 @@
 //! `kafka-console-share-consumer`: prints the records of a share group (`org.apache.kafka.tools.consumer.ConsoleShareConsumer`).
 //!
-//! Different from the reference: a record is acknowledged only after it has been written to standard output. Formatters and
-//! deserializers are those of `kafka-console-consumer`.
+//! Unlike in Kafka, a record is acknowledged only after it has been written to standard output. Formatters and deserializers are those
+//! of `kafka-console-consumer`.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::output::Output;
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleShareConsumer";
 /// The default of both `group.id` and `client.id`.
 const DEFAULT_ID: &str = "console-share-consumer";
-/// One poll without `--timeout-ms`.
+/// The poll timeout without `--timeout-ms`.
 const LONG_POLL: Duration = Duration::from_secs(3_600);
 
 const OPTIONS: &[Row] = &[
@@ -205,7 +205,7 @@ struct Printer {
 }
 
 impl Printer {
-    /// The error is the formatter's.
+    /// Polls and prints records. Only formatter errors are returned.
     async fn run(
         &mut self,
         consumer: &ShareConsumer,

@@ -1,4 +1,4 @@
-//! Standard input, line by line, without holding up the producer while nobody types.
+//! Reads standard input line by line without blocking the producer.
 
 use std::io::{self, BufRead as _, BufReader, Stdin};
 
@@ -8,14 +8,14 @@ use headwater_runtime::Runtime;
 use crate::console::Thrown;
 use crate::java::utf8_text;
 
-/// How much is read at once.
+/// The read buffer size.
 const BUFFER: usize = 64 * 1024;
 
-/// The lines of standard input; they end where Java's `readLine` ends them.
+/// The lines of standard input, split as by Java's `readLine`.
 pub(super) struct Lines {
     pool: IoPool,
     input: Option<BufReader<Stdin>>,
-    /// Bytes that are read and not given yet.
+    /// Bytes that were read but not yet returned.
     pending: Vec<u8>,
     at: usize,
     ended: bool,
@@ -30,7 +30,7 @@ impl Lines {
         Ok(Self { pool, input, pending: Vec::new(), at: 0, ended: false })
     }
 
-    /// The next line without its end; `None` behind the last.
+    /// The next line without its terminator; `None` at the end of input.
     pub(super) async fn next(&mut self) -> Result<Option<String>, Thrown> {
         loop {
             if let Some(line) = self.take() {
@@ -51,7 +51,7 @@ impl Lines {
             Some(end) => match rest.get(end + 1) {
                 Some(b'\n') => (end, 2),
                 Some(_) => (end, 1),
-                // What follows is not known yet.
+                // A `\r` at the end of the buffer may still be followed by a line feed.
                 None if self.ended => (end, 1),
                 None => return None,
             },

@@ -1,4 +1,4 @@
-//! Lines become records (`LineMessageReader`).
+//! Parses lines into records (`LineMessageReader`).
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use headwater_client::producer::Record;
 use crate::console::Thrown;
 use crate::conversion::Encode;
 
-/// How a line is taken apart.
+/// Splits a line into headers, key and value.
 pub(super) struct LineReader {
     topic: String,
     parse_key: bool,
@@ -73,7 +73,7 @@ impl LineReader {
         }
     }
 
-    /// The record of a line.
+    /// Parses a line into a record.
     pub(super) fn record(&mut self, line: &str) -> Result<Record, Thrown> {
         self.line_number += 1;
         let mut rest = line;
@@ -105,7 +105,7 @@ impl LineReader {
         (!self.is_null(text)).then(|| text.as_bytes().to_vec())
     }
 
-    /// What stands before the next `separator`; `rest` begins behind it then.
+    /// Returns the text before the next `separator`, and advances `rest` past the separator.
     fn part<'a>(
         &self,
         line: &str,
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_of_a_line() {
+    fn a_line_is_split_into_headers_key_and_value() {
         let options = [("parse.key", "TRUE"), ("parse.headers", "true"), ("null.marker", "NULL")];
         let mut all = reader(&options).expect("these go together");
         let record = all.record("h:1,g:NULL\tkey\tvalue\tmore").expect("a whole line");

@@ -1,7 +1,7 @@
-//! `kafka-console-producer`: lines of standard input become records (`org.apache.kafka.tools.ConsoleProducer`).
+//! `kafka-console-producer`: produces a record for each line of standard input (`org.apache.kafka.tools.ConsoleProducer`).
 //!
-//! Different from the reference: `--line-reader` knows Kafka's own reader of lines only, since classes of Java cannot be loaded; a
-//! separator of headers is a text, not a regular expression.
+//! Differences from Kafka: `--line-reader` supports only Kafka's built-in reader, since Java classes cannot be loaded; the header
+//! separator is a literal string, not a regular expression.
 
 mod input;
 mod lines;
@@ -31,7 +31,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     main_with(arguments, console, None)
 }
 
-/// The tool with a conversion of keys and values.
+/// Runs the tool with an optional encoder for keys and values.
 pub fn main_with(
     arguments: &[String],
     console: &mut Console,
@@ -80,11 +80,11 @@ fn run(
         runtime.spawn_detached("refusals", warn_of_refusals(runtime.clone(), producer.clone()));
         let outcomes = Rc::new(Outcomes::default());
         let outcome = write(&runtime, &producer, reader, sync, &outcomes, console).await;
-        // What was read before something failed is written all the same.
+        // Lines read before an error are still produced.
         producer.close().await;
         report(&outcomes, console);
         if let Err(Stop::Exit(code)) = outcome {
-            // A signal. A thread still waits for the next line, which may never come.
+            // After a signal, exit directly: a thread is still blocked on standard input, possibly forever.
             console.flush();
             std::process::exit(code);
         }
@@ -95,7 +95,7 @@ fn run(
 /// The results of the records that were sent.
 #[derive(Default)]
 struct Outcomes {
-    /// Errors that are not printed yet, in the words of the reference's log.
+    /// Errors that are not printed yet, in Kafka's log format.
     failures: RefCell<Vec<String>>,
     any_written: Cell<bool>,
 }
@@ -110,7 +110,7 @@ async fn write(
 ) -> Result<(), Stop> {
     let prompts = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let mut lines = Lines::open(runtime)?;
-    // A person who types sees what was typed.
+    // Interactive input needs no progress display.
     let mut progress =
         if std::io::stdin().is_terminal() { None } else { Some(Progress::quiet("lines", None)) };
     let mut count = 0;
@@ -120,7 +120,7 @@ async fn write(
             console.text(">");
             console.flush();
         }
-        // What was typed before Ctrl-C is written.
+        // Lines typed before Ctrl-C are still produced.
         let line = match select2(lines.next(), signal.as_mut()).await {
             Either::First(line) => line,
             Either::Second(signal) => return Err(Stop::Exit(exit_code(signal))),
@@ -155,7 +155,7 @@ async fn write(
     }
 }
 
-/// As Java ends after a signal.
+/// The JVM's exit code after a signal.
 fn exit_code(signal: io::Result<Signal>) -> i32 {
     match signal {
         Ok(Signal::Hangup) => 129,
@@ -175,7 +175,7 @@ fn report(outcomes: &Outcomes, console: &mut Console) {
     }
 }
 
-/// What the reference's callback logs of a record.
+/// The message that Kafka's `ErrorLoggingCallback` logs for a record.
 fn message(record: &Record) -> String {
     let size = |bytes: &Option<Vec<u8>>| {
         bytes.as_ref().map_or_else(|| "null".to_owned(), |bytes| format!("{} bytes", bytes.len()))
@@ -189,7 +189,7 @@ fn message(record: &Record) -> String {
 }
 
 fn failure(told: &str, error: &Error) -> String {
-    // In the form of a line of the reference's log, which names its writer at the end.
+    // Kafka's log format ends with the logger name.
     let logger = "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback";
     format!("{told} {}: {} ({logger})", exception_class(error), error.message())
 }

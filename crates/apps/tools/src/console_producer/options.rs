@@ -1,4 +1,4 @@
-//! The options of `kafka-console-producer`, and what they say of the producer and of the lines.
+//! The options of `kafka-console-producer`, and the producer and line reader configurations derived from them.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,9 @@ use crate::command_line::{DISPLAY_VERSION, HELP, help_or_version, key_values, re
 use crate::console::{Console, Stop};
 use crate::jopt::{OptionSet, Row, flag, takes, takes_maybe};
 
-/// The one class of a reader that there is.
+/// The only supported reader class.
 pub(super) const LINE_READER: &str = "org.apache.kafka.tools.LineMessageReader";
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -48,7 +47,7 @@ const RENAMED: [(&str, &str); 3] = [
     ("reader-property", "property"),
 ];
 
-/// Refuses what does not go together, and warns of old names.
+/// Rejects invalid combinations of options and warns of deprecated names.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -94,13 +93,13 @@ fn has_port(address: &str) -> bool {
     digits && !host.contains(['\n', '\r'])
 }
 
-/// The option by its new name, or by its old one where that is given.
+/// The deprecated option name if it was used, otherwise the new name.
 fn renamed(options: &OptionSet<'_>, at: usize) -> &'static str {
     let (new, old) = RENAMED[at];
     if options.has(old) { old } else { new }
 }
 
-/// How lines are read.
+/// The line reader's properties.
 pub(super) fn reader(options: &OptionSet<'_>) -> Result<BTreeMap<String, String>, Stop> {
     let mut properties = BTreeMap::new();
     if options.has("reader-config") {
@@ -110,7 +109,7 @@ pub(super) fn reader(options: &OptionSet<'_>) -> Result<BTreeMap<String, String>
     Ok(properties)
 }
 
-/// How the producer writes.
+/// The producer's properties.
 pub(super) fn producer(options: &OptionSet<'_>) -> Result<Properties, Stop> {
     let mut properties = Properties::new();
     let file = renamed(options, 0);

@@ -56,7 +56,7 @@ pub(super) async fn offsets(
     offsets_of_topics(admin, group, options.values("topic")?, format, console).await
 }
 
-/// The same for topics given as `name` or `name:0,1`.
+/// Deletes a group's offsets for topics given as `name` or `name:0,1`.
 pub(crate) async fn offsets_of_topics(
     admin: &Admin,
     group: String,

@@ -1,4 +1,4 @@
-//! `--describe`: what is asked, and about whom.
+//! `--describe`: fetches the groups' state, members and offsets.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::OptionSet;
 
-/// A group as it is shown.
+/// The printed fields of a group.
 pub(super) struct Group {
     pub id: String,
     pub state: String,
@@ -25,7 +25,7 @@ pub(super) struct Group {
     pub members: Vec<Member>,
 }
 
-/// A member as it is shown.
+/// The printed fields of a member.
 pub(super) struct Member {
     pub id: String,
     pub instance_id: String,
@@ -37,12 +37,12 @@ pub(super) struct Member {
     pub upgraded: Option<bool>,
 }
 
-/// A row of the offsets.
+/// A row of the offsets table.
 pub(super) struct OffsetRow {
     pub partition: TopicPartition,
     pub committed: Option<CommittedOffset>,
     pub end: Option<i64>,
-    /// Its id, host and client id.
+    /// The member id, host and client id of the partition's owner.
     pub member: Option<(String, String, String)>,
 }
 
@@ -143,7 +143,7 @@ fn named(assignment: &Assignment) -> Vec<TopicPartition> {
     assignment.topic_partitions.iter().flat_map(of).collect()
 }
 
-/// What the leader of a classic group gave a member. Bytes that are no assignment give none.
+/// Decodes the assignment of a classic group member. Invalid bytes yield no partitions.
 fn classic_assignment(bytes: &[u8]) -> Vec<TopicPartition> {
     let Some((version, rest)) = bytes.split_first_chunk::<2>() else { return Vec::new() };
     let version = i16::from_be_bytes(*version).clamp(0, 3);

@@ -1,4 +1,4 @@
-//! How groups look with `--format json`; `docs/operate/tools.md` describes it.
+//! The `--format json` output for groups, documented in `docs/operate/tools.md`.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ fn number(value: Option<impl Into<i64>>) -> Json {
     value.map_or(Json::Null, |value| Json::Number(value.into()))
 }
 
-/// Members of JSON that every form of a group begins with.
+/// The JSON fields that every group object starts with.
 fn group(it: &Group) -> Vec<(String, Json)> {
     vec![("group".to_owned(), Json::text(&it.id)), ("state".to_owned(), Json::text(&it.state))]
 }
@@ -76,7 +76,7 @@ pub(super) fn members(group: &Group) -> Json {
     with(group, [("assignmentEpoch", number(group.assignment_epoch)), ("members", members)])
 }
 
-/// A group with what is known of it as a whole.
+/// A group's summary for `--state`.
 pub(super) fn state(group: &Group, (address, node): &(String, i32)) -> Json {
     with(
         group,

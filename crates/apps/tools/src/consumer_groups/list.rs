@@ -11,13 +11,13 @@ use crate::jopt::OptionSet;
 use crate::json::Json;
 use crate::table::{Cell, Table};
 
-/// States of groups by their names.
+/// The names of the group states.
 const STATES: [&str; 7] =
     ["PreparingRebalance", "CompletingRebalance", "Stable", "Dead", "Empty", "Assigning", "Reconciling"];
 const TYPES: [&str; 2] = ["Classic", "Consumer"];
 
-/// The groups of all brokers, each once, in the order in which the brokers give them: where two fall into one place of the
-/// reference's map, that order shows.
+/// Lists the groups of all brokers without duplicates. The response order is kept, because it determines Kafka's output order for
+/// groups in the same `HashMap` bucket.
 pub async fn all_groups(
     admin: &Admin,
     states: &[String],
@@ -44,7 +44,7 @@ pub async fn all_groups(
 async fn list_groups(admin: &Admin, states: &[String], types: &[String]) -> Result<Vec<ListedGroup>, Thrown> {
     let mut all = all_groups(admin, states, types).await?;
     for group in &mut all {
-        // Brokers write the types small.
+        // Brokers return group types in lower case.
         if let Some(name) = TYPES.iter().find(|name| name.eq_ignore_ascii_case(&group.group_type)) {
             group.group_type = (*name).to_owned();
         }
@@ -53,7 +53,7 @@ async fn list_groups(admin: &Admin, states: &[String], types: &[String]) -> Resu
     Ok(hash_order(all, |group| string_hash(&group.group_id)))
 }
 
-/// The ids of all consumer groups, in the order in which the reference gives them.
+/// The ids of all consumer groups, in Kafka's output order.
 pub(super) async fn consumer_groups(admin: &Admin) -> Result<Vec<String>, Thrown> {
     let groups = list_groups(admin, &[], &TYPES.map(str::to_owned)).await;
     let groups = groups.map_err(|thrown| {
@@ -62,7 +62,7 @@ pub(super) async fn consumer_groups(admin: &Admin) -> Result<Vec<String>, Thrown
     Ok(groups.into_iter().map(|group| group.group_id).collect())
 }
 
-/// Names between commas, of which each has to be one of `valid`, in whatever letters.
+/// Parses comma-separated names. Each must be in `valid`, ignoring case.
 fn names(text: &str, valid: &[&str], what: &str) -> Result<Vec<String>, Thrown> {
     let mut found: Vec<String> = Vec::new();
     for part in text.split(',') {

@@ -38,7 +38,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     }
     let outcome = act(&options, format, console);
     match outcome {
-        // What cannot be meant is answered with the help page.
+        // An `IllegalArgumentException` is reported as a usage error.
         Err(Stop::Thrown(thrown)) if thrown.class == Thrown::illegal_argument("").class => {
             Err(usage(console, options.rows(), thrown.text()))
         }
@@ -69,7 +69,7 @@ fn act(options: &OptionSet<'_>, format: Format, console: &mut Console) -> Result
     admin_config(&properties)?;
     properties.insert("default.api.timeout.ms".to_owned(), timeout_ms.max(0).to_string());
     properties.insert("request.timeout.ms".to_owned(), request_ms.min(timeout_ms).max(0).to_string());
-    // Whatever is asked, the reference reads these: what is wrong with them is an error of every action.
+    // Kafka parses these options for every action, so an invalid value always fails.
     options.values("to-offset")?;
     options.value("by-duration")?;
     options.value("shift-by")?;

@@ -1,10 +1,9 @@
-//! The options of `kafka-consumer-groups`, and which of them go together.
+//! The options of `kafka-consumer-groups` and their valid combinations.
 
 use crate::command_line::{DISPLAY_VERSION, HELP, exclude, help_or_version, require, usage};
 use crate::console::{Console, Stop};
 use crate::jopt::{OptionSet, Row, flag, takes, takes_maybe};
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -39,11 +38,11 @@ pub(super) const OPTIONS: &[Row] = &[
     takes(&["validate-regex"], "regex", "Validate that the syntax of the provided regular expression is valid according to the RE2 format."),
 ];
 
-/// One of them has to be given.
+/// The action options, of which one is required.
 pub(super) const ACTIONS: [&str; 6] =
     ["list", "describe", "delete", "reset-offsets", "delete-offsets", "validate-regex"];
 
-/// Where offsets are reset to.
+/// The options that select the target of an offset reset.
 pub(crate) const SCENARIOS: [&str; 8] = [
     "to-offset",
     "to-datetime",
@@ -55,7 +54,7 @@ pub(crate) const SCENARIOS: [&str; 8] = [
     "from-file",
 ];
 
-/// Refuses what does not go together.
+/// Rejects invalid combinations of options.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

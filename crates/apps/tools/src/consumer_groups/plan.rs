@@ -9,14 +9,14 @@ use crate::console::Thrown;
 /// Offsets of partitions.
 pub(crate) type Offsets = BTreeMap<TopicPartition, i64>;
 
-/// Jackson's exception for a cell that is no number.
+/// Jackson's exception for a non-numeric cell.
 const INVALID_FORMAT: &str = "com.fasterxml.jackson.databind.exc.InvalidFormatException";
 
-/// A cell, and the column in which it begins, from 1.
+/// The cells of a line, each with its 1-based start column.
 type Cells = Vec<(String, usize)>;
 
-/// The cells of a line. In quotes a separator is a letter, and two quotes are one. Empty cells at the end are no cells: a
-/// spreadsheet writes one for each column that any row has.
+/// Splits a line into cells. Inside quotes, separators are literal and `""` is one quote. Trailing empty cells are dropped, because
+/// spreadsheets pad every row to the widest one.
 fn cells(line: &str, separator: char) -> Cells {
     let mut cells: Cells = Vec::new();
     let mut letters = line.chars().enumerate().peekable();
@@ -35,7 +35,7 @@ fn cells(line: &str, separator: char) -> Cells {
                     more = true;
                     break;
                 }
-                // Behind the closing quote.
+                // Ignore spaces after the closing quote.
                 ' ' if quoted && !open => {}
                 _ => cell.push(letter),
             }
@@ -48,8 +48,8 @@ fn cells(line: &str, separator: char) -> Cells {
     }
 }
 
-/// What stands between the cells. Where the comma is the decimal point, spreadsheets write semicolons, and tabs where they are
-/// asked for text; so they count in a file that has no comma outside of quotes.
+/// Detects the separator. Spreadsheets write semicolons in locales with a decimal comma, and tabs in text exports. Both apply only if
+/// the file has no comma outside quotes.
 fn separator(text: &str) -> char {
     let bare: String = text.split('"').step_by(2).collect();
     [',', ';', '\t'].into_iter().find(|it| bare.contains(*it)).unwrap_or(',')
@@ -76,7 +76,7 @@ fn is_header(cells: &Cells) -> bool {
         && names.iter().rev().zip(columns.iter().rev()).all(|(name, column)| name.contains(column))
 }
 
-/// Why a line cannot be read, by the form that its own number of cells suggests.
+/// Explains why a line is invalid, assuming the format that its number of cells suggests.
 fn explanation(line: usize, cells: &Cells) -> String {
     let form = "expected topic,partition,offset for a single --group, or group,topic,partition,offset";
     let numbers = cells.iter().skip(cells.len().saturating_sub(2)).zip(["partition", "offset"]);
@@ -92,14 +92,14 @@ pub(crate) fn without_zero_fraction(cell: &str) -> &str {
     cell.trim().strip_suffix(".0").unwrap_or(cell.trim())
 }
 
-/// What is wrong with a line: the exception without where it happened, the column, and what was to be filled.
+/// A parse error in a line: the exception without a location, the column, and the target field.
 struct Wrong {
     what: Thrown,
     column: usize,
     target: String,
 }
 
-/// The cells of one line by their names. Missing ones are empty texts and zeros.
+/// Typed access to the cells of a line. Missing cells are empty strings or zero.
 struct Line<'a> {
     cells: &'a Cells,
     class: &'static str,
@@ -134,8 +134,8 @@ impl Line<'_> {
     }
 }
 
-/// Reads `topic,partition,offset` if there is a `single` group and the first line has this form, else
-/// `group,topic,partition,offset`. What the reference says of a first line of the second form goes to `tell`.
+/// Reads `topic,partition,offset` if there is a `single` group and the first line has this form, else `group,topic,partition,offset`.
+/// `tell` receives the error that Kafka prints when the first line has the second form.
 pub(super) fn read(
     text: &str,
     single: Option<&str>,
@@ -181,7 +181,7 @@ pub(super) fn read(
     Ok(plan)
 }
 
-/// The failure with its place in the file. The reference reads each line by itself and calls each the first.
+/// Adds the line and column to an error. Kafka parses each line separately and so always reports line 1.
 fn located(thrown: &Thrown, line: usize, column: usize) -> Thrown {
     let place = format!("{}\n at [Source: (StringReader); line: {line}, column: {column}]", thrown.text());
     Thrown::new(&thrown.class, place)
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn cells_are_what_stands_between_commas() {
+    fn cells_are_split_at_unquoted_commas() {
         assert_eq!(texts("a,0,1"), ["a", "0", "1"]);
         assert_eq!(texts("\"a,\"\"b\"\"\", 0 ,,\"c\" "), ["a,\"b\"", "0", "", "c"]);
         assert_eq!(cells("ab,x, y", ',').iter().map(|(_, column)| *column).collect::<Vec<_>>(), [1, 4, 7]);
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_spreadsheet_saves_is_read() {
+    fn spreadsheet_exports_are_read() {
         let plain = told("g,t,0,2\nh,u,1,3\n", None).1;
         for saved in [
             "g,t,0,2\r\nh,u,1,3\r\n",
@@ -254,7 +254,7 @@ mod tests {
         }
         let single = Ok("g t-0 2; g t-1 3".to_owned());
         assert_eq!(told("\r\n\"t\",0,2,\r\n\"t\",1,3,\r\n", Some("g")), (vec![], single));
-        // A semicolon in a group's id separates nothing where commas do.
+        // In a comma-separated file, a semicolon in a group id is literal.
         assert_eq!(told("a;b,t,0,2\n", None).1, Ok("a;b t-0 2".to_owned()));
         assert_eq!(told("\"a,b\";t;0;2\n", None).1, Ok("a,b t-0 2".to_owned()));
     }

@@ -1,4 +1,4 @@
-//! How groups are shown.
+//! Prints group descriptions.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ const MISSING: &str = "-";
 
 type Groups = BTreeMap<String, Group>;
 
-/// Says in which state a group is, where that is worth saying; true if there are rows to show.
+/// Prints a notice if the group is dead, empty or rebalancing. Returns whether there are rows to print.
 fn introduce(group: &Group, rows: usize, console: &mut Console) -> bool {
     let id = &group.id;
     match group.state.as_str() {
@@ -41,7 +41,7 @@ fn widest<'a>(least: usize, texts: impl Iterator<Item = &'a str>) -> usize {
     texts.map(|text| text.chars().count()).chain([least]).max().unwrap_or(least)
 }
 
-/// Columns with their widths; the last has none.
+/// Pads cells to their column widths. The last column is not padded.
 fn line(cells: &[String], widths: &[usize]) -> String {
     let mut text = String::new();
     for (index, cell) in cells.iter().enumerate() {
@@ -128,7 +128,7 @@ fn offset_cells(group: &Group, row: &OffsetRow, verbose: bool) -> Vec<String> {
     cells
 }
 
-/// `topic:0,1;other:2`.
+/// Formats an assignment as `topic:0,1;other:2`.
 fn assignment(partitions: &[TopicPartition]) -> String {
     let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for it in partitions {
@@ -153,7 +153,7 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
         return;
     }
     for group in groups.values() {
-        // The reference shows the header of a group without members too.
+        // Kafka prints the header even for a group without members.
         introduce(group, group.members.len(), console);
         let with_instance = group.members.iter().any(|member| !member.instance_id.is_empty());
         let mixed = group.members.iter().any(|member| member.upgraded == Some(false))
@@ -192,7 +192,7 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
         console.line("");
         for row in [header].iter().chain(&cells) {
             let text = line(row, &widths);
-            // Without the verbose columns a space stands at the end.
+            // Without `--verbose`, the line has a trailing space.
             console.line(if verbose { text } else { format!("{text} ") });
         }
     }

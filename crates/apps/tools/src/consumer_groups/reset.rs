@@ -22,7 +22,7 @@ use crate::json::Json;
 use crate::progress::Progress;
 use crate::table::Table;
 
-/// What is set, group by group.
+/// The new offsets of each group.
 pub(crate) type Plan = Vec<(String, Vec<(TopicPartition, i64)>)>;
 
 pub(super) async fn reset(
@@ -31,7 +31,7 @@ pub(super) async fn reset(
     format: Format,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    // The reference takes the groups out of two maps: one that grew, and its copy, which has room for them and no more.
+    // Kafka's group order results from two `HashMap`s: one that grew by insertion, and a copy sized to fit.
     let names = hash_order(super::groups(admin, options).await?, |name| string_hash(name));
     let room = names.len() * 4 / 3 + 1;
     let names = hash_order_sized(names, room, |name| string_hash(name));
@@ -119,8 +119,8 @@ pub(crate) fn print(plan: &Plan, console: &mut Console) {
     console.line("");
 }
 
-/// A cell as Jackson writes it (`CsvEncoder._mayNeedQuotes`): in quotes if it has a letter up to the comma, or is longer than
-/// what is looked through for one.
+/// Formats a cell like Jackson (`CsvEncoder._mayNeedQuotes`): quoted if it contains a character up to `,` in ASCII order, or exceeds
+/// the length that Jackson scans.
 fn cell(text: &str) -> String {
     const LONGEST_LOOKED_THROUGH: usize = 24;
     let is_long = text.encode_utf16().count() > LONGEST_LOOKED_THROUGH;
@@ -249,7 +249,7 @@ fn failed(error: Error) -> Stop {
     thrown.wrapped("java.lang.RuntimeException").into()
 }
 
-/// The reference fails where it looks up the offset of a partition that is named twice.
+/// Fails like Kafka if the offset of a partition that is named twice has to be looked up.
 async fn refuse_duplicates(
     admin: &Admin,
     group: &str,
@@ -270,7 +270,7 @@ async fn refuse_duplicates(
     }
 }
 
-/// Partitions that are named twice have no place in the reference's map. It shows objects there, whose numbers are others in each JVM.
+/// Returns Kafka's duplicate key error if a partition is named twice. The identity hashes in Kafka's message vary between JVMs.
 fn once(partitions: &[TopicPartition], class: &str) -> Result<(), Thrown> {
     let Some(twice) = partitions.iter().enumerate().find(|(at, it)| partitions[..*at].contains(it)) else {
         return Ok(());
@@ -280,7 +280,7 @@ fn once(partitions: &[TopicPartition], class: &str) -> Result<(), Thrown> {
     Err(Thrown::new("java.lang.IllegalStateException", message))
 }
 
-/// The offsets that a file gives a group.
+/// A group's offsets from `--from-file`.
 async fn from_file(
     admin: &Admin,
     options: &OptionSet<'_>,

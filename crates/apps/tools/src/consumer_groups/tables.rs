@@ -1,10 +1,10 @@
-//! How groups look on a terminal: a group is named once, above its rows, and its members by numbers that stand below them.
+//! Terminal output for groups: the group name is a title, and rows refer to members by numbers that a second table explains.
 
 use super::describe::{Group, OffsetRow};
 use super::print::{lag, shown};
 use crate::table::{Cell, Screen, Table};
 
-/// Offsets and lag: a line a partition, and the sum above them.
+/// The offsets and lag, one row per partition, with the total lag in the title.
 pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: Screen) -> String {
     let mut rows: Vec<&OffsetRow> = rows.iter().collect();
     rows.sort_by_key(|row| &row.partition);
@@ -49,7 +49,7 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: 
     if members.is_empty() { text } else { text + "\n" + &numbered(&members).render(screen) }
 }
 
-/// The group, its state, and how much it has not read.
+/// The title with the group's id, state and total lag.
 fn headline(group: &Group, rows: &[&OffsetRow]) -> String {
     let lags: Vec<i64> = rows.iter().filter_map(|row| lag(row)).collect();
     let behind = match lags.is_empty() {
@@ -69,7 +69,7 @@ fn numbered(members: &[&(String, String, String)]) -> Table {
     table
 }
 
-/// Ids of members of classic groups begin with those of their clients.
+/// Hides the client id column if every member id starts with its client id, as in classic groups.
 fn leave_out_clients<'a>(table: &mut Table, mut ids: impl Iterator<Item = (&'a str, &'a str)>) {
     if ids.all(|(id, client)| id.starts_with(client)) {
         table.leave_out("CLIENT-ID");
@@ -144,7 +144,7 @@ MEMBER  HOST       CONSUMER-ID
     }
 
     #[test]
-    fn a_topic_that_does_not_fit_stands_above_its_partitions() {
+    fn a_long_topic_name_is_printed_above_its_partitions() {
         let topic = "com.example.payments.settlement.settlement-requested.v2";
         let rows =
             [row(topic, 0, Some(1000), None), row(topic, 1, Some(1100), None), row("z", 0, Some(1200), None)];

@@ -1,4 +1,4 @@
-//! Partitions that an option names, and whether they are there (`OffsetsUtils`).
+//! Parses and validates the partitions that `--topic` names (`OffsetsUtils`).
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_client::Admin;
@@ -24,7 +24,7 @@ fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// Those of the partitions that nobody leads.
+/// The given partitions that have no leader.
 pub(super) async fn without_leader(
     admin: &Admin,
     partitions: &[TopicPartition],

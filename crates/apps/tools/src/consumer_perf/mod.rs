@@ -1,7 +1,6 @@
-//! `kafka-consumer-perf-test`: how quickly records are read (`org.apache.kafka.tools.ConsumerPerformance`).
+//! `kafka-consumer-perf-test`: measures consumer throughput (`org.apache.kafka.tools.ConsumerPerformance`).
 //!
-//! Different from the reference: `--include` takes RE2's expressions; `--print-metrics` shows those few of the Java client's
-//! metrics that this client knows.
+//! Differences from Kafka: `--include` uses RE2 syntax; `--print-metrics` prints only the few Java client metrics that this client has.
 
 mod options;
 mod report;
@@ -30,7 +29,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
             console.error_line(thrown.text());
-            // The reference's stack trace ends with an empty line.
+            // Kafka's stack trace ends with an empty line.
             console.error_line(format!("{}\n", thrown.described()));
             1
         }
@@ -54,7 +53,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         let consumer = Consumer::new(&runtime, config);
         let joins = Rc::new(RefCell::new(Joins::default()));
         let outcome = measure(&runtime, &consumer, &options, &joins, console).await;
-        // As in the reference, what was read counts even when the end was another than hoped for.
+        // As in Kafka, close the consumer even after an error, so that the records read count as consumed.
         let closed = consumer.close().await;
         outcome?;
         Ok(closed.map_err(Thrown::from)?)
@@ -131,7 +130,7 @@ fn date_format(options: &OptionSet<'_>) -> Result<DateFormat, Thrown> {
     DateFormat::new(&options.value("date-format")?.unwrap_or_default())
 }
 
-/// Reads; gives records and their bytes.
+/// Consumes records and returns the record and byte counts.
 async fn consume(
     runtime: &Runtime,
     consumer: &Consumer,

@@ -9,9 +9,9 @@ use crate::command_line::{
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, takes, takes_maybe};
 
-/// All options; `group` is what the consumer's group is called unless it is named.
+/// All options. `group` is the default group id.
 pub(super) fn rows(group: String) -> Vec<Row> {
-    // The rows live as long as the tool.
+    // Leaking is harmless: the options are needed until the tool exits.
     let group: &'static str = Box::leak(group.into_boxed_str());
     let groups: &'static [&'static str] = Box::leak(Box::new([group]));
     vec![
@@ -38,7 +38,7 @@ pub(super) fn rows(group: String) -> Vec<Row> {
     ]
 }
 
-/// Refuses what does not go together, and warns of old names.
+/// Rejects invalid combinations of options and warns of deprecated names.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

@@ -1,4 +1,4 @@
-//! The figures of `kafka-consumer-perf-test`, in its lines.
+//! The output lines of `kafka-consumer-perf-test`.
 
 use super::Joins;
 use crate::console::Console;
@@ -15,13 +15,13 @@ pub(super) fn header(detailed: bool) -> String {
     )
 }
 
-/// All that was read.
+/// The totals of the whole run.
 pub(super) struct Totals {
     pub(super) records: i64,
     pub(super) bytes: i64,
     pub(super) begin_ms: i64,
     pub(super) end_ms: i64,
-    /// Without partitions.
+    /// The time spent without assigned partitions.
     pub(super) join_ms: i64,
 }
 
@@ -47,7 +47,7 @@ impl Totals {
     }
 }
 
-/// What there was at the last report.
+/// The time and totals at the last report.
 #[derive(Default)]
 pub(super) struct Progress {
     pub(super) begin_ms: i64,
@@ -56,7 +56,7 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// The line of what came since; `join_ms` of the time the consumer was without partitions.
+    /// The line for the interval since the last report. `join_ms` is the part of it spent without partitions.
     pub(super) fn line(
         &self,
         format: &DateFormat,

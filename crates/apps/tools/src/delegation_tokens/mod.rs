@@ -1,6 +1,6 @@
-//! `kafka-delegation-tokens`: makes, renews, ends and shows delegation tokens (`org.apache.kafka.tools.DelegationTokenCommand`).
+//! `kafka-delegation-tokens`: creates, renews, expires and describes tokens (`org.apache.kafka.tools.DelegationTokenCommand`).
 //!
-//! `--describe` without an owner shows what the help promises. The reference asks for the tokens of nobody, and shows none.
+//! `--describe` without an owner lists all visible tokens, as the help says. Kafka sends an empty owner list and prints none.
 
 mod options;
 
@@ -22,7 +22,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Ok(()) => 0,
         Err(Stop::Exit(code)) => code,
         Err(Stop::Thrown(thrown)) => {
-            // The reference prints the stack trace too, of which this is the first line.
+            // Kafka also prints the stack trace; this is its first line.
             console.error_line(format!("{}\n{}\n", thrown.text(), thrown.described()));
             1
         }
@@ -65,7 +65,7 @@ async fn change(
     console.line(format!(
         "Calling {action} token operation with hmac :{text} , {action}-time-period :{period_ms}"
     ));
-    // Java does not miss the padding.
+    // Java accepts base64 without padding.
     let padded = format!("{text:=<0$}", text.len().next_multiple_of(4).min(u16::MAX.into()));
     let hmac = base64::decode(&padded).ok_or_else(|| Thrown::illegal_argument("--hmac is not in base64"))?;
     let ends_ms = if is_renewal {

@@ -1,4 +1,4 @@
-//! The options of `kafka-delegation-tokens`, and which of them go together.
+//! The options of `kafka-delegation-tokens` and their valid combinations.
 
 use crate::command_line::{DISPLAY_VERSION, HELP, exclude, help_or_version, require, usage};
 use crate::console::{Console, Stop};
@@ -10,7 +10,6 @@ pub(super) const MAX_LIFE: &str = "max-life-time-period";
 pub(super) const RENEW_TIME: &str = "renew-time-period";
 pub(super) const EXPIRY_TIME: &str = "expiry-time-period";
 
-/// All options.
 #[rustfmt::skip]
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
@@ -29,7 +28,7 @@ pub(super) const OPTIONS: &[Row] = &[
     takes_maybe(&["hmac"], "", "HMAC of the delegation token"),
 ];
 
-/// Each action, what it needs, and what it cannot have.
+/// Each action with its required and forbidden options.
 const ACTIONS: [(&str, &[&str], &[&str]); 4] = [
     ("create", &[MAX_LIFE], &["hmac", RENEW_TIME, EXPIRY_TIME]),
     ("renew", &["hmac", RENEW_TIME], &[RENEWER, MAX_LIFE, EXPIRY_TIME, OWNER]),
@@ -37,7 +36,7 @@ const ACTIONS: [(&str, &[&str], &[&str]); 4] = [
     ("describe", &[], &[RENEW_TIME, MAX_LIFE, "hmac", EXPIRY_TIME]),
 ];
 
-/// The action that is asked for.
+/// Validates the options and returns the requested action.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

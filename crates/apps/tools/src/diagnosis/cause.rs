@@ -47,16 +47,15 @@ pub enum Cause {
     NoPartition(TopicPartition),
     /// Partitions are offline.
     NoLeader {
-        /// The first of them.
+        /// The first offline partition.
         partition: TopicPartition,
-        /// Its replicas.
+        /// The replicas of that partition.
         replicas: Vec<i32>,
-        /// How many others are offline.
+        /// The number of other offline partitions.
         others: usize,
     },
     /// A leader rejects records with a retriable error.
     Refused {
-        /// The partition.
         partition: TopicPartition,
         /// The broker's error.
         error: Error,
@@ -94,7 +93,7 @@ impl Cause {
             brokers.iter().zip(is_up).filter(|(_, up)| !**up).map(|(it, _)| it.0).collect();
         down.sort_unstable();
         match brokers.first() {
-            // The bootstrap address has just responded, so at least one of them runs.
+            // The bootstrap address has just responded, so at least one broker is running.
             Some((_, address)) if down.len() == brokers.len() => Self::Advertised(address.clone()),
             _ => Self::NoController { down, brokers: brokers.len() },
         }

@@ -32,7 +32,7 @@ const MAX_INTERVAL: Duration = Duration::from_secs(8);
 /// The topics that an operation depends on.
 #[derive(Clone, Debug)]
 pub enum Topics {
-    /// These must exist, and their partitions need leaders.
+    /// These topics must exist, and their partitions need leaders.
     Named(Vec<String>),
     /// The partitions of all topics need leaders.
     All,
@@ -47,7 +47,7 @@ pub struct Watchdog {
 }
 
 impl Watchdog {
-    /// For a client with this configuration.
+    /// Creates a watchdog for a client with this configuration.
     pub fn new(runtime: &Runtime, config: &ClientConfig, topics: Topics) -> Self {
         let timeout_ms = TIMEOUT.as_secs() * 1_000;
         let config =

@@ -12,20 +12,18 @@ const HTTP_REQUEST: &[u8] = b"HEAD / HTTP/1.0\r\n\r\n";
 /// An HTTP server waits for the end of a header that never comes, so the first request gets only this long.
 const FIRST_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What is at an address.
+/// The kind of server found at an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Listener {
     /// No connection, for this reason.
     Unreachable(String),
     /// The Kafka protocol without TLS.
     Plaintext,
-    /// TLS.
     Tls,
-    /// HTTP.
     Http,
-    /// It closes a connection without a response.
+    /// The server closes the connection without a response.
     Closes,
-    /// It does not respond, or in an unknown protocol.
+    /// The server does not respond, or uses an unknown protocol.
     Unknown,
 }
 
@@ -85,7 +83,7 @@ fn exchange(address: &str, request: &[u8], timeout: Duration) -> Listener {
     }
 }
 
-/// By the first bytes of a response; a TLS alert has no more.
+/// Classifies a response by its first 7 bytes, the size of a TLS alert.
 fn classify(head: [u8; 7]) -> Listener {
     match head {
         [b'H', b'T', b'T', b'P', b'/', ..] => Listener::Http,

@@ -15,15 +15,15 @@ use crate::json::Json;
 use crate::progress::Progress;
 use crate::records::{Input, data, decode};
 
-/// Bytes of a batch before those that its length counts.
+/// The size of the base offset and length fields, which a batch's length excludes.
 const LOG_OVERHEAD: u64 = 12;
-/// The bytes that tell a batch's size and magic.
+/// The size of a batch header up to and including the magic byte.
 const PREFIX: u64 = 17;
 const MIN_RECORD_SIZE: i32 = 14;
-/// Decompressed records of one batch: what a batch of the largest size can hold.
+/// The limit on a batch's decompressed records: the largest possible batch size.
 const RECORDS_LIMIT: usize = 1 << 31;
 
-/// A file of batches, from a position to an end.
+/// Reads the batches in a byte range of a file.
 pub struct Batches {
     file: fs::File,
     name: String,
@@ -32,7 +32,7 @@ pub struct Batches {
 }
 
 impl Batches {
-    /// The batches of `path` between `position` and `limit` bytes behind it.
+    /// Opens `path` to read at most `limit` bytes from `position`.
     pub fn open(path: &Path, position: u64, limit: u64) -> Result<Self, Thrown> {
         let open = || {
             let file = fs::File::open(path)?;
@@ -44,12 +44,12 @@ impl Batches {
         Ok(Self { file, name: path.display().to_string(), position, end })
     }
 
-    /// Where the next batch begins.
+    /// The file position of the next batch.
     pub fn position(&self) -> u64 {
         self.position
     }
 
-    /// Where the last one has to end.
+    /// The end of the byte range.
     pub fn end(&self) -> u64 {
         self.end
     }
@@ -252,7 +252,7 @@ fn batch_members(batch: &BatchView<'_>, at: u64) -> Members {
     ]
 }
 
-/// What records are shown with.
+/// The options and outputs for printing records.
 struct Context<'a> {
     file: &'a File,
     options: &'a LogOptions,
@@ -301,7 +301,7 @@ fn dump_records(
     })
 }
 
-/// The members of a record, and the columns of its table.
+/// A record's JSON fields, and the columns of its table.
 fn record_members(
     batch: &BatchView<'_>,
     record: &Record<'_>,
@@ -329,7 +329,7 @@ fn record_members(
         None => Json::Null,
         Some(bytes) => {
             let text = utf8_text(&bytes);
-            // What Kafka's own records hold is JSON already.
+            // The decoders for Kafka's internal records already return JSON.
             let structured = if options.decoder.is_text() { None } else { Json::parse(&text) };
             structured.unwrap_or(Json::Text(text))
         }
@@ -339,7 +339,7 @@ fn record_members(
     Ok((members, &["offset", "timestamp", "headerKeys", "key", "payload"]))
 }
 
-/// What the messages of an old format say of themselves; nothing for magic 2, whose records have no checksum.
+/// The checksum of each magic 0 or 1 message, and whether it is valid. Empty for magic 2, whose records have no checksum.
 fn old_checksums(batch: &BatchView<'_>) -> Result<Vec<(u32, bool)>, Thrown> {
     if batch.magic == 2 {
         return Ok(Vec::new());
@@ -391,7 +391,7 @@ fn control(record: &Record<'_>) -> Result<String, Thrown> {
         ControlType::KRaftVersion => ("KRaftVersion", "KRaftVersionRecord"),
         ControlType::KRaftVoters => ("KRaftVoters", "VotersRecord"),
     };
-    // The record's own first field is the version it is written in.
+    // The record's first field is its version.
     let message = data(message).expect("a record of the specification");
     let version = Input(value).int16().unwrap_or_default();
     let json = decode(&message, version, &mut Input(value))
@@ -407,7 +407,7 @@ mod tests {
 
     use crate::console::Console;
 
-    /// What was written, for the one who reads it afterwards.
+    /// A writer that captures output for the test to read.
     #[derive(Clone, Default)]
     struct Collected(Rc<RefCell<Vec<u8>>>);
 
@@ -422,7 +422,7 @@ mod tests {
         }
     }
 
-    /// Segments and output of the reference; see `conformance/oracles/records/OldFormats.java`.
+    /// The segments and expected output come from Kafka; see `conformance/oracles/records/OldFormats.java`.
     #[test]
     fn old_message_formats_are_shown_as_the_reference_shows_them() {
         let data = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../types/records/testdata");

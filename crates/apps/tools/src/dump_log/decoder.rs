@@ -11,14 +11,14 @@ use crate::records::{
     Coordinator, DecodeError, Input, data, decode, metadata_record, read_coordinator_record,
 };
 
-/// How keys and values are read.
+/// The decoder for keys and values.
 pub(super) enum Decoder {
     Text,
     Coordinator(Coordinator),
     Metadata,
 }
 
-/// What a record's key and value are shown as.
+/// A record's decoded key and value.
 type Shown = (Option<Vec<u8>>, Option<Vec<u8>>);
 
 impl Decoder {
@@ -47,7 +47,7 @@ impl Decoder {
         Ok(Self::Text)
     }
 
-    /// Whether keys and values are shown as they are.
+    /// Whether keys and values are printed as plain text.
     pub(super) fn is_text(&self) -> bool {
         matches!(self, Self::Text)
     }
@@ -65,7 +65,7 @@ impl Decoder {
     }
 }
 
-/// Bytes that are no UTF-8 are shown with replacement characters, as Java's strings do.
+/// Invalid UTF-8 becomes replacement characters, as in Java strings.
 fn text(bytes: &[u8]) -> Vec<u8> {
     utf8_text(bytes).into_bytes()
 }
@@ -111,10 +111,10 @@ fn metadata(value: &[u8]) -> Result<String, DecodeError> {
     Ok(Json::object([("type", Json::Text(name)), ("version", version), ("data", json)]).to_string())
 }
 
-/// A number of the frame around a metadata record.
+/// Reads a varint field of a metadata record's frame.
 fn short(input: &mut Input<'_>, name: &str) -> Result<i16, DecodeError> {
     let number = input.varint().map_err(|_| DecodeError(format!("Error while reading {name}")))?;
-    // Java takes it for signed, and keeps its low half.
+    // Java reads the varint as signed and truncates it to 16 bits.
     if number.cast_signed() > i32::from(i16::MAX) {
         return Err(DecodeError(format!("Value for {name} was too large.")));
     }
@@ -142,7 +142,7 @@ fn coordinator(of: Coordinator, record: &Record<'_>) -> Result<Shown, Thrown> {
     })
 }
 
-/// Key and value of a coordinator's record as JSON, `None` for a type that nobody knows.
+/// The key and value of a coordinator record as JSON; `None` for an unknown record type.
 pub fn coordinator_texts(
     of: Coordinator,
     key: &[u8],
@@ -159,7 +159,7 @@ pub fn coordinator_texts(
     Ok(Some((key, value)))
 }
 
-/// What members of a consumer group told is shown in its parts.
+/// Decodes the subscription and assignment bytes of a consumer group's members.
 fn show_members(group: &mut Json) {
     if group.get("protocolType") != Some(&Json::text("consumer")) {
         return;

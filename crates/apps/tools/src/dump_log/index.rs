@@ -17,7 +17,7 @@ pub(super) struct Entry {
     pub position: i32,
 }
 
-/// The entries of an index, the blank ones of a preallocated file too.
+/// The entries of an index, including the zeroed ones of a preallocated file.
 pub(super) fn entries(path: &std::path::Path, base: i64) -> Result<(Vec<Entry>, usize), Thrown> {
     let bytes = fs::read(path).map_err(|error| unreadable(path, &error))?;
     let word =
@@ -49,7 +49,7 @@ pub(super) fn dump(
         sheet.note(format!("{} passed sanity check.", file.shown), console);
         return Ok(());
     }
-    // Sorted from the end, each index offset once.
+    // Pairs of index offset and log offset, reported in descending order.
     let mut mismatches: Vec<(i64, i64)> = Vec::new();
     for (index, entry) in entries.iter().enumerate() {
         if entry.offset == base && index > 0 {

@@ -1,8 +1,7 @@
-//! `kafka-dump-log`: what stands in the files of a log directory (`org.apache.kafka.tools.DumpLogSegments`).
+//! `kafka-dump-log`: prints the contents of the files in a log directory (`org.apache.kafka.tools.DumpLogSegments`).
 //!
-//! Different from the reference: decoders are classes of Java there; here `--key-decoder-class` and `--value-decoder-class` know
-//! the one for text, and the topic of remote log metadata cannot be decoded. Nothing is ever written, where the reference
-//! creates an index that it does not find.
+//! Differences from Kafka: `--key-decoder-class` and `--value-decoder-class` support only `StringDecoder`, since decoders are Java
+//! classes, and the remote log metadata topic cannot be decoded. This tool never writes, while Kafka creates missing indexes.
 
 mod batches;
 mod decoder;
@@ -22,7 +21,7 @@ use decoder::Decoder;
 use sheet::Sheet;
 
 const STRING_DECODER: &str = "org.apache.kafka.tools.api.StringDecoder";
-/// The class of what is said about a damaged index.
+/// The exception class for a corrupt index.
 const CORRUPT_INDEX: &str = "org.apache.kafka.storage.internals.log.CorruptIndexException";
 
 const OPTIONS: &[Row] = &[
@@ -58,7 +57,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     require(console, &options, &["files"])?;
     let mut found = Findings::default();
     for name in options.value("files")?.unwrap_or_default().trim_end_matches(',').split(',') {
-        // As `java.io.File` writes a path.
+        // Normalize the path as `java.io.File` does.
         let path = normalized(name);
         if format != Format::Json {
             console.line(format!("Dumping {path}"));
@@ -84,7 +83,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
                 Ok(())
             }
         };
-        // What was read before something failed is shown all the same.
+        // Rows read before an error are still printed.
         sheet.end(console);
         dumped?;
     }
@@ -103,12 +102,12 @@ fn normalized(path: &str) -> String {
     if normal.len() > 1 { normal.trim_end_matches('/').to_owned() } else { normal }
 }
 
-/// One file that is looked at.
+/// A file to dump.
 struct File {
     path: PathBuf,
-    /// As it was typed.
+    /// The path as given on the command line.
     shown: String,
-    /// What stands before the first dot of its name.
+    /// The file name up to its first dot.
     base: String,
 }
 
@@ -128,7 +127,7 @@ impl File {
         Path::new(&self.absolute()).with_file_name(format!("{}{suffix}", self.base))
     }
 
-    /// The offset with which the segment begins.
+    /// The segment's base offset, from the file name.
     fn base_offset(&self) -> Result<i64, Thrown> {
         let wrong = || {
             let text = &self.base;
@@ -138,7 +137,7 @@ impl File {
     }
 }
 
-/// Why a file cannot be read, as Java's file channels say it.
+/// Converts an I/O error to the exception that Java's `FileChannel` throws.
 fn unreadable(path: &Path, error: &io::Error) -> Thrown {
     let path = path.display();
     match error.kind() {
@@ -150,7 +149,7 @@ fn unreadable(path: &Path, error: &io::Error) -> Thrown {
     }
 }
 
-/// How logs are shown.
+/// The options for dumping log segments.
 struct LogOptions {
     print: bool,
     deep: bool,
@@ -183,7 +182,7 @@ impl LogOptions {
     }
 }
 
-/// How indexes are shown.
+/// The options for dumping indexes.
 struct IndexOptions {
     sanity_only: bool,
     verify_only: bool,
@@ -200,10 +199,10 @@ impl IndexOptions {
     }
 }
 
-/// Lines about one file, under a headline.
+/// Messages grouped by file path.
 type Section = Vec<(String, Vec<String>)>;
 
-/// What is told at the end.
+/// The inconsistencies that are printed after all files.
 #[derive(Default)]
 struct Findings {
     index_mismatches: Section,

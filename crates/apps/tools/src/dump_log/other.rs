@@ -14,7 +14,7 @@ const PRODUCER_COLUMNS: [&str; 6] =
     ["producerId", "producerEpoch", "currentTxnFirstOffset", "lastTimestamp", "lastSequence", "lastOffset"];
 const TRANSACTION_COLUMNS: [&str; 4] = ["producerId", "firstOffset", "lastOffset", "lastStableOffset"];
 
-/// Shows the producers of a log.
+/// Prints a producer state snapshot.
 pub(super) fn producers(file: &File, sheet: &mut Sheet, console: &mut Console) -> Result<(), Thrown> {
     let bytes = fs::read(&file.path).map_err(|error| unreadable(&file.path, &error))?;
     let producers = match decode(&bytes) {
@@ -65,7 +65,7 @@ pub(super) fn producers(file: &File, sheet: &mut Sheet, console: &mut Console) -
 }
 
 fn refusal(error: &SnapshotError, bytes: &[u8]) -> String {
-    // The reference looks at the version before it looks at anything else.
+    // Kafka checks the version first.
     let version = bytes.first_chunk::<2>().map(|version| i16::from_be_bytes(*version));
     match error {
         SnapshotError::Length(_) if version.is_some_and(|version| version != 1) => {

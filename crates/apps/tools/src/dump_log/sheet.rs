@@ -1,20 +1,20 @@
-//! What stands in a file as JSON, an object a line, or as tables.
+//! Prints a file's entries as JSON Lines or as tables.
 
 use crate::console::Console;
 use crate::format::Format;
 use crate::json::Json;
 use crate::table::{Cell, Table};
 
-/// Rows of one table. A log may be large: then its table is drawn in pieces, each with a header.
+/// The maximum rows per table. A large log is printed as several tables, each with a header.
 const ROWS: usize = 500;
 
-/// A row: its values by their names.
+/// A row as name-value pairs.
 pub(super) type Members = Vec<(&'static str, Json)>;
 
-/// Where rows of one file go.
+/// The writer for the rows of one file.
 pub(super) struct Sheet {
     format: Format,
-    /// The file, as it was typed.
+    /// The path as given on the command line.
     file: String,
     kind: &'static str,
     table: Table,
@@ -26,12 +26,12 @@ impl Sheet {
         Self { format, file: file.to_owned(), kind: "", table: Table::new(&[]), rows: 0 }
     }
 
-    /// Whether lines are those of the reference.
+    /// Whether the output uses Kafka's format.
     pub(super) fn is_kafka(&self) -> bool {
         self.format == Format::Kafka
     }
 
-    /// Adds a row of some kind. A table has only these columns of it.
+    /// Adds a row of type `kind`. A table shows only `columns`.
     pub(super) fn put(
         &mut self,
         kind: &'static str,
@@ -58,7 +58,7 @@ impl Sheet {
         }));
     }
 
-    /// Something about the file: JSON has it as a row.
+    /// Prints a note about the file. In JSON it is a row.
     pub(super) fn note(&mut self, text: String, console: &mut Console) {
         if self.format == Format::Json {
             self.put("note", vec![("text", Json::text(text))], &[], console);
@@ -68,7 +68,7 @@ impl Sheet {
         }
     }
 
-    /// Draws what is left.
+    /// Prints the buffered rows.
     pub(super) fn end(&mut self, console: &mut Console) {
         if self.rows > 0 {
             self.table.show(console);
@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn json_has_an_object_a_line_and_every_member() {
+    fn json_has_one_object_per_line_with_all_fields() {
         let expected = "\
 {\"file\":\"x.log\",\"kind\":\"note\",\"text\":\"begins\"}
 {\"file\":\"x.log\",\"kind\":\"batch\",\"baseOffset\":0,\"crc\":null,\"isValid\":true}

@@ -28,7 +28,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         Err(Stop::Thrown(thrown)) => {
             console.error_line(thrown.text());
             if thrown.class != "org.apache.kafka.tools.TerseException" {
-                // The reference's stack trace ends with an empty line.
+                // Kafka's stack trace ends with an empty line.
                 console.error_line(format!("{}\n", thrown.described()));
             }
             1
@@ -83,14 +83,14 @@ fn producer_properties(properties: &Properties, acks: String) -> Properties {
     with(properties, &[("linger.ms", "0"), ("max.block.ms", "9223372036854775807"), ("acks", &acks)])
 }
 
-/// What is written.
+/// The number and sizes of the records to produce.
 struct Sizes {
     records: i32,
     value: i32,
     key: i32,
     headers: i32,
     header_key: i32,
-    /// −1 for no value.
+    /// −1 for a null header value.
     header_value: i32,
 }
 
@@ -108,7 +108,7 @@ impl Sizes {
     }
 }
 
-/// A consumer's question about topics that failed, in the words of Java's consumer.
+/// Converts a topic metadata error to the Java consumer's exception.
 fn metadata_failure(error: Error) -> Thrown {
     let kind = error.kind();
     let mut thrown = Thrown::from(error);
@@ -118,7 +118,7 @@ fn metadata_failure(error: Error) -> Thrown {
     thrown
 }
 
-/// One letter, many times.
+/// One random letter, repeated `length` times.
 fn random_bytes(random: &mut JavaRandom, length: i32) -> Vec<u8> {
     let letter = b'A' + random.next_int(26) as u8;
     vec![letter; usize::try_from(length).unwrap_or(0)]
@@ -218,7 +218,7 @@ impl Test<'_> {
     }
 }
 
-/// What is wrong with a poll that has to give one record, the one that was sent.
+/// Describes the mismatch unless the poll returned exactly the record that was sent.
 fn fault(sent: &Record, batch: &Batch) -> Option<String> {
     let text = |bytes: &Option<Vec<u8>>| utf8_text(bytes.as_deref().unwrap_or_default());
     let Some(read) = batch.records().next().map(|record| record.to_owned()) else {
@@ -250,7 +250,7 @@ fn header_fault(sent: &Record, read: &OwnedRecord) -> Option<String> {
     if read.headers.is_empty() {
         return Some("Expected message headers but received none".to_owned());
     }
-    // As `Arrays.toString` shows bytes.
+    // Formats bytes like `Arrays.toString`.
     let shown = |bytes: &Option<Vec<u8>>| match bytes {
         Some(bytes) => format!("{:?}", bytes.iter().map(|it| it.cast_signed()).collect::<Vec<i8>>()),
         None => "null".to_owned(),
@@ -275,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_sent_has_to_be_read() {
+    fn a_poll_must_return_the_sent_record() {
         let sent = Record::new("t", "v").with_key("k");
         let timed_out = fault(&sent, &Batch::default());
         assert_eq!(

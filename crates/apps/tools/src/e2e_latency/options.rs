@@ -4,7 +4,6 @@ use crate::command_line::{DISPLAY_VERSION, HELP, help_or_version, require, usage
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, takes, takes_maybe};
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -50,7 +49,7 @@ pub(super) const OPTIONS: &[Row] = &[
 
 const REQUIRED: [&str; 5] = ["bootstrap-server", "topic", "num-records", "producer-acks", "record-size"];
 
-/// Arguments without names become those with names.
+/// Converts legacy positional arguments to named options.
 pub(super) fn named(console: &mut Console, arguments: &[String]) -> Result<Vec<String>, Thrown> {
     let is_named = |it: &String| it.strip_prefix("--").is_some_and(|it| REQUIRED.contains(&it));
     if arguments.is_empty() || arguments.iter().any(is_named) {
@@ -72,7 +71,7 @@ pub(super) fn named(console: &mut Console, arguments: &[String]) -> Result<Vec<S
     Ok(names.zip(arguments).flat_map(|(name, value)| [format!("--{name}"), value.clone()]).collect())
 }
 
-/// Refuses what cannot be measured.
+/// Rejects missing options and invalid values.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

@@ -1,4 +1,4 @@
-//! `kafka-features`: levels of features, shown and changed (`org.apache.kafka.tools.FeatureCommand`).
+//! `kafka-features`: describes and updates feature levels (`org.apache.kafka.tools.FeatureCommand`).
 
 mod options;
 mod update;
@@ -65,13 +65,13 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     })
 }
 
-/// A refusal without the usage lines, and without an end of its line.
+/// Prints a command line error without the usage and without a trailing newline.
 fn refuse(console: &mut Console, message: &str) -> Stop {
     console.error_text(format!("Command line error: {message}. Type --help for help."));
     Stop::Exit(1)
 }
 
-/// A level as it is shown: releases have names.
+/// Formats a level. `metadata.version` levels are shown as release names.
 fn shown(feature: &str, level: i16) -> String {
     if feature != METADATA_VERSION {
         return level.to_string();
@@ -147,7 +147,7 @@ fn features_json(features: &[Found], epoch: i64) -> Json {
 fn failed(error: headwater_client::Error) -> Thrown {
     let error = Thrown::from(error);
     let text = if error.text().starts_with("Call apiVersions timed out") {
-        // The reference waits until it knows the node.
+        // Kafka's client waits for an unknown node until it times out.
         "Timed out waiting for a node assignment. Call: describeFeatures".to_owned()
     } else {
         error.text().replace("Call: apiVersions", "Call: describeFeatures")
@@ -159,7 +159,7 @@ fn terse(message: impl Into<String>) -> Stop {
     Thrown::new("org.apache.kafka.server.common.TerseException", message).into()
 }
 
-/// The words of this tool.
+/// The `feature=level` parser and error message of `kafka-features`.
 const WORDS: Words = Words {
     read: name_and_level,
     no_level: |name, level| format!("No feature:{name} with feature level {level}"),

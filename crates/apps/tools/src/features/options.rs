@@ -3,7 +3,6 @@
 use crate::argparse::{Group, Kind, Parser, option};
 use crate::releases::{LATEST, OLDEST};
 
-/// All of them.
 pub fn options() -> Parser {
     let servers = "A comma-separated list of host:port pairs to use for establishing the connection to the Kafka cluster.";
     let controllers = "A comma-separated list of host:port pairs to use for establishing the connection to the KRaft quorum.";

@@ -11,7 +11,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::java::{hash_order, string_hash};
 use crate::releases::{FEATURES, METADATA_VERSION, metadata_version, name_and_level};
 
-/// How a level may change.
+/// The upgrade types of an UpdateFeatures request.
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
@@ -36,7 +36,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
         .iter()
         .map(|(feature, level)| FeatureUpdate { feature: feature.clone(), level: *level, upgrade_type: kind })
         .collect();
-    // In this order the reference's map gives them to its request.
+    // Kafka sends the updates in `HashMap` order.
     let updates = hash_order(updates, |it| string_hash(&it.feature));
     let asked: Vec<String> = updates.iter().map(|it| it.feature.clone()).collect();
     let results = match admin.update_features(updates, dry_run).await {
@@ -106,7 +106,7 @@ fn wanted(values: &Values, kind: i8, console: &mut Console) -> Result<Levels, St
         levels.insert(METADATA_VERSION.to_owned(), version);
         for feature in FEATURES {
             let level = feature.default_level(version);
-            // Nothing is raised to 0.
+            // An upgrade omits features at level 0.
             if kind != UPGRADE || level > 0 {
                 levels.insert(feature.name.to_owned(), level);
             }

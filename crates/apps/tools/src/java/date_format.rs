@@ -17,10 +17,10 @@ const MONTHS: [&str; 12] = [
     "November",
     "December",
 ];
-/// Beginning with the day of 1970-01-01 less four.
+/// Starts with Sunday; 1970-01-01 has index 4.
 const DAYS: [&str; 7] = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 
-/// A format.
+/// A parsed date pattern with a time zone.
 #[derive(Debug)]
 pub struct DateFormat {
     parts: Vec<Part>,
@@ -30,17 +30,17 @@ pub struct DateFormat {
 #[derive(Debug)]
 enum Part {
     Text(String),
-    /// A letter, and how often it stands there.
+    /// A pattern letter and its repeat count.
     Field(char, usize),
 }
 
 impl DateFormat {
-    /// Reads a pattern; dates will be of the machine's time zone.
+    /// Parses a pattern. Dates are formatted in the system time zone.
     pub fn new(pattern: &str) -> Result<DateFormat, Thrown> {
         Ok(DateFormat { parts: parts(pattern)?, zone: Zone::local() })
     }
 
-    /// A moment, in milliseconds since 1970.
+    /// Formats a timestamp in milliseconds since 1970.
     pub fn format(&self, ms: i64) -> String {
         let local = self.zone.at(ms.div_euclid(1000));
         let moment = Moment::new(ms, local);
@@ -169,7 +169,7 @@ impl Moment {
         }
     }
 
-    /// `Z` and `X`: how far local time is from UTC.
+    /// Formats the UTC offset for the pattern letters `Z` and `X`.
     fn offset(&self, letter: char, count: usize) -> String {
         let minutes = self.local.offset_s / 60;
         if letter == 'X' && minutes == 0 {
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn as_java_writes_them() {
+    fn dates_are_formatted_as_in_java() {
         let ms = 1_709_210_096_789;
         let cases = [
             ("yyyy-MM-dd HH:mm:ss:SSS", "2024-02-29 12:34:56:789"),

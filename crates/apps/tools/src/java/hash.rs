@@ -1,4 +1,4 @@
-//! The order in which a `java.util.HashMap` gives its entries. Some tools print in it, so it is part of their output.
+//! The iteration order of `java.util.HashMap`, which determines the output order of some tools.
 
 use headwater_base::TopicPartition;
 
@@ -17,15 +17,15 @@ pub fn partition_hash(partition: &TopicPartition) -> i32 {
     (31 + partition.partition.0).wrapping_mul(31).wrapping_add(string_hash(&partition.topic))
 }
 
-/// Sorts `items` as a `HashMap` or `HashSet` gives them that was filled in this order and grew by itself. `hash` is the
-/// key's `hashCode`.
+/// Sorts `items` into the iteration order of a default-sized `HashMap` or `HashSet` that was filled in this order. `hash` is the key's
+/// `hashCode`.
 pub fn hash_order<T>(items: Vec<T>, hash: impl Fn(&T) -> i32) -> Vec<T> {
     hash_order_sized(items, 16, hash)
 }
 
-/// The same for a map that was made for `capacity` entries.
+/// Like [`hash_order`], for a map with the initial capacity `capacity`.
 pub fn hash_order_sized<T>(items: Vec<T>, capacity: usize, hash: impl Fn(&T) -> i32) -> Vec<T> {
-    // A power of two, doubled when it is more than three quarters full. Within a bucket the order of insertion stays.
+    // The table size is a power of two and doubles above a load of 0.75. A bucket keeps insertion order.
     let mut table = u32::try_from(capacity.max(1).next_power_of_two()).unwrap_or(1 << 30);
     while items.len() as u64 * 4 > u64::from(table) * 3 {
         table *= 2;
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_java_prints_a_set() {
+    fn the_order_matches_a_java_hash_set() {
         assert_eq!(string_hash("hello"), 99_162_322);
         // new HashSet<>(List.of("orders", "payments", "greetings", "a", "b", "zz-top")) as Java prints it.
         let names = vec!["orders", "payments", "greetings", "a", "b", "zz-top"];

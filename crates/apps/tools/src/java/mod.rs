@@ -1,4 +1,4 @@
-//! What Kafka's tools show of Java itself: the order of its hash maps, how it reads and writes numbers.
+//! Java behaviour that is visible in Kafka's tools, such as hash map order and number parsing and formatting.
 
 mod date_format;
 mod format;

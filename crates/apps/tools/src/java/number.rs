@@ -38,7 +38,7 @@ pub fn float_text(value: f32) -> String {
     )
 }
 
-/// A number in Java's way of writing it, from Rust's.
+/// Converts Rust's formatting of a number to Java's.
 fn java_text(plain: String, pointed: &str, exponential: &str, is_exponential: bool) -> String {
     match plain.as_str() {
         "NaN" => return plain,
@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_java_writes_and_reads_them() {
+    fn numbers_are_formatted_and_parsed_as_in_java() {
         let cases = [
             (0.0, "0.0"),
             (1.0, "1.0"),

@@ -1,10 +1,10 @@
-//! Java's regular expressions, as far as RE2's language goes.
+//! The subset of Java's regular expressions that RE2 supports.
 
 use headwater_group::regex::Pattern;
 
 use crate::console::Thrown;
 
-/// `Pattern.compile`. What is wrong is said in Java's words where they are easily known.
+/// `Pattern.compile`. Syntax errors have Java's messages where those are easy to derive.
 pub fn compile_pattern(text: &str) -> Result<Pattern, Thrown> {
     Pattern::compile(text).map_err(|fault| {
         let length = text.chars().count();

@@ -1,6 +1,5 @@
 //! `java.util.Random`: the same numbers from the same seed.
 
-/// A generator.
 #[derive(Clone, Debug)]
 pub struct JavaRandom(u64);
 
@@ -8,7 +7,6 @@ const FACTOR: u64 = 0x5_DEEC_E66D;
 const MASK: u64 = (1 << 48) - 1;
 
 impl JavaRandom {
-    /// From a seed.
     pub fn new(seed: i64) -> Self {
         Self((seed.cast_unsigned() ^ FACTOR) & MASK)
     }
@@ -38,7 +36,7 @@ mod tests {
     use super::JavaRandom;
 
     #[test]
-    fn as_java_draws_them() {
+    fn the_sequence_matches_java() {
         // new Random(0): ten times nextInt(26), then nextInt(16).
         let mut random = JavaRandom::new(0);
         let drawn: Vec<i32> = (0..10).map(|_| random.next_int(26)).collect();

@@ -44,7 +44,7 @@ fn parse(text: &str) -> Option<i64> {
     Some((minutes * 60 + second) * 1000 + milli)
 }
 
-/// Digits and what follows them.
+/// Consumes a number and the delimiter after it.
 fn number(rest: &mut &str, behind: &str) -> Option<i64> {
     let end = rest.find(|it: char| !it.is_ascii_digit()).unwrap_or(rest.len());
     let value = rest[..end].parse().ok()?;
@@ -70,7 +70,7 @@ fn zone(text: &str) -> Option<i64> {
     (hours < 24 && minutes < 60).then_some(sign * (hours * 60 + minutes))
 }
 
-/// `Duration.parse`, in milliseconds: `P2DT3H4M5.006S`, each part and the whole with a sign.
+/// `Duration.parse`, in milliseconds: `P2DT3H4M5.006S`. The duration and each of its parts may have a sign.
 pub fn parse_duration_ms(text: &str) -> Option<i64> {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = match upper.strip_prefix('-') {
@@ -112,7 +112,7 @@ pub fn parse_duration_ms(text: &str) -> Option<i64> {
     (date.is_empty() && time.is_empty()).then_some(sign * total)
 }
 
-/// A number in front of a unit, if the unit is there.
+/// Consumes the number before `unit`, if the unit is present.
 fn part(rest: &mut &str, unit: char) -> Option<Option<i64>> {
     let Some((number, behind)) = rest.split_once(unit) else { return Some(None) };
     *rest = behind;

@@ -20,7 +20,7 @@ pub fn parse_uuid(text: &str) -> Result<Uuid, String> {
     text.trim_end_matches('=').parse().map_err(|_| format!("Input string `{text}` is no base64 UUID"))
 }
 
-/// How many bytes a text of the address-safe alphabet stands for.
+/// The decoded length of URL-safe base64 text.
 fn decoded_length(text: &str) -> Result<usize, String> {
     let mut letters = 0;
     let mut bytes = text.bytes().peekable();
@@ -60,7 +60,7 @@ mod tests {
     use super::parse_uuid;
 
     #[test]
-    fn as_java_says_it() {
+    fn error_messages_match_java() {
         let cases = [
             ("x", "Input byte[] should at least have 2 bytes for base64 bytes"),
             ("abcde", "Last unit does not have enough valid bits"),

@@ -1,23 +1,22 @@
-//! The time zone of this machine, as Java's default is: `TZ`, or `/etc/localtime` (files of RFC 9636).
+//! The system time zone, found like Java's default: from `TZ` or `/etc/localtime` (TZif files, RFC 9636).
 
 use std::path::PathBuf;
 
-/// What a clock on the wall shows at a moment.
+/// A local time type: a UTC offset and its abbreviation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LocalTime {
-    /// Seconds that it is ahead of UTC.
+    /// Seconds ahead of UTC.
     pub offset_s: i64,
-    /// Its short name.
+    /// The abbreviation, such as `CET`.
     pub name: String,
 }
 
-/// A time zone.
 #[derive(Clone, Debug, Default)]
 pub struct Zone {
-    /// From when on (seconds since 1970) which kind of time holds.
+    /// The transitions: a time in seconds since 1970, and an index into `kinds`.
     changes: Vec<(i64, usize)>,
     kinds: Vec<LocalTime>,
-    /// What holds after the last change.
+    /// The rule that applies after the last transition.
     rule: Option<Rule>,
 }
 
@@ -28,7 +27,7 @@ struct Rule {
     summer: Option<(LocalTime, Day, Day)>,
 }
 
-/// A day of each year, and a time on it.
+/// The day and time of a yearly transition.
 #[derive(Clone, Copy, Debug)]
 struct Day {
     kind: DayKind,
@@ -39,9 +38,9 @@ struct Day {
 enum DayKind {
     /// The n-th weekday (0: Sunday) of a month, the last for 5.
     Weekday { month: i64, week: i64, weekday: i64 },
-    /// Counted from 1, without 29 February.
+    /// The day of the year from 1, not counting 29 February.
     Julian(i64),
-    /// Counted from 0.
+    /// The day of the year from 0.
     Number(i64),
 }
 
@@ -63,7 +62,7 @@ impl Zone {
     /// Reads a file of the zone database, of version 2 or later.
     fn parse(bytes: &[u8]) -> Option<Zone> {
         let first = Header::parse(bytes)?;
-        // The part of version 1 has half as long times, and is of no use.
+        // Skip the version 1 block, which has 32-bit times.
         let bytes = bytes.get(HEADER + first.size(4)..)?;
         let header = Header::parse(bytes)?;
         let (data, footer) = bytes.get(HEADER..)?.split_at_checked(header.size(8))?;
@@ -93,7 +92,7 @@ impl Zone {
         Some(Zone { changes, kinds, rule: Rule::parse(footer) })
     }
 
-    /// What holds at a moment, in seconds since 1970.
+    /// The local time type at a time in seconds since 1970.
     pub fn at(&self, seconds: i64) -> LocalTime {
         let utc = || LocalTime { offset_s: 0, name: "UTC".to_owned() };
         let behind = self.changes.partition_point(|(from, _)| *from <= seconds);
@@ -128,7 +127,7 @@ impl Header {
         Some(Header { flags, changes: number(3)?, kinds: number(4)?, letters: number(5)? })
     }
 
-    /// Bytes behind the header, with times of `width` bytes.
+    /// The size of the data block after the header, with times of `width` bytes.
     fn size(&self, width: usize) -> usize {
         let [universal, standard, leaps] = self.flags;
         self.changes * (width + 1)
@@ -187,7 +186,7 @@ impl Day {
         Some(Day { kind, time_s })
     }
 
-    /// Seconds from 1970 to it in a year, on the wall's clock.
+    /// The transition in `year`, in seconds since 1970 in local time.
     fn seconds(self, year: i64) -> i64 {
         let first = days_before(year, 1);
         let day = match self.kind {
@@ -204,7 +203,7 @@ impl Day {
     }
 }
 
-/// Letters, or anything in `<…>`.
+/// Consumes a zone abbreviation: letters, or anything in `<…>`.
 fn name(rest: &mut &str) -> Option<String> {
     let (name, behind) = match rest.strip_prefix('<') {
         Some(quoted) => quoted.split_once('>')?,
@@ -261,7 +260,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_there_and_back() {
+    fn days_and_civil_dates_round_trip() {
         for days in [-719_468, -1, 0, 59, 60, 11_016, 20_000, 30_000] {
             let (year, month, day) = civil(days);
             assert_eq!(days_before(year, month) + day - 1, days);

@@ -5,10 +5,10 @@ use super::{Argument, Kind, Row};
 
 const OVERALL_WIDTH: usize = 80;
 const SEPARATOR_WIDTH: usize = 2;
-/// How far the later lines of a broken cell are moved in.
+/// The indentation of a wrapped cell's continuation lines.
 const INDENT: &str = "  ";
 
-/// The help page of a tool, without what belongs to no option.
+/// The help page of a tool, without a section for non-option arguments.
 pub fn help(rows: &[Row]) -> String {
     let mut sorted: Vec<&Row> = rows.iter().collect();
     sorted.sort_by_key(|row| row.names[0]);
@@ -61,7 +61,7 @@ fn option_cell(row: &Row) -> String {
         Kind::Integer => "Integer",
         Kind::Long => "Long",
         Kind::Double => "Double",
-        // The library takes what stands behind the last dot for a class's short name.
+        // joptsimple treats the pattern as a class name and keeps only the part after the last dot.
         Kind::Pattern { shown, .. } => shown.rsplit('.').next().unwrap_or(shown),
     };
     cell.push_str(&format!(" {open}{kind}"));
@@ -81,7 +81,7 @@ fn description_cell(row: &Row) -> String {
     format!("{} (default: {defaults})", row.about).trim().to_owned()
 }
 
-/// The lines of a cell.
+/// Wraps a cell into lines.
 fn fit(text: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for line in text.trim().split('\n') {

@@ -1,9 +1,9 @@
 //! Where a line of the help page may be broken: Java's `BreakIterator.getLineInstance`, for ASCII.
 //!
-//! Other than in Unicode's rules, closing punctuation may be broken behind without a space, so that `java.lang` has two parts,
-//! except between the digits of a number that begins its part.
+//! Unlike in Unicode's rules, a line may break after closing punctuation without a space, so `java.lang` has two parts. It does not
+//! break between the digits of a number that starts a part.
 
-/// The parts of a line between which it may be broken; together they are the line.
+/// Splits a line at every allowed break, without dropping characters.
 pub fn parts(line: &str) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut start = 0;
@@ -21,7 +21,7 @@ pub fn parts(line: &str) -> Vec<&str> {
     parts
 }
 
-/// Whether the part so far, which ends with `last`, ends before `rest`.
+/// Whether a break is allowed between `part`, which ends with `last`, and `rest`.
 fn breaks(part: &str, last: char, rest: &str) -> bool {
     let Some(next) = rest.chars().next() else { return false };
     if is_control(last) {
@@ -43,7 +43,7 @@ fn breaks(part: &str, last: char, rest: &str) -> bool {
         ',' | '.' if next.is_ascii_digit() && is_number(&part[..part.len() - 1]) => false,
         last if is_closing(last) => !is_closing(next) && !matches!(next, '$' | '\''),
         _ if matches!(next, '(' | '[' | '{') => true,
-        // A number with a sign or a point does not go on as a word.
+        // A break is allowed between a signed or decimal number and a following word.
         _ => {
             let is_signed = part.trim_start_matches(is_opening).starts_with('-') || part.contains(['.', ',']);
             is_signed
@@ -68,7 +68,7 @@ fn is_closing(letter: char) -> bool {
     matches!(letter, '!' | '"' | '%' | ')' | ',' | '.' | ':' | ';' | '?' | ']' | '}')
 }
 
-/// Digits, with dots and commas between them, behind opening punctuation and hyphens.
+/// Whether `part` is digits with dots and commas, after optional opening punctuation and hyphens.
 fn is_number(part: &str) -> bool {
     let digits = part.trim_start_matches(|it| it == '-' || is_opening(it));
     digits.starts_with(|it: char| it.is_ascii_digit())
@@ -79,9 +79,9 @@ fn is_number(part: &str) -> bool {
 mod tests {
     use super::parts;
 
-    /// What Java's iterator answered for each line.
+    /// The expected breaks were recorded from Java's `BreakIterator`.
     #[test]
-    fn as_in_java() {
+    fn line_breaks_match_java() {
         let cases = [
             "a-|b-|c",
             "--|foo-|bar |baz",

@@ -1,8 +1,7 @@
-//! Options as joptsimple 5.0.4 reads and shows them, the library of most of Kafka's tools.
+//! An option parser compatible with joptsimple 5.0.4, which most of Kafka's tools use.
 //!
-//! Equal to it in all that a user can see: which spellings are accepted (`--name value`, `--name=value`, `-name value`,
-//! clusters of short options, unambiguous prefixes where a tool allows them), in the sentences of its refusals, in the layout of
-//! its help page.
+//! All visible behaviour matches: the accepted syntax (`--name value`, `--name=value`, `-name value`, combined short options,
+//! unambiguous prefixes where a tool allows them), the error messages, and the layout of the help page.
 
 mod help;
 mod line_break;
@@ -20,25 +19,24 @@ pub use set::OptionSet;
 
 use std::fmt;
 
-/// Why a command line is refused, in the library's words.
+/// A command line error, with joptsimple's message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OptionError {
     /// No option of this name.
     Unrecognized(String),
     /// An option that needs an argument is the last word.
     MissingArgument(String),
-    /// Options without which nothing works.
+    /// Required options are missing.
     MissingRequired(Vec<String>),
-    /// Options that need another one, which is not there.
+    /// These options depend on another option that is missing.
     Unavailable(Vec<String>),
-    /// An argument that is not of the option's kind.
+    /// An argument does not have the option's type.
     Conversion {
-        /// The argument.
         argument: String,
-        /// The option's names, divided by slashes.
+        /// The option's names, separated by slashes.
         option: String,
     },
-    /// A second argument for an option that is asked for one.
+    /// A single-valued option has several arguments.
     Multiple(String),
 }
 

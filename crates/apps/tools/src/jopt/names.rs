@@ -2,7 +2,7 @@
 
 use super::Row;
 
-/// Finds an option by what was typed.
+/// Looks up options by name or abbreviation.
 #[derive(Debug)]
 pub struct Names<'a> {
     rows: &'a [Row],
@@ -15,7 +15,7 @@ impl<'a> Names<'a> {
         Self { rows, abbreviations }
     }
 
-    /// The option that `typed` names: exactly, or as the beginning of one name only. Two names of one option are two names.
+    /// Finds the option that `typed` names, exactly or as a unique prefix. A prefix of two aliases of one option is ambiguous.
     pub fn find(&self, typed: &str) -> Option<usize> {
         let exact = self.rows.iter().position(|row| row.names.contains(&typed));
         if exact.is_some() || !self.abbreviations {

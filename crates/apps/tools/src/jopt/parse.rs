@@ -1,8 +1,8 @@
-//! A command line becomes a set of options (`OptionParser.parse`).
+//! Parses a command line into a set of options (`OptionParser.parse`).
 
 use super::{Argument, Kind, Names, OptionError, OptionSet, Row};
 
-/// Reads `arguments`. With `abbreviations`, the beginning of one name only stands for it.
+/// Parses `arguments`. With `abbreviations`, a unique prefix of an option name is accepted.
 pub fn parse<'a>(
     rows: &'a [Row],
     abbreviations: bool,
@@ -80,7 +80,7 @@ impl Parser<'_, '_> {
         self.take(index, value)
     }
 
-    /// `-name`, `-name=value`, or several short options in one word, the last with its argument glued on.
+    /// Parses `-name`, `-name=value`, or combined short options, of which the last may have its argument attached.
     fn short(&mut self, text: &str) -> Result<(), OptionError> {
         let (name, value) = divide(text);
         if let Some(index) = self.names.find(name) {
@@ -143,14 +143,14 @@ impl Parser<'_, '_> {
     }
 }
 
-/// Whether the next word belongs to an option that can do without one.
+/// Whether `word` is the value of an option whose argument is optional.
 fn is_argument_of(row: &Row, word: &str) -> bool {
     let looks_like_an_option = word.len() > 1 && word.starts_with('-') && word != "--";
     let number = matches!(row.kind, Kind::Integer | Kind::Long | Kind::Double);
     row.accepts(word) && (!looks_like_an_option || number)
 }
 
-/// Name and value of a word without its hyphens.
+/// Splits `name=value`. The leading hyphens are already removed.
 fn divide(text: &str) -> (&str, Option<&str>) {
     match text.split_once('=') {
         Some((name, value)) => (name, Some(value)),

@@ -5,15 +5,13 @@ use std::borrow::Cow;
 /// Whether an option takes an argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Argument {
-    /// Never.
     None,
-    /// Always.
     Required,
-    /// If the next word does not look like an option.
+    /// Takes the next word unless it looks like an option.
     Optional,
 }
 
-/// What an argument has to be.
+/// The type of an option's argument.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     /// Any text.
@@ -24,37 +22,35 @@ pub enum Kind {
     Long,
     /// `java.lang.Double`.
     Double,
-    /// Text that fits a pattern, of which the help page shows this much: the converter's `valuePattern`.
+    /// Text that matches a pattern.
     Pattern {
-        /// What the help page shows.
+        /// The pattern on the help page: the converter's `valuePattern`.
         shown: &'static str,
-        /// Whether a text fits.
+        /// Whether a value matches.
         fits: fn(&str) -> bool,
     },
 }
 
-/// One option.
+/// The definition of one option.
 #[derive(Clone, Debug)]
 pub struct Row {
-    /// Its names, in the order of the help page: short ones first.
+    /// The option's names in help page order, short ones first.
     pub names: &'static [&'static str],
-    /// Its description.
+    /// The description on the help page.
     pub about: Cow<'static, str>,
-    /// Whether it takes an argument.
     pub argument: Argument,
-    /// Of what kind.
+    /// The argument's type.
     pub kind: Kind,
-    /// What the help page calls the argument.
+    /// The argument's name on the help page.
     pub label: &'static str,
-    /// What holds where the option is not given.
+    /// The values to use if the option is absent.
     pub defaults: &'static [&'static str],
-    /// The tool refuses to work without it.
     pub required: bool,
-    /// With it nothing else is required.
+    /// If this option is given, required options may be absent.
     pub for_help: bool,
-    /// What divides several values in one argument.
+    /// The separator between several values in one argument.
     pub separator: Option<char>,
-    /// Options of which one has to be there too; any will do when there are none.
+    /// If not empty, the option is valid only together with one of these options.
     pub available_if: &'static [&'static str],
 }
 
@@ -90,7 +86,7 @@ pub const fn takes_maybe(names: &'static [&'static str], label: &'static str, ab
 }
 
 impl Row {
-    /// The argument is of this kind.
+    /// Sets the argument's type.
     pub const fn kind(mut self, kind: Kind) -> Self {
         self.kind = kind;
         self
@@ -106,19 +102,18 @@ impl Row {
         self.kind(Kind::Long)
     }
 
-    /// What holds without the option.
+    /// Sets the values to use if the option is absent.
     pub const fn defaults(mut self, defaults: &'static [&'static str]) -> Self {
         self.defaults = defaults;
         self
     }
 
-    /// Nothing works without it.
     pub const fn required(mut self) -> Self {
         self.required = true;
         self
     }
 
-    /// With it nothing else is required.
+    /// Marks a help option, with which required options may be absent.
     pub const fn for_help(mut self) -> Self {
         self.for_help = true;
         self
@@ -130,13 +125,13 @@ impl Row {
         self
     }
 
-    /// Only together with one of these.
+    /// Allows the option only together with one of `others`.
     pub const fn available_if(mut self, others: &'static [&'static str]) -> Self {
         self.available_if = others;
         self
     }
 
-    /// The names as the library's messages write them.
+    /// The names joined by `/`, as in joptsimple's messages.
     pub fn slashed(&self) -> String {
         self.names.join("/")
     }
@@ -146,7 +141,7 @@ impl Row {
         format!("[{}]", self.names.join(", "))
     }
 
-    /// Whether an argument can be used.
+    /// Whether an argument is valid for the option's type.
     pub fn accepts(&self, argument: &str) -> bool {
         match self.kind {
             Kind::Text => true,

@@ -1,4 +1,4 @@
-//! What a command line said (`OptionSet`).
+//! A parsed command line (`OptionSet`).
 
 use super::{OptionError, Row};
 
@@ -33,12 +33,12 @@ impl<'a> OptionSet<'a> {
         self.given[index].is_some()
     }
 
-    /// The row of an option.
+    /// The definition of an option.
     pub fn row(&self, name: &str) -> &'a Row {
         &self.rows[self.index(name)]
     }
 
-    /// All rows.
+    /// The definitions of all options.
     pub fn rows(&self) -> &'a [Row] {
         self.rows
     }

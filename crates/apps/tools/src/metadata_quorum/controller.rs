@@ -10,7 +10,7 @@ use crate::console::{Console, Stop, Thrown};
 /// A listener: name, host, port.
 type Listener = (String, String, u16);
 
-/// An endpoint as the reference shows it.
+/// Formats an endpoint as Kafka does.
 pub fn endpoint(name: &str, host: &str, port: u16) -> String {
     if host.contains(':') { format!("{name}://[{host}]:{port}") } else { format!("{name}://{host}:{port}") }
 }
@@ -77,7 +77,7 @@ fn directory_id(directory: &str) -> Result<Uuid, Stop> {
     id.ok_or_else(|| terse(format!("No directory id found in {directory}")))
 }
 
-/// The listeners for controllers, at the addresses that are told to others.
+/// The controller listeners with their advertised addresses.
 fn controller_listeners(properties: &Properties) -> Result<Vec<Listener>, Stop> {
     let mut known: Vec<Listener> = Vec::new();
     for key in ["listeners", "advertised.listeners"] {

@@ -1,4 +1,4 @@
-//! `describe`: the leader, and how far the others are.
+//! `describe`: prints the quorum's leader and the lag of the other replicas.
 
 use headwater_base::Uuid;
 use headwater_client::Admin;
@@ -33,7 +33,7 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
     };
     let lag = leader.log_end_offset - slowest.log_end_offset;
     if format == Format::Json {
-        // The reference writes them as JSON anyway.
+        // Kafka's format for replica lists is already JSON.
         let parsed =
             |replicas: &[ReplicaState]| Json::parse(&nodes(replicas, &response)).unwrap_or(Json::Null);
         let status = Json::object([

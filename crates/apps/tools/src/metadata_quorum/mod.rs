@@ -1,4 +1,4 @@
-//! `kafka-metadata-quorum`: the quorum of controllers, shown and changed (`org.apache.kafka.tools.MetadataQuorumCommand`).
+//! `kafka-metadata-quorum`: describes and changes the controller quorum (`org.apache.kafka.tools.MetadataQuorumCommand`).
 
 mod controller;
 mod describe;

@@ -1,7 +1,7 @@
-//! `kafka-producer-perf-test`: load on a topic, and how fast it was (`org.apache.kafka.tools.ProducerPerformance`).
+//! `kafka-producer-perf-test`: measures producer throughput and latency (`org.apache.kafka.tools.ProducerPerformance`).
 //!
-//! Different from the reference: `--print-metrics` shows what this tool counts
-//! itself, not the Java client's metrics; a delimiter of payloads is a text, not a regular expression.
+//! Differences from Kafka: `--print-metrics` prints this tool's own counters, not the Java client's metrics; the payload delimiter is a
+//! literal string, not a regular expression.
 
 mod options;
 mod payload;
@@ -33,7 +33,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 }
 
-/// What callbacks count, and what they want to be told.
+/// The statistics and pending output lines that send callbacks produce.
 struct Progress {
     all: Stats,
     steady: Option<Stats>,
@@ -50,7 +50,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         None => Vec::new(),
     };
     let mut properties = options::properties(&values, console)?;
-    // With an id there are transactions; a duration alone makes one.
+    // A transactional id enables transactions. If only a duration is given, an id is generated.
     let named = values.text("transactionalId").or_else(|| properties.remove("transactional.id"));
     properties.remove("transactional.id");
     let config = config(&properties)?;
@@ -87,14 +87,14 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     })
 }
 
-/// `--transaction-duration-ms`, where only an id is given.
+/// The default of `--transaction-duration-ms` if a transactional id is given.
 const DEFAULT_TRANSACTION_MS: i64 = 3000;
 
 fn random_id(runtime: &Runtime) -> String {
     format!("performance-producer-{}", Uuid::from_random(runtime.random_u64(), runtime.random_u64()))
 }
 
-/// As the reference's producer reads it: with what would turn idempotence off in silence refused.
+/// Parses the configuration like the Java producer, which rejects settings that would silently disable idempotence.
 fn config(properties: &Properties) -> Result<ProducerConfig, Thrown> {
     producer_config(properties)?;
     let refused =
@@ -102,13 +102,13 @@ fn config(properties: &Properties) -> Result<ProducerConfig, Thrown> {
     ProducerConfig::strict(properties).map(|(config, _)| config).map_err(refused)
 }
 
-/// Who takes the records.
+/// The producer or transaction that sends the records.
 enum Writer<'a> {
     Plain(&'a Producer),
     Transaction(&'a Transaction<'a>),
 }
 
-/// What is written, and how far it is.
+/// The parameters and progress of a run.
 struct Load<'a> {
     runtime: &'a Runtime,
     payload: &'a Payload,
@@ -152,7 +152,7 @@ impl<'a> Load<'a> {
         }
     }
 
-    /// One transaction after the other, each as long as this.
+    /// Sends the records in consecutive transactions of `duration_ms` each.
     async fn in_transactions(
         &mut self,
         producer: &mut TransactionalProducer,
@@ -180,7 +180,7 @@ impl<'a> Load<'a> {
                 progress.steady = Some(Stats::new(records, self.interval_ms, true, sent_ms));
                 progress.all.silent = true;
             }
-            // What was sent while it got warm does not count for the steady state.
+            // Warm-up records do not count towards the steady state.
             let steady = self.warmup > 0 && number >= self.warmup;
             self.send_one(writer, Record::new(&self.topic, value), steady, sent_ms).await;
             self.sent += 1;
@@ -217,7 +217,7 @@ impl<'a> Load<'a> {
         }
     }
 
-    /// Waits for `work`, and tells what happens meanwhile.
+    /// Waits for `work` and prints progress meanwhile.
     async fn told<T>(&self, work: impl Future<Output = T>, console: &mut Console) -> T {
         let mut work = std::pin::pin!(work);
         loop {
@@ -263,7 +263,7 @@ fn tell(progress: &Rc<RefCell<Progress>>, console: &mut Console) {
     }
 }
 
-/// In the reference's form, what is known here.
+/// Prints the available metrics in Kafka's format.
 fn print_metrics(stats: &Stats, console: &mut Console) {
     let (records, bytes) = stats.sent();
     #[expect(clippy::cast_precision_loss, reason = "figures for people")]
@@ -287,7 +287,7 @@ mod tests {
     use headwater_client::config::properties;
 
     #[test]
-    fn more_requests_in_flight_than_idempotence_bears_are_refused() {
+    fn too_many_in_flight_requests_for_idempotence_are_rejected() {
         let many = [("bootstrap.servers", "a:1"), ("max.in.flight.requests.per.connection", "6")];
         let refused = config(&properties(many)).expect_err("too many");
         assert_eq!(

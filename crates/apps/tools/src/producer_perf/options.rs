@@ -25,7 +25,6 @@ fn either() -> [Argument; 3] {
     ]
 }
 
-/// All of them.
 pub fn options() -> Parser {
     let about = "This tool is used to verify the producer performance. To enable transactions, you can specify a transactional \
                  id or set a transaction duration using --transaction-duration-ms. There are three ways to specify the \
@@ -118,7 +117,7 @@ fn rest(parser: Parser) -> Parser {
         )
 }
 
-/// Reads the options and checks what they say together.
+/// Parses the options and rejects invalid combinations.
 pub fn read(arguments: &[String], console: &mut Console) -> Result<Values, Stop> {
     let parser = options();
     let values = parse(&parser, arguments).and_then(|values| match refusal(&values) {

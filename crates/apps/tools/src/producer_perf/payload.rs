@@ -1,4 +1,4 @@
-//! What the records of a run hold.
+//! Generates record payloads.
 
 use crate::console::{Console, Thrown};
 
@@ -6,17 +6,16 @@ use crate::console::{Console, Thrown};
 pub enum Payload {
     /// Random capital letters.
     Random(usize),
-    /// One of these.
+    /// A random choice from a list.
     OneOf(Vec<Vec<u8>>),
     /// The record's number.
     Number,
 }
 
-/// Java's `SplittableRandom`, so that the reference's payloads come out.
+/// Java's `SplittableRandom`, so that the payloads equal Kafka's.
 pub struct Random(u64);
 
 impl Random {
-    /// A generator that begins with this seed.
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
@@ -27,7 +26,7 @@ impl Random {
         ((mixed ^ (mixed >> 28)).wrapping_mul(0xcb24_d0a5_c88c_35b3) >> 32) as u32
     }
 
-    /// A number below `bound`, which is 1 at least.
+    /// A random number below `bound`, which must be at least 1.
     pub fn below(&mut self, bound: u32) -> u32 {
         let drawn = self.next();
         if bound.is_power_of_two() {
@@ -36,7 +35,7 @@ impl Random {
         let mut half = drawn >> 1;
         loop {
             let rest = half % bound;
-            // All remainders are equally likely, but for those of the last, shorter row.
+            // Reject values in the last, incomplete range to avoid modulo bias.
             if half - rest <= (u32::MAX >> 1) - (bound - 1) {
                 return rest;
             }
@@ -73,7 +72,7 @@ pub fn read(path: &str, delimiter: &str, console: &mut Console) -> Result<Vec<Ve
     Ok(payloads)
 }
 
-/// As Java's scanner splits: nothing stands in front of a delimiter at the beginning, or behind one at the end.
+/// Splits like Java's `Scanner`: a leading or trailing delimiter yields no empty payload.
 fn split(text: &str, delimiter: &str) -> Vec<Vec<u8>> {
     if delimiter.is_empty() {
         return text.chars().map(|letter| letter.to_string().into_bytes()).collect();
@@ -91,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_same_letters_as_javas() {
+    fn random_payloads_match_java() {
         let mut random = Random::new(0);
         let payload = Payload::Random(20).next(0, &mut random);
         assert_eq!(String::from_utf8_lossy(&payload), "YQHHNEBSEPDNSEIFGAMS");

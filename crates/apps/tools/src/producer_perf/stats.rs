@@ -3,7 +3,7 @@
 /// How many latencies are kept at most.
 const MAX_SAMPLES: u64 = 500_000;
 
-/// What is counted.
+/// The statistics of a run and of its current reporting window.
 pub struct Stats {
     started_ms: i64,
     latencies: Vec<i64>,
@@ -13,7 +13,7 @@ pub struct Stats {
     window: Sum,
     window_started_ms: i64,
     steady: bool,
-    /// Progress is not told any more.
+    /// Suppresses the periodic progress lines.
     pub silent: bool,
 }
 
@@ -47,7 +47,7 @@ fn decimal(value: f64, digits: usize) -> String {
 }
 
 impl Stats {
-    /// Counts of a run of so many records that begins now.
+    /// Starts the statistics for a run of `records` records.
     pub fn new(records: u64, interval_ms: i64, steady: bool, now_ms: i64) -> Self {
         Self {
             started_ms: now_ms,
@@ -62,7 +62,7 @@ impl Stats {
         }
     }
 
-    /// A record was acknowledged. Gives the lines that are due.
+    /// Counts an acknowledged record. Returns any progress lines that are due.
     pub fn record(&mut self, latency_ms: i64, bytes: u64, now_ms: i64) -> Vec<String> {
         if self.total.count.is_multiple_of(self.sampling.max(1)) {
             self.latencies.push(latency_ms);
@@ -93,16 +93,16 @@ impl Stats {
         lines
     }
 
-    /// How many records, and of how many bytes.
+    /// The number of acknowledged records and their total bytes.
     pub fn sent(&self) -> (u64, u64) {
         (self.total.count, self.total.bytes)
     }
 
-    /// The summary.
+    /// The final summary line.
     pub fn summary(&mut self, now_ms: i64) -> String {
         let (records, megabytes, average) = self.total.rates(now_ms - self.started_ms);
         self.latencies.sort_unstable();
-        // In parts of a thousand.
+        // `part` is the percentile in thousandths.
         let percentile = |part: usize| {
             let index = self.latencies.len() * part / 1000;
             self.latencies.get(index).copied().unwrap_or_default()

@@ -14,16 +14,16 @@ use super::{execution, failed, failures, joined, plural, terse, throttles};
 use crate::console::{Console, Stop};
 use crate::java::hash_order;
 
-/// A replica that is to move has to be at its broker first; so often it is asked for.
+/// The retry interval of a log directory move, which fails until the replica exists on its broker.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// How a plan is to be carried out.
+/// The options of `--execute`.
 pub(super) struct Asked {
     pub(super) additional: bool,
     pub(super) may_change_factor: bool,
-    /// Bytes a second between brokers; negative for no limit.
+    /// The inter-broker throttle in bytes per second; negative for no limit.
     pub(super) throttle: i64,
-    /// The same between log directories.
+    /// The throttle for moves between log directories; negative for no limit.
     pub(super) directory_throttle: i64,
     /// How long moves between log directories may take to begin.
     pub(super) timeout_ms: u64,
@@ -82,7 +82,7 @@ pub(super) async fn execute(
     move_replicas(runtime, admin, plan.directories.clone(), asked.timeout_ms, console).await
 }
 
-/// Has replicas move to other log directories; returns when all of them have begun.
+/// Starts moves between log directories, and returns when all have started.
 async fn move_replicas(
     runtime: &Runtime,
     admin: &Admin,
@@ -164,7 +164,7 @@ pub(super) async fn cancel(
         })
         .collect();
     if back.is_empty() {
-        // The reference ends no line here.
+        // Kafka prints no newline here.
         console.text("None of the specified partition moves are active.");
     } else {
         move_replicas(runtime, admin, back, timeout_ms, console).await?;

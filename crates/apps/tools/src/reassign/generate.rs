@@ -1,4 +1,4 @@
-//! Where partitions are, and `--generate`, which proposes other places.
+//! Fetches current replica assignments, and proposes new ones for `--generate`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +21,7 @@ fn unknown(message: String) -> Stop {
     thrown.wrapped("java.util.concurrent.ExecutionException").into()
 }
 
-/// Where all partitions of these topics are.
+/// The replica assignments of all partitions of these topics.
 pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<Places, Stop> {
     let names: Vec<String> = topics.into_iter().collect();
     let mut places = Places::new();
@@ -41,7 +41,7 @@ pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<Pl
     Ok(places)
 }
 
-/// Where these partitions are; all of them have to exist.
+/// The replica assignments of these partitions, which must all exist.
 pub(super) async fn places_of(admin: &Admin, partitions: &[TopicPartition]) -> Result<Places, Stop> {
     let mut places = places(admin, partitions.iter().map(|it| it.topic.clone()).collect()).await?;
     places.retain(|partition, _| partitions.contains(partition));
@@ -55,14 +55,14 @@ pub(super) async fn places_of(admin: &Admin, partitions: &[TopicPartition]) -> R
     }
 }
 
-/// A replica's log directory, and the one to which it is on its way.
+/// A replica's current log directory, and its future one during a move.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Directories {
     pub(super) current: Option<String>,
     pub(super) future: Option<String>,
 }
 
-/// The log directories of replicas, as their brokers tell them.
+/// Fetches the log directories of replicas from their brokers.
 pub(super) async fn directories(
     admin: &Admin,
     replicas: &[Replica],
@@ -73,7 +73,7 @@ pub(super) async fn directories(
     let mut found: BTreeMap<Replica, Directories> =
         replicas.iter().map(|replica| (replica.clone(), Directories::default())).collect();
     for (broker, answer) in admin.describe_log_dirs(&brokers, Some(&partitions)).await {
-        // A directory that failed tells nothing of its replicas.
+        // A failed log directory reports no replicas.
         for directory in answer.map_err(execution)?.into_iter().filter(|it| it.error_code == 0) {
             for topic in directory.topics {
                 for it in topic.partitions {
@@ -89,7 +89,7 @@ pub(super) async fn directories(
     Ok(found)
 }
 
-/// Places as a plan, with the current log directories of the replicas. A broker that is down is not asked.
+/// Formats assignments as a plan with the replicas' current log directories. Brokers that are down are not queried.
 pub(super) async fn current(admin: &Admin, places: &Places) -> Result<Json, Stop> {
     let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
     let replicas: Vec<Replica> = places
@@ -102,7 +102,7 @@ pub(super) async fn current(admin: &Admin, places: &Places) -> Result<Json, Stop
     Ok(written(places, &known))
 }
 
-/// The topics of a file.
+/// Parses the topics of `--topics-to-move-json-file`.
 fn topics(text: &str) -> Result<Vec<String>, Thrown> {
     let json = json_file::read(text, operation("The input string is not a valid JSON"))?;
     version(&json)?;
@@ -128,7 +128,7 @@ pub(super) async fn generate(
     console: &mut Console,
 ) -> Result<(), Stop> {
     let mut ids: Vec<i32> = Vec::new();
-    // As in Java, commas at the end divide nothing.
+    // Java's `split` ignores trailing commas.
     for word in brokers.trim_end_matches(',').split(',') {
         let wrong =
             || Thrown::new("java.lang.NumberFormatException", format!("For input string: \"{word}\""));
@@ -162,7 +162,7 @@ pub(super) async fn generate(
     Ok(())
 }
 
-/// Deals the partitions of each topic out to the brokers in turn; replicas lie in different racks as far as there are some.
+/// Assigns each topic's partitions to the brokers round-robin, with replicas in different racks where possible.
 fn propose(places: &Places, brokers: &[DescribeClusterBroker], rack_aware: bool) -> Result<Places, Thrown> {
     let refused =
         |message| Thrown::new("org.apache.kafka.common.errors.InvalidReplicationFactorException", message);
@@ -201,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn replicas_lie_in_different_racks() {
+    fn replicas_are_placed_in_different_racks() {
         let broker = |broker_id: i32, rack: &str| DescribeClusterBroker {
             broker_id,
             rack: Some(rack.to_owned()),

@@ -1,8 +1,8 @@
 //! `kafka-reassign-partitions`: moves partitions between brokers, and between the log directories of a broker
 //! (`org.apache.kafka.tools.reassign.ReassignPartitionsCommand`).
 //!
-//! Different from the reference: stack traces, which it writes on standard output, are left out; `--generate` deals partitions out to
-//! brokers in turn, where the reference begins somewhere by chance.
+//! Differences from Kafka: stack traces, which Kafka prints to standard output, are omitted; `--generate` assigns partitions
+//! round-robin without Kafka's random starting point.
 
 mod execute;
 mod generate;
@@ -25,7 +25,7 @@ use crate::jopt::OptionSet;
 use crate::json::Json;
 use crate::table::Table;
 
-/// What is told without its class.
+/// The exception that is printed without its class name.
 const TERSE: &str = "org.apache.kafka.server.common.TerseException";
 
 fn terse(message: impl Into<String>) -> Stop {
@@ -40,7 +40,7 @@ fn operation(message: impl Into<String>) -> Thrown {
     Thrown::new("org.apache.kafka.tools.AdminOperationException", message)
 }
 
-/// What a future of the reference throws.
+/// Wraps an error in `ExecutionException`, as Kafka's futures do.
 fn execution(error: headwater_client::Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }
@@ -168,17 +168,16 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
     Ok(())
 }
 
-/// Things with commas between them.
 fn joined<T: ToString>(items: &[T]) -> String {
     items.iter().map(T::to_string).collect::<Vec<_>>().join(",")
 }
 
-/// The letter of a plural.
+/// The plural suffix for `count`.
 fn plural(count: usize) -> &'static str {
     if count == 1 { "" } else { "s" }
 }
 
-/// Failures of partitions, a line each.
+/// One error line per failed partition.
 fn failures(results: Each<TopicPartition, ()>) -> Vec<String> {
     let mut errors: Vec<(TopicPartition, String)> = results
         .into_iter()

@@ -1,4 +1,4 @@
-//! The options of `kafka-reassign-partitions`, and which of them go together.
+//! The options of `kafka-reassign-partitions` and their valid combinations.
 
 use crate::command_line::{DISPLAY_VERSION, HELP, help_or_version, require, usage};
 use crate::console::{Console, Stop};
@@ -27,7 +27,7 @@ const OPTIONS: &[Row] = &[
     flag(&["disallow-replication-factor-change"], "Denies the ability to change a partition's replication factor as part of this reassignment through adding validation against it."),
 ];
 
-/// An action: what it needs, and what it may have besides.
+/// An action with its required and optional options.
 struct Action {
     name: &'static str,
     needs: &'static [&'static str],
@@ -76,7 +76,7 @@ const ACTIONS: [Action; 5] = [
     },
 ];
 
-/// Reads a command line, and refuses what does not go together.
+/// Parses a command line and rejects invalid combinations of options.
 pub(super) fn read(arguments: &[String], console: &mut Console) -> Result<OptionSet<'static>, Stop> {
     let options = parse(OPTIONS, false, arguments)?;
     help_or_version(

@@ -1,4 +1,4 @@
-//! The file that says where partitions belong.
+//! The reassignment JSON file.
 
 use std::collections::BTreeMap;
 
@@ -9,22 +9,22 @@ use crate::console::Thrown;
 use crate::json::Json;
 use crate::json_file;
 
-/// A directory that is as good as any other.
+/// The `log_dirs` entry that lets the broker choose the directory.
 const ANY: &str = "any";
 
-/// A replica: broker and partition, in the order in which the reference lists them.
+/// A replica as broker id and partition, which sorts in Kafka's output order.
 pub(super) type Replica = (i32, TopicPartition);
 
-/// Where partitions belong.
+/// A reassignment plan.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Plan {
-    /// Partitions and their replicas, as they stand in the file.
+    /// The partitions and their target replicas, in file order.
     pub(super) partitions: Vec<(TopicPartition, Vec<i32>)>,
     /// Log directories of replicas, where one is named.
     pub(super) directories: BTreeMap<Replica, String>,
 }
 
-/// Reads a plan. What stands there twice is for [`Plan::check`].
+/// Parses a plan. Duplicates are detected later, by [`Plan::check`].
 pub(super) fn parse(text: &str) -> Result<Plan, Thrown> {
     let json = json_file::read(text, operation("The input string is not a valid JSON"))?;
     version(&json)?;
@@ -53,7 +53,7 @@ pub(super) fn parse(text: &str) -> Result<Plan, Thrown> {
     Ok(plan)
 }
 
-/// Refuses other versions than the one that there is.
+/// Rejects any file version other than 1.
 pub(super) fn version(json: &Json) -> Result<(), Thrown> {
     match json.get("version").map_or(Ok(1), |version| version.whole("Integer"))? {
         1 => Ok(()),
@@ -77,7 +77,7 @@ pub(super) fn listed<T: ToString>(items: &[T]) -> String {
     format!("[{}]", items.iter().map(T::to_string).collect::<Vec<_>>().join(", "))
 }
 
-/// What stands there more than once, once.
+/// The distinct items that occur more than once.
 pub(super) fn doubled<T: Clone + Ord>(items: &[T]) -> Vec<T> {
     let mut sorted = items.to_vec();
     sorted.sort();
@@ -88,7 +88,7 @@ pub(super) fn doubled<T: Clone + Ord>(items: &[T]) -> Vec<T> {
 }
 
 impl Plan {
-    /// Refuses what cannot be carried out.
+    /// Rejects a plan with empty lists or duplicates.
     pub(super) fn check(&self) -> Result<(), Thrown> {
         if self.partitions.is_empty() {
             return Err(failed("Partition reassignment list cannot be empty"));
@@ -119,7 +119,7 @@ impl Plan {
     }
 }
 
-/// A plan in the form in which it is read.
+/// Formats a plan as a reassignment JSON file.
 pub(super) fn written(
     partitions: &BTreeMap<TopicPartition, Vec<i32>>,
     directories: &BTreeMap<Replica, String>,
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn invalid_plans_are_rejected() {
         let refused = |partitions: &str| {
             let plan = parse(&format!(r#"{{"partitions":[{partitions}]}}"#));
             plan.and_then(|plan| plan.check()).expect_err("no plan").text().to_owned()

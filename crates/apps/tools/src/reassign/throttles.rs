@@ -1,4 +1,4 @@
-//! Limits of how fast partitions move: kept in the configurations of brokers and topics while they do.
+//! Replication throttles, which are set in broker and topic configurations during a reassignment.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +43,7 @@ fn of_broker(broker: i32) -> ConfigResource {
     ConfigResource::new(ResourceType::Broker, &broker.to_string())
 }
 
-/// Takes all limits away: nobody knows which brokers took part.
+/// Clears the throttles on all brokers, because it is unknown which ones took part.
 pub(super) async fn clear(admin: &Admin, plan: &Plan, console: &mut Console) -> Result<(), Stop> {
     let cluster = admin.describe_cluster(false).await.map_err(execution)?;
     let mut brokers: BTreeSet<i32> = cluster.brokers.iter().map(|broker| broker.broker_id).collect();
@@ -63,13 +63,13 @@ pub(super) async fn clear(admin: &Admin, plan: &Plan, console: &mut Console) -> 
     alter(admin, topics.iter().map(change).collect()).await
 }
 
-/// From where to where a partition moves.
+/// The source and destination brokers of a partition's move.
 struct Move {
     sources: BTreeSet<i32>,
     destinations: BTreeSet<i32>,
 }
 
-/// Limits what brokers send each other for the moves that there are and those that are to begin.
+/// Sets the inter-broker throttles for the ongoing and the planned moves.
 pub(super) async fn between_brokers(
     admin: &Admin,
     ongoing: &[(TopicPartition, OngoingPartitionReassignment)],
@@ -80,7 +80,7 @@ pub(super) async fn between_brokers(
 ) -> Result<(), Stop> {
     let mut moves: BTreeMap<TopicPartition, Move> = BTreeMap::new();
     for (partition, it) in ongoing {
-        // Those that are added count as replicas already.
+        // `replicas` already includes the adding replicas.
         let destinations: BTreeSet<i32> = it.adding_replicas.iter().copied().collect();
         let sources = it.replicas.iter().copied().filter(|broker| !destinations.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
@@ -93,7 +93,7 @@ pub(super) async fn between_brokers(
         let destinations = replicas.iter().copied().filter(|broker| !sources.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
     }
-    // Per topic the replicas that send and those that receive, as texts in the order of texts.
+    // The leader and follower throttled replicas of each topic, sorted as strings.
     let mut topics: BTreeMap<&str, [BTreeSet<String>; 2]> = BTreeMap::new();
     let mut brokers: BTreeSet<i32> = BTreeSet::new();
     for (partition, it) in &moves {
@@ -118,7 +118,7 @@ pub(super) async fn between_brokers(
     Ok(())
 }
 
-/// Limits what brokers copy between their log directories.
+/// Sets the throttle for moves between log directories.
 pub(super) async fn between_directories(
     admin: &Admin,
     plan: &Plan,

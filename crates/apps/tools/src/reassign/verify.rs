@@ -1,4 +1,4 @@
-//! `--verify`: whether partitions and replicas are where a plan wants them.
+//! `--verify`: checks whether a reassignment plan has completed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,20 +10,20 @@ use super::plan::{Plan, Replica};
 use super::{execution, joined, throttles};
 use crate::console::{Console, Stop, Thrown};
 
-/// How far a replica is on its way to its directory.
+/// The state of a replica's move to its target log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Moving {
-    /// No directory of the broker has it.
+    /// The replica is in none of the broker's log directories.
     Missing,
-    /// On its way from one directory to another.
+    /// The move is in progress.
     Active { current: String, future: String },
-    /// It stays in another directory.
+    /// The replica is in another directory and is not moving.
     Cancelled { current: String },
-    /// It is there.
+    /// The replica is in the target directory.
     Done,
 }
 
-/// The replicas for which a plan names a directory.
+/// The move state of each replica for which the plan names a directory.
 pub(super) async fn moving(admin: &Admin, plan: &Plan) -> Result<BTreeMap<Replica, Moving>, Stop> {
     let replicas: Vec<Replica> = plan.directories.keys().cloned().collect();
     let mut found = directories(admin, &replicas).await?;
@@ -64,7 +64,6 @@ fn sentence((broker, partition): &Replica, state: &Moving, target: &str) -> Stri
     }
 }
 
-/// Runs the action.
 pub(super) async fn verify(
     admin: &Admin,
     plan: &Plan,
@@ -83,7 +82,7 @@ pub(super) async fn verify(
         return Err(thrown.into());
     }
     console.line("Status of partition reassignment:");
-    // A partition that stands there twice is told of once, as it stands there last.
+    // A partition that the plan lists twice is reported once, with its last entry.
     let wanted: BTreeMap<&TopicPartition, &Vec<i32>> =
         plan.partitions.iter().map(|(partition, replicas)| (partition, replicas)).collect();
     for (partition, target) in wanted {
@@ -112,7 +111,7 @@ pub(super) async fn verify(
     Ok(())
 }
 
-/// The reference knows partitions that do not exist, but for the first behind the last one of a topic.
+/// Kafka tolerates nonexistent partitions, but throws if the index equals the topic's partition count.
 fn one_too_far(partition: &TopicPartition, now: &Places) -> Option<Thrown> {
     let count = now.keys().filter(|it| it.topic == partition.topic).count();
     let message = || format!("Index {count} out of bounds for length {count}");
@@ -120,7 +119,7 @@ fn one_too_far(partition: &TopicPartition, now: &Places) -> Option<Thrown> {
         .then(|| Thrown::new("java.lang.IndexOutOfBoundsException", message()))
 }
 
-/// The replicas of all partitions of these topics, as far as they exist.
+/// The replica assignments of these topics. Unknown topics are skipped.
 async fn replicas(admin: &Admin, topics: BTreeSet<String>) -> Result<Places, Stop> {
     let mut found = Places::new();
     let names: Vec<String> = topics.into_iter().collect();

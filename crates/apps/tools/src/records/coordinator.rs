@@ -7,9 +7,8 @@ use crate::json::Json;
 /// A record of a coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CoordinatorRecord {
-    /// What it is: the number in front of its key.
+    /// The record type, which prefixes the key.
     pub kind: i16,
-    /// Its key.
     pub key: Json,
     /// Version and content of its value; `None` is a tombstone.
     pub value: Option<(i16, Json)>,
@@ -17,7 +16,7 @@ pub struct CoordinatorRecord {
     pub value_name: String,
 }
 
-/// Reads a record; `None` for a type that nobody knows.
+/// Decodes a record; `None` for an unknown record type.
 pub fn read_coordinator_record(
     of: Coordinator,
     key: &[u8],

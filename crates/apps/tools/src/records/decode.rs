@@ -1,4 +1,4 @@
-//! Bytes of a message become JSON, by its notation.
+//! Decodes a message into JSON according to its schema.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use super::notation::{Field, Message};
 use crate::java::utf8_text;
 use crate::json::Json;
 
-/// Why bytes are not such a message.
+/// The reason why a message could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DecodeError(pub String);
 
@@ -20,7 +20,7 @@ impl fmt::Display for DecodeError {
 
 impl std::error::Error for DecodeError {}
 
-/// Bytes that are read from the front.
+/// The remaining input bytes.
 #[derive(Clone, Copy, Debug)]
 pub struct Input<'a>(pub &'a [u8]);
 
@@ -44,7 +44,6 @@ impl<'a> Input<'a> {
         Ok(word)
     }
 
-    /// Two bytes.
     pub fn int16(&mut self) -> Result<i16, DecodeError> {
         Ok(i16::from_be_bytes(self.word()?))
     }
@@ -53,7 +52,7 @@ impl<'a> Input<'a> {
         Ok(i32::from_be_bytes(self.word()?))
     }
 
-    /// An unsigned number of variable length.
+    /// Reads an unsigned varint.
     pub fn varint(&mut self) -> Result<u32, DecodeError> {
         let mut value = 0_u32;
         for shift in [0, 7, 14, 21, 28] {
@@ -113,7 +112,7 @@ impl Reader<'_> {
         Ok(Json::Object(members.filter_map(|(value, field)| Some((field.name.clone(), value?))).collect()))
     }
 
-    /// The content of a tag. A structure that may be null says in another way than outside of tags whether it is.
+    /// Decodes a tagged field. A nullable struct has a different null marker than in an untagged field.
     fn tagged(&self, field: &Field, input: &mut Input<'_>) -> Result<Json, DecodeError> {
         let nullable = field.nullable.is_some_and(|nullable| nullable.contain(self.version));
         let fields = self.message.structure(field);
@@ -172,7 +171,7 @@ impl Reader<'_> {
     }
 }
 
-/// A tagged field with its default is not shown, however it came into the bytes.
+/// A tagged field with its default value is omitted, even if it was encoded.
 fn is_default(field: &Field, value: &Json) -> bool {
     match (value, field.default.as_deref()) {
         (Json::Null, default) => default == Some("null"),

@@ -1,4 +1,4 @@
-//! Which records there are, by the number in front of them.
+//! The schemas of Kafka's internal records, by record type number.
 
 use super::notation::Message;
 
@@ -70,7 +70,7 @@ const TRANSACTION: &[&str] = &[spec!("transaction/00_transaction_log.txt")];
 /// Keys and values in `__share_group_state`.
 const SHARE: &[&str] = &[spec!("share/00_share_snapshot.txt"), spec!("share/01_share_update.txt")];
 
-/// Control records, and what members of classic groups tell each other.
+/// Control records, and the subscriptions and assignments of the classic consumer protocol.
 const DATA: &[&str] = &[
     spec!("data/consumer_protocol_assignment.txt"),
     spec!("data/consumer_protocol_subscription.txt"),
@@ -81,7 +81,7 @@ const DATA: &[&str] = &[
     spec!("data/voters_record.txt"),
 ];
 
-/// A record of the metadata log, and its name in the reference's list of types.
+/// The schema of the metadata record with this API key.
 pub fn metadata_record(key: i16) -> Option<Message> {
     METADATA.iter().flat_map(|text| Message::parse_all(text)).find(|message| message.key == key)
 }
@@ -97,7 +97,7 @@ pub enum Coordinator {
     Share,
 }
 
-/// Key and value of a coordinator's record.
+/// The key and value schemas of a coordinator record.
 pub fn coordinator_record(of: Coordinator, key: i16) -> Option<(Message, Message)> {
     let texts = match of {
         Coordinator::Group => GROUP,
@@ -110,7 +110,7 @@ pub fn coordinator_record(of: Coordinator, key: i16) -> Option<(Message, Message
     Some((found.pop()?, value))
 }
 
-/// Content of a control record of the quorum, or what a member of a classic group tells.
+/// The schema of a KRaft control record or a consumer protocol message, by name.
 pub fn data(name: &str) -> Option<Message> {
     DATA.iter().flat_map(|text| Message::parse_all(text)).find(|message| message.name == name)
 }

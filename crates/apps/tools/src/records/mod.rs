@@ -1,7 +1,6 @@
 //! Records of Kafka's own logs as JSON, in the form of its generated `…JsonConverter`s.
 //!
-//! Nothing here knows a record: the notation of the protocol's specification says what the bytes are, and it is read when a
-//! tool needs it.
+//! No record type is hard-coded: schemas are parsed on demand from the protocol's specification files.
 
 mod coordinator;
 mod decode;

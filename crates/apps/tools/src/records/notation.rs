@@ -1,6 +1,6 @@
-//! The notation of `crates/types/protocol/spec`, as far as a reader of records needs it.
+//! Parses the schemas in `crates/types/protocol/spec`, as far as decoding records requires.
 
-/// Versions, both ends inclusive.
+/// An inclusive version range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Versions {
     first: i16,
@@ -16,43 +16,40 @@ impl Versions {
         Some(Self { first: first.parse().ok()?, last: last.parse().ok()? })
     }
 
-    /// Whether a version is one of them.
     pub fn contain(self, version: i16) -> bool {
         (self.first..=self.last).contains(&version)
     }
 }
 
-/// One field.
+/// The schema of a field.
 #[derive(Clone, Debug)]
 pub struct Field {
-    /// Its name in JSON.
+    /// The field's name in JSON.
     pub name: String,
-    /// Its type without `[]`.
+    /// The field's type without `[]`.
     pub kind: String,
-    /// It is an array.
     pub array: bool,
-    /// Where it exists.
+    /// The versions that have the field.
     pub versions: Versions,
-    /// Where it may be null.
+    /// The versions in which the field may be null.
     pub nullable: Option<Versions>,
-    /// Its tag.
+    /// The tag of a tagged field.
     pub tag: Option<u32>,
-    /// Its default, as the notation writes it.
+    /// The default value, as written in the schema.
     pub default: Option<String>,
-    /// Fields of the structure that it brings with it.
+    /// The fields of the struct that this field defines inline.
     pub fields: Vec<Field>,
 }
 
-/// One message.
+/// The schema of a message.
 #[derive(Clone, Debug)]
 pub struct Message {
-    /// Kafka's name.
+    /// The message's name in Kafka.
     pub name: String,
-    /// Its key.
+    /// The API key or record type; −1 if there is none.
     pub key: i16,
     valid: Versions,
     flexible: Option<Versions>,
-    /// Its fields.
     pub fields: Vec<Field>,
     structs: Vec<(String, Vec<Field>)>,
 }
@@ -96,7 +93,7 @@ impl Message {
         self.flexible.is_some_and(|flexible| flexible.contain(version))
     }
 
-    /// The fields of a structure that `field` is, or holds.
+    /// The fields of the struct that is the type or element type of `field`.
     pub fn structure<'a>(&'a self, field: &'a Field) -> &'a [Field] {
         if !field.fields.is_empty() {
             return &field.fields;
@@ -110,7 +107,7 @@ impl Message {
     }
 }
 
-/// A structure that another field brought.
+/// Finds a struct that another field defines inline.
 fn nested<'a>(fields: &'a [Field], kind: &str) -> Option<&'a [Field]> {
     fields.iter().find_map(|field| {
         if field.kind == kind && !field.fields.is_empty() {

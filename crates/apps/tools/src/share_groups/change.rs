@@ -45,7 +45,7 @@ pub(super) async fn delete_groups(
         };
         failed.push((group, Thrown::new(class, message)));
     }
-    // The reference copies these into a map that has room for them and no more.
+    // Kafka copies the failures into a `HashMap` sized to fit, which determines their order.
     let mut failed = hash_order(failed, |(group, _)| string_hash(group));
     let room = if failed.is_empty() { 16 } else { failed.len() * 4 / 3 + 1 };
     let mut deleted = Vec::new();

@@ -92,7 +92,7 @@ async fn list(
     Ok(())
 }
 
-/// The share groups in these states, or in any; in the reference's order.
+/// The share groups in `states` (all if it is empty), in Kafka's output order.
 async fn groups_in(admin: &Admin, states: &[String]) -> Result<Vec<ListedGroup>, Thrown> {
     let groups = all_groups(admin, states, &["Share".to_owned()])
         .await

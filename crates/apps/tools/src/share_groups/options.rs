@@ -1,4 +1,4 @@
-//! The options of `kafka-share-groups`, and which of them go together.
+//! The options of `kafka-share-groups` and their valid combinations.
 
 use crate::command_line::{DISPLAY_VERSION, HELP, exclude, help_or_version, require, usage};
 use crate::console::{Console, Stop};
@@ -33,7 +33,7 @@ pub(super) const OPTIONS: &[Row] = &[
 const ACTIONS: [&str; 5] = ["list", "describe", "delete", "reset-offsets", "delete-offsets"];
 const SCENARIOS: [&str; 3] = ["to-datetime", "to-earliest", "to-latest"];
 
-/// Refuses options that do not go together.
+/// Rejects invalid combinations of options.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

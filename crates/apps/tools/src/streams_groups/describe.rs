@@ -114,7 +114,7 @@ fn member_row(group: &DescribedGroup, member: &Member, verbose: bool) -> Vec<Str
     row
 }
 
-/// As in `ACTIVE: 0:[0,1]; 1:[0]; STANDBY: 1:[1]; `.
+/// Formats an assignment, such as `ACTIVE: 0:[0,1]; 1:[0]; STANDBY: 1:[1]; `.
 fn tasks(prefix: &str, assignment: &Assignment) -> String {
     let roles = [
         ("ACTIVE", &assignment.active_tasks),

@@ -107,7 +107,7 @@ fn from_future(error: Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }
 
-/// All streams groups, in the reference's order.
+/// All streams groups, in Kafka's output order.
 async fn streams_groups(admin: &Admin) -> Result<Vec<ListedGroup>, Thrown> {
     let groups = all_groups(admin, &[], &["Streams".to_owned()]).await;
     let groups = groups

@@ -1,4 +1,4 @@
-//! The options of `kafka-streams-groups`, and which of them go together.
+//! The options of `kafka-streams-groups` and their valid combinations.
 
 use crate::command_line::{DISPLAY_VERSION, HELP, exclude, help_or_version, require, usage};
 use crate::console::{Console, Stop};
@@ -41,7 +41,7 @@ pub(super) const OPTIONS: &[Row] = &[
 
 const ACTIONS: [&str; 5] = ["list", "describe", "delete", "reset-offsets", "delete-offsets"];
 
-/// Refuses options that do not go together, in the reference's order.
+/// Rejects invalid combinations of options, checking in Kafka's order.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,

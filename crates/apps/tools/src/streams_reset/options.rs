@@ -41,7 +41,7 @@ const OPTIONS: &[Row] = &[
     flag(&["dry-run"], "Display the actions that would be performed without executing the reset commands."),
 ];
 
-/// At most one of them may be given.
+/// The options that select the reset target. At most one may be given.
 const TARGETS: [&str; 7] =
     ["to-offset", "to-datetime", "by-duration", "to-earliest", "to-latest", "from-file", "shift-by"];
 

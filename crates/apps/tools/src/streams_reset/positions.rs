@@ -61,7 +61,7 @@ impl Reset<'_> {
         Ok(missing_inputs.is_empty() && missing.is_empty())
     }
 
-    /// The partitions of topics, in the order in which the reference prints them.
+    /// The partitions of topics, in Kafka's output order.
     async fn partitions(&self, topics: &[String]) -> Result<Vec<TopicPartition>, Stop> {
         let mut partitions = targets::parse(self.admin, topics).await?;
         partitions.sort();
@@ -108,7 +108,7 @@ impl Reset<'_> {
         Ok(self.admin.plan_offset_reset(&self.application, partitions, end).await?.offsets)
     }
 
-    /// Has an offset for each of the partitions.
+    /// The new offsets of the input partitions, with an entry for every partition.
     async fn input_offsets(
         &self,
         partitions: &[TopicPartition],
@@ -162,7 +162,7 @@ impl Reset<'_> {
         Ok(Some(now_ms.saturating_sub(duration_ms)))
     }
 
-    /// Moves offsets into their logs. As in Kafka, an offset that equals the log's start or end is reported too.
+    /// Clamps offsets to their logs' ranges. As in Kafka, an offset that equals the log's start or end is reported too.
     async fn clamp(
         &self,
         partitions: &[TopicPartition],

@@ -7,7 +7,7 @@ use headwater_client::admin::NewTopic;
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::OptionSet;
 
-/// What the options say of a topic.
+/// A topic as the options specify it.
 pub(super) struct Wanted {
     name: String,
     pub partitions: Option<i32>,
@@ -37,7 +37,7 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
     for (index, list) in (0_i32..).zip(text.trim_end_matches(',').split(',')) {
         let mut brokers = Vec::new();
         let mut doubled = Vec::new();
-        // As Java's `split`: what is empty at the end is left out, unless there is nothing else.
+        // Like Java's `split`, drop trailing empty parts unless the whole list is empty.
         let list = if list.is_empty() { list } else { list.trim_end_matches(':') };
         for broker in list.split(':') {
             let broker = broker.trim();
@@ -70,7 +70,7 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
     Ok(all)
 }
 
-/// `key=value`, with spaces around the sign.
+/// Parses `key=value` pairs, allowing spaces around `=`.
 fn configs(texts: &[String]) -> Result<Vec<(String, Option<String>)>, Thrown> {
     let mut all: Vec<(String, Option<String>)> = Vec::new();
     for text in texts {

@@ -14,7 +14,7 @@ use crate::table::{Cell, Table};
 /// `ConfigSource.DEFAULT_CONFIG`.
 const DEFAULT_CONFIG: i8 = 5;
 
-/// A partition that moves.
+/// An ongoing partition reassignment.
 struct Move {
     topic: String,
     partition: i32,
@@ -23,10 +23,10 @@ struct Move {
     removing: Vec<i32>,
 }
 
-/// One topic with all that is shown of it.
+/// A topic's description and configuration.
 struct Described {
     topic: TopicDescription,
-    /// Names and values that are not the default.
+    /// The settings that are not defaults.
     configs: Vec<(String, String)>,
     min_isr: i64,
 }
@@ -42,7 +42,7 @@ pub(super) async fn describe(
     for (_, topic) in admin.describe_topics(&names).await? {
         found.push(topic.map_err(Thrown::from)?);
     }
-    // In the reference they go through three maps: one of their number, its copy, which is larger, and one of their number.
+    // Kafka's topic order results from three `HashMap`s: one sized by the topic count, a larger copy, and another like the first.
     let count = found.len();
     for capacity in [count, count * 4 / 3 + 1, count] {
         found = hash_order_sized(found, capacity, |topic| string_hash(&topic.name));
@@ -133,7 +133,7 @@ async fn moves(admin: &Admin) -> Result<Vec<Move>, Stop> {
     Ok(ongoing.into_iter().map(of).collect())
 }
 
-/// What the options leave of all that is known.
+/// Selects the topics and partitions to print, according to the filter options.
 struct Choice<'a> {
     options: &'a OptionSet<'a>,
     live: &'a [i32],

@@ -1,6 +1,6 @@
-//! `kafka-topics`: makes, removes, describes and changes topics (`org.apache.kafka.tools.TopicCommand`).
+//! `kafka-topics`: creates, deletes, describes and alters topics (`org.apache.kafka.tools.TopicCommand`).
 //!
-//! Different from the reference: configurations are checked by the broker, not here, so that ours are accepted too.
+//! Unlike Kafka's tool, it leaves the validation of topic settings to the broker, so that Headwater's own are accepted too.
 
 mod create;
 mod describe;
@@ -24,7 +24,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     let options = parse(options::OPTIONS, false, &arguments)?;
     options::check(console, &options, &arguments)?;
     let properties = properties_of(&options)?;
-    // What is wrong with the configuration is said in another way than what fails later.
+    // Client configuration errors are printed differently from later errors.
     admin_config(&properties)?;
     match with_admin(&properties, async |admin| act(admin, &options, format, console).await) {
         Ok(()) => Ok(0),
@@ -57,7 +57,7 @@ async fn act(
     }
 }
 
-/// The topics that `--topic` and `--exclude-internal` leave, by name.
+/// The topics that `--topic` and `--exclude-internal` select, sorted by name.
 async fn topics(admin: &Admin, options: &OptionSet<'_>) -> Result<Vec<String>, Stop> {
     let exclude_internal = options.has("exclude-internal");
     let topic = options.value("topic")?;

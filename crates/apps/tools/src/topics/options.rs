@@ -1,4 +1,4 @@
-//! The options of `kafka-topics`, and which of them go together.
+//! The options of `kafka-topics` and their valid combinations.
 
 use crate::command_line::{
     DISPLAY_VERSION, HELP, exclude, exclude_with_all, help_or_version, require, usage,
@@ -6,7 +6,6 @@ use crate::command_line::{
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, takes};
 
-/// All options.
 pub(super) const OPTIONS: &[Row] = &[
     HELP,
     DISPLAY_VERSION,
@@ -37,7 +36,7 @@ pub(super) const OPTIONS: &[Row] = &[
 
 const ACTIONS: [&str; 5] = ["create", "list", "alter", "describe", "delete"];
 
-/// Refuses what does not go together.
+/// Rejects invalid combinations of options.
 pub(super) fn check(
     console: &mut Console,
     options: &OptionSet<'_>,
@@ -90,7 +89,7 @@ fn check_required(console: &mut Console, options: &OptionSet<'_>) -> Result<(), 
 }
 
 fn check_invalid(console: &mut Console, options: &OptionSet<'_>) -> Result<(), Stop> {
-    // With each option, the actions for which it is, and the options that exclude it.
+    // Each option with the actions that allow it and the options that conflict with it.
     let rules: [(&str, &[&str], &[&str]); 13] = [
         ("config", &["alter", "create"], &[]),
         ("partitions", &["alter", "create"], &[]),

@@ -41,7 +41,7 @@ impl Tool<'_> {
         let Some(coordinator_epoch) = self.values.integer("coordinator_epoch") else {
             return Err(missing(console, "coordinator-epoch"));
         };
-        // A producer that hangs in its first transaction has −1, and no coordinator's epoch is below 0.
+        // A producer that hangs in its first transaction has coordinator epoch −1, but real epochs start at 0.
         let coordinator_epoch = coordinator_epoch.max(0);
         Ok(AbortTransaction { partition, producer_id, producer_epoch, coordinator_epoch })
     }
@@ -61,7 +61,7 @@ impl Tool<'_> {
                 failed(console, &what, "describeProducers(api=METADATA)", &error)
             })?;
         }
-        // −1 stands for no transaction.
+        // A start offset of −1 means no open transaction.
         let begun = producers.iter().find(|it| offset >= 0 && it.current_txn_start_offset == offset);
         let Some(producer) = begun else {
             let message = format!(

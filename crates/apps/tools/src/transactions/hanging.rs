@@ -12,7 +12,7 @@ use crate::console::{Console, Stop};
 use crate::java::{hash_order, hash_order_sized, long_hash, partition_hash, string_hash};
 use crate::json::Json;
 
-/// So many topics or partitions are asked about at once.
+/// The maximum number of topics or partitions per request.
 const MAX_BATCH: usize = 500;
 const MS_PER_MINUTE: i64 = 60_000;
 
@@ -49,7 +49,7 @@ impl Tool<'_> {
         Ok(())
     }
 
-    /// Where to look.
+    /// The partitions to search.
     async fn partitions(
         &self,
         topic: Option<String>,
@@ -90,7 +90,7 @@ impl Tool<'_> {
         Ok(partitions)
     }
 
-    /// Transactions that have been open for longer than any may.
+    /// The transactions that have been open for longer than `--max-transaction-timeout`.
     async fn open(
         &self,
         partitions: &[TopicPartition],
@@ -121,7 +121,7 @@ impl Tool<'_> {
         Ok(open)
     }
 
-    /// Those that no coordinator knows, or that it does not expect in their partition.
+    /// The open transactions that are unknown to the coordinators, or whose partition the coordinator does not list.
     async fn unexpected(&self, open: Vec<Open>, console: &mut Console) -> Result<Vec<Open>, Stop> {
         let mut by_producer: Vec<(i64, Vec<Open>)> = Vec::new();
         let mut places: BTreeMap<i64, usize> = BTreeMap::new();
@@ -150,7 +150,7 @@ impl Tool<'_> {
                 }
             }
         }
-        // The reference's map has the latest first where several share a place (`computeIfAbsent`).
+        // Kafka's `computeIfAbsent` puts the newest entry first in a `HashMap` bucket.
         by_producer.reverse();
         let by_producer = hash_order(by_producer, |(id, _)| long_hash(*id));
         let hangs = |(partition, producer): &Open| {

@@ -1,4 +1,4 @@
-//! `kafka-transactions`: transactions and their producers, shown and ended (`org.apache.kafka.tools.TransactionsCommand`).
+//! `kafka-transactions`: describes transactions and producers, and aborts transactions (`org.apache.kafka.tools.TransactionsCommand`).
 
 mod abort;
 mod describe;
@@ -25,7 +25,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let parser = options::options();
     let values = parse(&parser, &arguments).map_err(|halt| {
         let code = halt.show(console);
-        // Here help is no success, but the version is.
+        // This tool exits with 1 for `--help`, but with 0 for `--version`.
         Stop::Exit(if halt.is_help() { 1 } else { code })
     })?;
     let mut properties = match values.text("command_config") {
@@ -42,7 +42,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     })
 }
 
-/// Only what is wrong with the file itself is told in words.
+/// Reports a failure to load the properties file. An `IllegalArgumentException` for malformed content stays uncaught.
 fn unreadable(thrown: Thrown, console: &mut Console) -> Stop {
     match thrown.class.as_str() {
         "java.lang.IllegalArgumentException" => thrown.into(),
@@ -54,13 +54,13 @@ fn with_cause(what: &str, why: &str) -> String {
     format!("{what}: {why}. Enable debug logging for additional detail.")
 }
 
-/// Says what is wrong and ends the tool.
+/// Prints an error and exits with 1.
 fn refused(console: &mut Console, message: &str) -> Stop {
     console.error_line(message);
     Stop::Exit(1)
 }
 
-/// The same, with what the cluster said. `call` is what the reference waits for when nobody answers.
+/// Prints a failed request's error and exits with 1. `call` is the call name in Kafka's timeout message.
 fn failed(console: &mut Console, what: &str, call: &str, error: &Error) -> Stop {
     if error.kind() == ErrorKind::Timeout {
         let why = format!("Timed out waiting for a node assignment. Call: {call}");
@@ -69,7 +69,7 @@ fn failed(console: &mut Console, what: &str, call: &str, error: &Error) -> Stop 
     refused(console, &with_cause(what, error.message()))
 }
 
-/// What the reference waits for when it asks about producers.
+/// The call name in Kafka's timeout message for DescribeProducers.
 fn producers_call(broker: Option<i32>) -> &'static str {
     match broker {
         Some(_) => "describeProducers(api=DESCRIBE_PRODUCERS)",
@@ -77,7 +77,7 @@ fn producers_call(broker: Option<i32>) -> &'static str {
     }
 }
 
-/// What every command needs.
+/// The context shared by all subcommands.
 struct Tool<'a> {
     admin: &'a Admin,
     runtime: &'a Runtime,
@@ -97,7 +97,7 @@ impl Tool<'_> {
         }
     }
 
-    /// Who writes to partitions, as this broker or their leaders know it.
+    /// The active producers of partitions, according to `broker` or else the leaders.
     async fn producers(
         &self,
         broker: Option<i32>,

@@ -3,10 +3,9 @@
 use crate::argparse::{Argument, Group, Kind, Parser, Value, option};
 use crate::command_line::{COMMIT, VERSION};
 
-/// A transaction runs no longer than this many minutes, if nothing else is said.
+/// The default of `--max-transaction-timeout`, in minutes.
 const LONGEST_MINUTES: i32 = 15;
 
-/// All of them.
 pub fn options() -> Parser {
     let about = "This tool is used to analyze the transactional state of producers in the cluster. It can be used to detect and \
                  recover from hanging transactions.";

@@ -1,11 +1,11 @@
-//! What the commands found, in each of the forms.
+//! Prints the subcommands' results in each output format.
 
 use crate::console::Console;
 use crate::format::Format;
 use crate::json::Json;
 use crate::table::Table;
 
-/// A column: what stands above it, and the member's name in JSON.
+/// A column's header and its JSON field name.
 pub type Column = (&'static str, &'static str);
 
 /// Shows rows, each with a value for every column.

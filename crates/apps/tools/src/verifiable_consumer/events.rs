@@ -1,4 +1,4 @@
-//! What happens to the consumer, a line of JSON each on standard output.
+//! Prints consumer events to standard output, one JSON object per line.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -12,7 +12,7 @@ use crate::console::Thrown;
 use crate::json::Json;
 use crate::output::Output;
 
-/// Where events go. They are written beside the consumer's work.
+/// The event buffer, which a background task writes.
 #[derive(Clone)]
 pub(super) struct Events {
     runtime: Runtime,
@@ -35,7 +35,7 @@ impl Events {
         Ok(Self { runtime: runtime.clone(), shared })
     }
 
-    /// Tells of an event: when, what, and more.
+    /// Emits an event with a timestamp, a name and further fields.
     pub(super) fn tell<const N: usize>(&self, name: &str, more: [(&str, Json); N]) {
         let timestamp = Json::Number(self.runtime.wall_clock_ms());
         let mut members = vec![("timestamp".to_owned(), timestamp), ("name".to_owned(), Json::text(name))];
@@ -45,7 +45,7 @@ impl Events {
         self.shared.arrived.notify_one();
     }
 
-    /// Waits until all is written.
+    /// Waits until all events are written.
     pub(super) async fn written(&self) {
         loop {
             let written = self.shared.written.notified();
@@ -68,12 +68,12 @@ async fn write(shared: Rc<Shared>, mut output: Output) {
             continue;
         }
         shared.writing.set(true);
-        // As in Java, nobody is told when it cannot be written.
+        // As in Java, write errors are ignored.
         output.write().await;
     }
 }
 
-/// `{"topic": …, "partition": …}` and more.
+/// `{"topic": …, "partition": …}` with further fields.
 pub(super) fn partition_json<const N: usize>(topic: &str, partition: i32, more: [(&str, i64); N]) -> Json {
     let mut members = vec![
         ("topic".to_owned(), Json::text(topic)),
@@ -83,7 +83,7 @@ pub(super) fn partition_json<const N: usize>(topic: &str, partition: i32, more: 
     Json::Object(members)
 }
 
-/// Tells which partitions come and go.
+/// Emits events for assigned and revoked partitions.
 pub(super) struct Listener(pub(super) Events);
 
 impl Listener {
@@ -103,7 +103,7 @@ impl RebalanceListener for Listener {
         Offsets::new()
     }
 
-    /// `ConsumerRebalanceListener.onPartitionsLost` tells the same by default.
+    /// Reports lost partitions as revoked, like the default `ConsumerRebalanceListener.onPartitionsLost`.
     fn lost(&mut self, partitions: &[TopicPartition]) {
         self.tell("partitions_revoked", partitions);
     }

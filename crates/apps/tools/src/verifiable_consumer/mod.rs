@@ -1,5 +1,4 @@
-//! `kafka-verifiable-consumer`: tells of all that happens to a consumer, for tests
-//! (`org.apache.kafka.tools.VerifiableConsumer`).
+//! `kafka-verifiable-consumer`: prints a consumer's events, for tests (`org.apache.kafka.tools.VerifiableConsumer`).
 
 mod events;
 mod options;
@@ -23,9 +22,9 @@ use crate::json::Json;
 use events::{Events, Listener, partition_json};
 use options::{Fault, properties};
 
-/// One poll of a consumer that waits for ever.
+/// The timeout of each poll; the consumer polls again when it expires.
 const LONG: Duration = Duration::from_secs(3600);
-/// How long the end may take (`Consumer.close`).
+/// The timeout for closing the consumer (`Consumer.close`).
 const CLOSE: Duration = Duration::from_secs(30);
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -42,7 +41,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     }
     let values = parse(&parser, arguments).map_err(|halt| {
         halt.show(console);
-        // Help is no success here either.
+        // This tool exits with 1 even for `--help`.
         Stop::Exit(1)
     })?;
     let properties = properties(&parser, &values, console).map_err(|fault| match fault {
@@ -72,7 +71,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
         }
         events.tell("shutdown_complete", []);
         if signal.is_none() {
-            // The reference tells so on its way out.
+            // Kafka's tool also emits this event on a normal exit.
             events.tell("shutdown_requested", []);
         }
         events.written().await;
@@ -93,14 +92,14 @@ fn failed(console: &mut Console, thrown: &Thrown) {
 struct Work<'a> {
     consumer: &'a Consumer,
     events: &'a Events,
-    /// Any number when it is negative.
+    /// The maximum number of records; negative for no limit.
     most: i32,
     commits: bool,
     verbose: bool,
 }
 
 impl Work<'_> {
-    /// Reads until there is enough, something fails, or a signal comes, which it gives.
+    /// Consumes until the record limit, an error or a signal. Returns the signal, if any.
     async fn run(&self, runtime: &Runtime, values: &Values, console: &mut Console) -> Option<Signal> {
         self.events.tell("startup_complete", []);
         match self.read(runtime, values).await {
@@ -126,7 +125,7 @@ impl Work<'_> {
         let mut signal = pin!(runtime.shutdown_signal());
         let mut count = 0;
         while self.most < 0 || count < self.most {
-            // Only the wait for records is broken off: what was told of is committed.
+            // A signal interrupts only the poll, so reported records are still committed.
             let batch = match select2(signal.as_mut(), self.consumer.poll(LONG)).await {
                 Either::First(signal) => return Ok(signal.ok()),
                 Either::Second(batch) => batch?,
@@ -142,7 +141,7 @@ impl Work<'_> {
         Ok(None)
     }
 
-    /// Tells of the records of a batch; gives what is to be committed for them.
+    /// Emits the events for a batch and returns the offsets to commit.
     fn take(&self, batch: &Batch, count: &mut i32) -> Offsets {
         let mut offsets = Offsets::new();
         let mut summaries = Vec::new();

@@ -26,7 +26,7 @@ pub(super) fn parser() -> Parser {
 
 /// An option with a name for its value.
 fn named(flag: &'static str, dest: &'static str, metavar: &'static str, help: &str) -> Argument {
-    // A slice that lives as long as the tool.
+    // Leaking is harmless: the slice is needed until the tool exits.
     option(Box::leak(Box::new([flag])), help).dest(dest).metavar(metavar)
 }
 
@@ -34,7 +34,7 @@ fn text(text: &str) -> Value {
     Value::Text(text.to_owned())
 }
 
-/// What concerns the group.
+/// Adds the group membership options.
 fn membership(parser: Parser) -> Parser {
     let protocol = "Group protocol (must be one of CLASSIC, CONSUMER)";
     let assignor = "Group remote assignor; only used if the group protocol is CONSUMER";
@@ -49,7 +49,7 @@ fn membership(parser: Parser) -> Parser {
         .argument(named("--group-instance-id", "groupInstanceId", "GROUP-INSTANCE-ID", instance))
 }
 
-/// What concerns records and offsets.
+/// Adds the options for records and offsets.
 fn reading(parser: Parser) -> Parser {
     let most = "Consume this many messages. If -1 (the default), the consumer will consume until the process is killed externally";
     let session = "Set the consumer's session timeout, note that this configuration is not supported when group protocol is \
@@ -78,7 +78,7 @@ fn reading(parser: Parser) -> Parser {
         .argument(named("--command-config", "commandConfigFile", "CONFIG-FILE", file))
 }
 
-/// Why there is no configuration.
+/// An error in building the consumer's configuration.
 pub(super) enum Fault<'a> {
     Refused(Halt<'a>),
     Thrown(Thrown),
