@@ -1,4 +1,4 @@
-//! The temporary folder of a broker.
+//! The temporary directory of a broker.
 
 use std::fs;
 use std::io;
@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 const PREFIX: &str = "headwater-test-broker-";
 
-/// A folder that goes with this value.
+/// A directory that is removed on drop.
 #[derive(Debug)]
 pub(crate) struct Folder(String);
 
@@ -34,7 +34,7 @@ impl Drop for Folder {
     }
 }
 
-/// Removes the folders of processes that have ended without doing so.
+/// Removes the directories left by processes that have exited.
 fn remove_leftovers(temporary: &Path) -> io::Result<()> {
     for entry in fs::read_dir(temporary)? {
         let entry = entry?;
@@ -43,7 +43,7 @@ fn remove_leftovers(temporary: &Path) -> io::Result<()> {
         if let Some(process) = process.and_then(|id| id.parse::<u32>().ok())
             && !PathBuf::from(format!("/proc/{process}")).exists()
         {
-            // Another test may be doing the same.
+            // Another test may be removing the same directory.
             let _ = fs::remove_dir_all(entry.path());
         }
     }
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_killed_process_has_left_goes() {
+    fn the_directory_of_a_killed_process_is_removed() {
         let left = std::env::temp_dir().join(format!("{PREFIX}4294967295-0"));
         fs::create_dir_all(left.join("inside")).expect("made");
         let folder = Folder::new().expect("made");

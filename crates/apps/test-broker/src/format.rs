@@ -1,4 +1,4 @@
-//! Formats a new broker's folder.
+//! Formats a new broker's log directory.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,7 +12,7 @@ use headwater_metadata::MetadataVersion;
 use headwater_raft::format::Format;
 use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
 
-/// Nobody ever sees it beside another cluster.
+/// A fixed id is enough, because it is never compared with that of another cluster.
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLXRlc3Qtcw";
 const DIRECTORY_ID: Uuid = Uuid::from_random(0x5851_F42D_4C95_7F2D, 0x1405_7B7E_F767_814F);
 
@@ -49,7 +49,7 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
     };
     let root = Path::new(&config.metadata_log_dir);
     fs::create_dir_all(root.join(METADATA_DIR))?;
-    // Without a sync: after a power loss nobody wants this folder.
+    // No fsync: the directory need not survive a power loss.
     format
         .files(DIRECTORY_ID, true)
         .iter()

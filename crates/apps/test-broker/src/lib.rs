@@ -1,4 +1,4 @@
-//! A Kafka broker inside the process of a test: the same node as in production, on threads of its own, with a temporary folder.
+//! A Kafka broker inside a test process: the same node as in production, on its own threads, with a temporary directory.
 //!
 //! ```no_run
 //! use headwater_test_broker::TestBroker;
@@ -8,12 +8,12 @@
 //! # Ok::<(), headwater_test_broker::Error>(())
 //! ```
 //!
-//! Invariants: [`Builder::start`] returns when clients are served; with the value the broker and its folder go. What a process that was
-//! killed has left, the next one removes.
+//! Invariants: [`Builder::start`] returns once the broker serves clients. Dropping the broker stops it and removes its directory. The
+//! directory of a killed process is removed when the next test broker starts.
 //!
-//! What it does not know: the command line, and files of configuration.
+//! Out of scope: command lines and configuration files.
 
-// Other people build on this crate.
+// This crate is a public API.
 #![warn(missing_docs)]
 
 mod folder;
@@ -33,7 +33,7 @@ use headwater_runtime::{RealConfig, RealGround, Runtime};
 
 use folder::Folder;
 
-/// Why there is no broker, in a sentence.
+/// The reason why the broker failed to start.
 #[derive(Debug)]
 pub struct Error(String);
 
@@ -51,7 +51,7 @@ impl Error {
     }
 }
 
-/// What a broker has from the beginning.
+/// The initial topics, settings and faults of a broker.
 #[derive(Clone, Debug, Default)]
 pub struct Builder {
     topics: Vec<(String, i32)>,
@@ -60,21 +60,21 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// A topic with so many partitions.
+    /// Adds a topic with the given number of partitions.
     #[must_use]
     pub fn topic(mut self, name: &str, partitions: i32) -> Self {
         self.topics.push((name.to_owned(), partitions));
         self
     }
 
-    /// A configuration key, as in a `server.properties`.
+    /// Sets a broker setting, as in `server.properties`.
     #[must_use]
     pub fn set(mut self, key: &str, value: &str) -> Self {
         self.settings.insert(key.to_owned(), value.to_owned());
         self
     }
 
-    /// Something that goes wrong on purpose, such as `produce:1x:NOT_ENOUGH_REPLICAS`.
+    /// Adds a fault injection rule, such as `produce:1x:NOT_ENOUGH_REPLICAS`.
     #[must_use]
     pub fn fault(mut self, rule: &str) -> Self {
         self.faults.push(rule.to_owned());
@@ -84,7 +84,7 @@ impl Builder {
     /// Starts the broker and waits until it serves.
     ///
     /// # Errors
-    /// A setting that cannot be obeyed, or what the system says.
+    /// An invalid setting, or an operating system error.
     pub fn start(self) -> Result<TestBroker, Error> {
         let folder = Folder::new().map_err(Error::of)?;
         let (ready, is_ready) = mpsc::sync_channel(1);
@@ -92,7 +92,7 @@ impl Builder {
         let root = folder.path().to_owned();
         let live = move || {
             let outcome = self.config(&root).and_then(|config| self.live(config, stopped, &ready));
-            // Nobody listens any more when it had started.
+            // The receiver is gone if the broker had already started.
             let _ = outcome.map_err(|error| ready.send(Err(error)));
         };
         let thread =
@@ -111,7 +111,7 @@ impl Builder {
         Ok(config)
     }
 
-    /// The broker's whole life.
+    /// Formats, starts and runs the broker until `stopped` completes.
     fn live(
         &self,
         config: NodeConfig,
@@ -125,7 +125,7 @@ impl Builder {
             match self.prepare(&runtime, &node).await {
                 Ok(address) => {
                     let _ = ready.send(Ok(address));
-                    // Also when the sender is gone.
+                    // Also completes when the sender is dropped.
                     let _ = stopped.await;
                 }
                 Err(error) => drop(ready.send(Err(error))),
@@ -134,7 +134,7 @@ impl Builder {
         })
     }
 
-    /// Makes the topics; gives the address.
+    /// Creates the topics and returns the broker's address.
     async fn prepare(&self, runtime: &Runtime, node: &Node) -> Result<String, Error> {
         let address =
             node.bound().first().ok_or_else(|| Error("no listener".to_owned()))?.address.to_string();
@@ -157,18 +157,18 @@ impl Builder {
     }
 }
 
-/// A broker that runs; it stops with this value.
+/// A running broker, which stops on drop.
 #[derive(Debug)]
 pub struct TestBroker {
     address: String,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
-    /// The last to go.
+    /// Must be dropped last.
     _folder: Folder,
 }
 
 impl TestBroker {
-    /// A broker with nothing in it.
+    /// Starts a broker without topics.
     ///
     /// # Errors
     /// As [`Builder::start`].
@@ -176,13 +176,13 @@ impl TestBroker {
         Builder::default().start()
     }
 
-    /// Says first what it is to have.
+    /// Returns a builder for a broker with topics, settings or faults.
     #[must_use]
     pub fn builder() -> Builder {
         Builder::default()
     }
 
-    /// Its address, as clients want it in `bootstrap.servers`.
+    /// The broker's address, for `bootstrap.servers`.
     #[must_use]
     pub fn bootstrap_servers(&self) -> &str {
         &self.address

@@ -1,4 +1,4 @@
-//! A test as its users write them.
+//! Tests of the test broker through its public API.
 #![allow(clippy::unwrap_used)]
 
 #[rustfmt::skip]
@@ -45,7 +45,7 @@ fn two_brokers_in_one_process() {
 }
 
 #[test]
-fn what_cannot_be_obeyed_is_said() {
+fn invalid_settings_faults_and_topics_are_reported() {
     let cases = [
         (TestBroker::builder().set("num.partitions", "x"), "num.partitions"),
         (TestBroker::builder().fault("produce:x:drop"), "how often"),
